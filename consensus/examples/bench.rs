@@ -1,6 +1,7 @@
-//! Benchmarks a three-node group in one process, using real files. Reports throughput and latency with 1, 16
-//! and 128 proposals in flight, and the time until the next commit after the leader hands off or is
-//! partitioned.
+//! Benchmarks a three-node group in one process, using real files.
+//!
+//! Reports throughput and latency with 1, 16 and 128 proposals in flight. Also reports how long commits take
+//! to resume after the leader transfers leadership or is partitioned.
 //!
 //! `cargo run --release -p consensus --example bench`
 
@@ -47,9 +48,9 @@ async fn main() {
         handed_over.push(hand_over(&nodes, change).await);
         cut_off.push(partition_leader(&store, &nodes, change).await);
     }
-    for (what, took) in [("hand-over", handed_over), ("cut", cut_off)] {
+    for (scenario, took) in [("hand-over", handed_over), ("cut", cut_off)] {
         let (p50, p99) = p50_and_p99(took);
-        println!("{what:<18}  {p50:>6.1}  {p99:>6.1}");
+        println!("{scenario:<18}  {p50:>6.1}  {p99:>6.1}");
     }
     for node in nodes {
         println!(
@@ -66,10 +67,10 @@ async fn main() {
 async fn form_group(leader: &Node) {
     let consensus = &leader.consensus;
     consensus
-        .create(member(1))
+        .create_group(member(1))
         .await
         .expect("a group is created");
-    let mut status = consensus.status();
+    let mut status = consensus.watch_status();
     let leads = status.wait_for(|status| status.is_leader);
     drop(leads.await.expect("the node runs"));
     for id in 2..=NODES {
@@ -106,12 +107,14 @@ async fn measure(leader: &Node, in_flight: usize) -> Vec<Duration> {
     took
 }
 
-/// Waits for a leader other than `not` and returns it.
-async fn leader<'a>(nodes: &'a [Node], not: Option<&Node>) -> &'a Node {
+/// Waits until a node other than `excluded` is the leader, and returns that node.
+async fn leader<'a>(nodes: &'a [Node], excluded: Option<&Node>) -> &'a Node {
     loop {
         let found = nodes.iter().find(|node| {
-            let status = node.consensus.status().borrow().clone();
-            status.is_leader && status.has_quorum && not.is_none_or(|not| not.id != node.id)
+            let status = node.consensus.watch_status().borrow().clone();
+            status.is_leader
+                && status.has_quorum
+                && excluded.is_none_or(|excluded| excluded.id != node.id)
         });
         match found {
             Some(node) => return node,
@@ -120,10 +123,11 @@ async fn leader<'a>(nodes: &'a [Node], not: Option<&Node>) -> &'a Node {
     }
 }
 
-/// Retries the proposal until a node other than `not` commits it. Returns the time elapsed since `begun`.
-async fn commit(nodes: &[Node], not: &Node, proposal: &str, begun: Instant) -> Duration {
+/// Retries the proposal until a node other than `excluded` commits it. Returns the time elapsed since
+/// `begun`.
+async fn commit(nodes: &[Node], excluded: &Node, proposal: &str, begun: Instant) -> Duration {
     loop {
-        let node = leader(nodes, Some(not)).await;
+        let node = leader(nodes, Some(excluded)).await;
         if node.consensus.propose(proposal.into()).await.is_ok() {
             return begun.elapsed();
         }
@@ -143,7 +147,7 @@ async fn partition_leader(store: &Store, nodes: &[Node], change: u32) -> Duratio
     let begun = Instant::now();
     let took = commit(nodes, old, &format!("cut={change}"), begun).await;
     store.links.isolate(&[]);
-    let mut status = old.consensus.status();
+    let mut status = old.consensus.watch_status();
     let follows = status.wait_for(|status| !status.is_leader && status.has_quorum);
     drop(follows.await.expect("the node runs"));
     took

@@ -1,23 +1,28 @@
 //! Decides which lanes are voters. The leader makes one membership change at a time.
 //!
-//! [`decide`] is a pure function that returns the next step, if any. The group needs few enough voters to
-//! keep commits fast and enough to survive the loss of a lane. The count is odd because an extra voter would
-//! add no fault tolerance. To replace a dead voter, another lane is promoted before the dead one is demoted.
+//! [`decide`] is a pure function that returns the next step, if any. More voters make commits slower, but the
+//! group needs enough of them to survive the loss of a lane. The number of voters is odd, because one more
+//! would add no fault tolerance. To replace a dead voter, another lane is promoted before the dead one is
+//! demoted.
 //!
 //! A lane that closed for the night is not considered dead. It remains a voter, so the lanes that open in the
-//! morning can form a quorum. An open lane replaces it only if losing one more voter would cost the quorum.
+//! morning can form a quorum. An open lane replaces the closed lane only if losing one more voter would leave
+//! the group without a quorum.
 //!
-//! A store grows from one voter to three in a single joint-consensus step, never through two. During that
-//! step a quorum consists of the first voter and either of the new ones, whereas two voters would both be
-//! required. One risk is unavoidable: until the step commits, only the first voter is known to have the
-//! complete log, so losing it permanently before then requires a new epoch.
+//! A store grows from one voter to three in a single joint-consensus step. It never has exactly two voters,
+//! because every commit would then need both. During the step, a quorum consists of the first voter and
+//! either new voter.
+//!
+//! One risk is unavoidable. Until the step commits, only the first voter is known to have the complete log.
+//! If that voter is permanently lost during the step, the store must start a new epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::NodeId;
 
-/// The number of entries a lane may lag and still count as caught up. This allows for entries in flight.
+/// The number of entries by which a lane may lag and still count as caught up. This allows for entries in
+/// flight.
 pub const CAUGHT_UP_ENTRIES_MAX: u64 = 256;
 
 /// Returns the target number of voters for a store with `lanes` lanes.
@@ -35,7 +40,8 @@ pub fn target_voter_count(lanes: usize) -> usize {
 pub struct PeerHealth {
     /// Time since the lane last responded.
     pub silent_for: Duration,
-    /// How long the lane has been caught up and responsive, or `None` if it currently is not.
+    /// How long the lane has been caught up and responsive, or `None` if it is currently behind or
+    /// unresponsive.
     pub caught_up_for: Option<Duration>,
 }
 
@@ -95,7 +101,7 @@ pub fn decide(
     let live = voters.len() - dead - away.count();
     let spare = live.saturating_sub(voters.len() / 2 + 1);
     let missing = match spare {
-        // Losing one more voter would cost the quorum.
+        // The quorum cannot survive losing another voter, so replace closed voters as well as dead ones.
         0 => wanted.saturating_sub(live),
         _ => wanted - (voters.len() - dead),
     };
@@ -105,8 +111,8 @@ pub fn decide(
         .filter(|node| view.is_ready(**node, stable_for));
     let mut promoted: BTreeSet<NodeId> = ready.take(missing).copied().collect();
     let grown = voters.len() + promoted.len();
-    // An even number of voters tolerates no more failures than the odd number below it. A count above the
-    // target is only temporary, because the dead voters are demoted next.
+    // Avoid an even number of voters, which tolerates no more failures than having one voter fewer. An even
+    // number above the target is fine, because the next step demotes the dead voters.
     if grown <= wanted && grown.is_multiple_of(2) {
         promoted.pop_last();
     }
@@ -140,7 +146,7 @@ impl GroupView {
         !is_closed && self.is_silent(node, dead_after)
     }
 
-    /// Whether the lane has been closed for too long to be merely restarting.
+    /// Whether the lane shut down cleanly and has been silent for longer than a restart would take.
     fn is_away(&self, node: NodeId, dead_after: Duration) -> bool {
         self.closed.contains(&node) && self.is_silent(node, dead_after)
     }
@@ -160,7 +166,8 @@ pub struct CatchUpTracker {
 }
 
 impl CatchUpTracker {
-    /// Records which lanes are caught up at `now` and returns how long each has been caught up.
+    /// Records which lanes are caught up at `now`. Returns how long each of those lanes has been continuously
+    /// caught up.
     pub fn observe(
         &mut self,
         now: Duration,

@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use crate::autopilot::{
     CAUGHT_UP_ENTRIES_MAX, CatchUpTracker, GroupView, MembershipStep, PeerHealth, decide,
 };
-use crate::node::{RaftNode, change_error};
+use crate::node::{RaftNode, to_consensus_error};
 use crate::types::Types;
 use crate::{NodeId, Timing};
 
@@ -26,7 +26,7 @@ pub struct Autopilot {
     pub changing: Arc<tokio::sync::Mutex<()>>,
 }
 
-/// State that lasts for one uninterrupted term as leader.
+/// State that is kept only while this node remains the leader in the same term.
 struct LeaderTerm {
     term: u64,
     since: Duration,
@@ -47,7 +47,7 @@ impl Autopilot {
                 leader_term = None;
                 continue;
             }
-            let now = self.clock.monotonic();
+            let now = self.clock.monotonic_time();
             let term = metrics.current_term;
             let current = leader_term
                 .take()
@@ -114,8 +114,8 @@ impl Autopilot {
             MembershipStep::Promote(nodes) => ChangeMembers::AddVoterIds(nodes),
             MembershipStep::Demote(nodes) => ChangeMembers::RemoveVoters(nodes),
         };
-        // A demoted lane stays in the group as a learner. Without a quorum the change stalls, and the next
-        // leader reconsiders it.
+        // A demoted lane stays in the group as a learner. Without a quorum, the change stalls until the next
+        // leader decides again.
         let changed = Box::pin(async {
             let _one_at_a_time = self.changing.lock().await;
             self.raft.change_membership(members, true).await
@@ -124,7 +124,7 @@ impl Autopilot {
         match timeout(self.clock.as_ref(), limit, changed).await {
             Some(Ok(_)) => {}
             Some(Err(error)) => {
-                tracing::warn!("failed to change the voters: {}", change_error(error));
+                tracing::warn!("failed to change the voters: {}", to_consensus_error(error));
             }
             None => tracing::warn!("timed out changing the voters"),
         }
@@ -137,8 +137,8 @@ pub fn silent_for(metrics: &RaftMetrics<Types>, node: NodeId) -> Option<Duration
     heard.map(|at| at.into_inner().elapsed())
 }
 
-/// Whether `node` is known to have nearly all of the leader's entries. A node that has only answered
-/// heartbeats and acknowledged no entries is not caught up, however short the log is.
+/// Whether `node` is known to have nearly all of the leader's entries. A node that has answered heartbeats
+/// but acknowledged no entries is never caught up, even if the log is very short.
 fn has_caught_up(metrics: &RaftMetrics<Types>, node: NodeId) -> bool {
     let replication = metrics.replication.as_ref();
     let matched = replication.and_then(|map| map.get(&node)?.as_ref());
@@ -154,8 +154,8 @@ mod tests {
 
     use super::*;
 
-    /// Found by `leader-flaps` with seed 90012: a lane that joined a new store was promoted before it had any
-    /// of the log.
+    /// Regression test for a bug that `leader-flaps` found with seed 90012. A lane that joined a new store
+    /// was promoted before it had received any log entries.
     #[test]
     fn a_lane_that_acknowledged_no_entries_is_not_caught_up() {
         let log_id = |index| LogId::new(LeaderId::new_committed(1, 1), index);

@@ -14,9 +14,10 @@ pub struct ConsensusConfig {
     pub me: NodeId,
     pub timing: Timing,
     pub limits: LogLimits,
-    /// If set, starts a new group that continues this node's log and has this node as its only member. The
-    /// old group must never commit again under this `group` name, because there is no way to know whether its
-    /// nodes are still running.
+    /// If set, the node keeps its log but starts a new group in which it is the only member.
+    ///
+    /// The old group's nodes may still be running. The caller must ensure that they can never commit under
+    /// this `group` name.
     pub recover_as: Option<Member>,
     /// If true, the node follows and votes but does not start elections until
     /// [`crate::Consensus::enable_elections`] is called.
@@ -28,13 +29,12 @@ pub struct ConsensusConfig {
 pub struct LogLimits {
     /// A snapshot is built after this many new entries.
     pub snapshot_after_entries: u64,
-    /// The number of entries kept in the log after a snapshot covers them, so that briefly absent lanes can
-    /// catch up from the log.
+    /// The number of entries to keep in the log even though a snapshot covers them. This lets a lane catch up
+    /// from the log after a brief absence.
     pub entries_retained: u64,
 }
 
 impl Default for LogLimits {
-    /// Returns the production limits.
     fn default() -> LogLimits {
         LogLimits {
             snapshot_after_entries: 20_000,
@@ -77,15 +77,15 @@ impl ConsensusConfig {
             notification_channel_size: Some(16_384),
             state_machine_channel_size: Some(256),
             backoff: "50ms 100ms 200ms ...500ms".to_owned(),
-            // A leader that has lost its quorum stops sending heartbeats, so that the other lanes can elect a
-            // new one even if only their responses were being lost. An election starts after at most two
-            // maximum election timeouts of silence, and the third gives it time to finish.
+            // A leader that has lost its quorum stops sending heartbeats. This lets the other lanes elect a
+            // new leader even if they can still hear the old one. The pause lasts three maximum election
+            // timeouts: up to two for an election to start, and one for it to finish.
             quorum_loss_probe_interval: Some(3 * ms(timing.election_max)),
             enable_elect: !self.defer_elections,
             enable_pre_vote: Some(true),
             allow_log_reversion: Some(false),
-            // A restarted leader must be reelected like any other node, because it may have lost commit
-            // information that only the state machine had.
+            // A restarted leader must be reelected like any other node. It may have lost commit information
+            // that was stored only in the state machine.
             enable_leader_restore: Some(false),
             ..Config::default()
         };
@@ -95,8 +95,10 @@ impl ConsensusConfig {
     }
 }
 
-/// A node's timeouts and intervals. A follower starts an election after hearing nothing for `election_max`
-/// plus a random time between `election_min` and `election_max`.
+/// A node's timeouts and intervals.
+///
+/// A follower starts an election when it stops hearing from the leader. It first waits for `election_max`,
+/// and then for a random time between `election_min` and `election_max`.
 #[derive(Clone, Debug)]
 pub struct Timing {
     pub heartbeat: Duration,
@@ -122,10 +124,12 @@ pub struct Timing {
 }
 
 impl Default for Timing {
-    /// A new leader is elected within 0.7 s of the old leader's last message, and no node starts an election
-    /// until three consecutive heartbeats have been missed. More frequent heartbeats on the same stream would
-    /// not be safer, because a late one delays all that follow. They would also cost CPU time: heartbeats and
-    /// openraft's ticks (five per heartbeat interval) are most of an idle lane's work.
+    /// With these defaults, a new leader is elected within 0.7 s of the old leader's last message. No node
+    /// starts an election until it has missed three consecutive heartbeats.
+    ///
+    /// More frequent heartbeats would not be safer. They share one stream, so a late heartbeat delays all
+    /// later heartbeats. They would also cost CPU time, because heartbeats and openraft's ticks (five per
+    /// heartbeat interval) are most of an idle lane's work.
     fn default() -> Timing {
         Timing {
             heartbeat: Duration::from_millis(150),

@@ -31,7 +31,7 @@ mod types;
 
 pub use config::{ConsensusConfig, LogLimits, Timing};
 pub use node::{Consensus, ConsensusError, ProposeError};
-pub use recovery::voters;
+pub use recovery::read_voters;
 pub use state_machine::Applier;
 pub use status::RaftStatus;
 pub use transport::{Transport, TransportError};

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use providers::SharedClock;
 
-/// How long a node may trail the commit index in the leader's heartbeats before it counts as behind. This is
-/// longer than it takes to resend a lost append.
-const BEHIND_AFTER: Duration = Duration::from_secs(3);
+/// How long a node may trail the leader's reported commit index before it counts as behind. This is longer
+/// than it takes to resend a lost append.
+const BEHIND_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A commit index reported by the leader, and when it was received.
 #[derive(Default)]
@@ -23,11 +23,13 @@ pub struct Liveness {
     clock: SharedClock,
     /// Whether this node is the leader and has recently heard from a quorum.
     leads_quorum: AtomicBool,
-    /// The time a leader with a quorum was last heard from, plus one. Zero means never.
+    /// When this node last heard from a leader that had a quorum. The stored time is offset by 1 ms so that
+    /// zero can mean "never".
     leader_heard_ms: AtomicU64,
     /// The last index this node has applied.
     applied: AtomicU64,
-    /// The first commit index the leader reported after this node caught up with the previous report.
+    /// The commit index that this node is trying to reach. A newer report from the leader replaces it only
+    /// after the node has applied up to this index.
     reported: Mutex<ReportedCommit>,
 }
 
@@ -64,14 +66,16 @@ impl Liveness {
         }
     }
 
-    /// Whether a leader with a quorum was heard from within `span`.
+    /// Whether this node has heard from a leader with a quorum in the last `span`.
     pub fn has_recent_leader_contact(&self, span: Duration) -> bool {
         let heard_ms = self.leader_heard_ms.load(Ordering::Relaxed);
         heard_ms > 0 && self.now_ms().saturating_sub(heard_ms - 1) <= span.as_millis() as u64
     }
 
-    /// Records the applied index and returns whether it has trailed the reported commit index for longer than
-    /// [`BEHIND_AFTER`]. This can happen on a bad link that passes small heartbeats but nothing larger.
+    /// Records the applied index, and returns whether it has trailed the leader's commit index for longer
+    /// than [`BEHIND_TIMEOUT`].
+    ///
+    /// A node can fall behind on a bad link that delivers only small messages, such as heartbeats.
     pub fn is_behind(&self, applied: u64) -> bool {
         self.applied.store(applied, Ordering::Relaxed);
         let reported = self
@@ -79,11 +83,11 @@ impl Liveness {
             .lock()
             .unwrap_or_else(|poison| poison.into_inner());
         let since_ms = self.now_ms().saturating_sub(reported.at_ms);
-        applied < reported.committed && since_ms > BEHIND_AFTER.as_millis() as u64
+        applied < reported.committed && since_ms > BEHIND_TIMEOUT.as_millis() as u64
     }
 
     fn now_ms(&self) -> u64 {
-        self.clock.monotonic().as_millis() as u64
+        self.clock.monotonic_time().as_millis() as u64
     }
 }
 
@@ -105,7 +109,7 @@ mod tests {
             self.0.load(Ordering::Relaxed)
         }
 
-        fn monotonic(&self) -> Duration {
+        fn monotonic_time(&self) -> Duration {
             Duration::from_millis(self.wall_ms())
         }
 

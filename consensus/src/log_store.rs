@@ -23,15 +23,15 @@ use crate::types::{LogEntry, LogId, Types, Vote};
 
 /// The cache size above which durable entries are evicted.
 const CACHE_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// The maximum number of bytes per disk read, although a single entry may exceed it. It also caps the size of
-/// an append, so that a slow link can deliver one before the timeout.
+/// The maximum number of bytes per disk read, although a single entry may exceed it. This limit also applies
+/// to append requests, so that a slow link can deliver a request before it times out.
 const READ_BYTES_MAX: usize = 256 * 1024;
 /// The maximum number of entries per disk read.
 const READ_ENTRIES_MAX: u64 = 512;
 
-const VOTE: &str = "vote";
-const COMMITTED: &str = "committed";
-const PURGED: &str = "purged";
+const VOTE_KEY: &str = "vote";
+const COMMITTED_KEY: &str = "committed";
+const PURGED_KEY: &str = "purged";
 
 /// A handle to the log; clones share it.
 #[derive(Clone)]
@@ -66,8 +66,8 @@ impl TailCache {
         self.entries.insert(entry.log_id.index(), (entry, bytes));
     }
 
-    /// Marks all entries up to `last` as durable and evicts the oldest ones while the cache is over its
-    /// limit.
+    /// Marks all entries up to `last` as durable, then evicts the oldest entries until the cache is within
+    /// its size limit.
     fn set_durable(&mut self, last: &LogId) {
         // If the entry has since been overwritten, its replacement is not necessarily durable.
         let is_same = |(entry, _): &(LogEntry, usize)| entry.log_id == *last;
@@ -107,9 +107,9 @@ impl LogStore {
     ) -> Result<(LogStore, Option<QuarantinedFile>), StorageError> {
         let (db, quarantined) = RaftLogDb::open(disk, free_space)?;
         let log = Log {
-            vote: value(&db, VOTE)?,
-            committed: value(&db, COMMITTED)?,
-            purged: value(&db, PURGED)?,
+            vote: read_value(&db, VOTE_KEY)?,
+            committed: read_value(&db, COMMITTED_KEY)?,
+            purged: read_value(&db, PURGED_KEY)?,
             last: None,
             recent: TailCache::default(),
         };
@@ -127,7 +127,7 @@ impl LogStore {
         Ok((store, quarantined))
     }
 
-    /// Whether neither a vote nor an entry has ever been written.
+    /// Whether the log is unused, meaning that no vote or entry has ever been written.
     pub fn is_pristine(&self) -> bool {
         let log = self.log();
         log.vote.is_none() && log.last.is_none()
@@ -143,13 +143,13 @@ impl LogStore {
         self.db.damage_record()
     }
 
-    /// Whether entries were purged, so that the state cannot be rebuilt from the log alone.
-    pub fn is_purged(&self) -> bool {
+    /// Whether any entries have been purged. If so, the state cannot be rebuilt from the log alone.
+    pub fn has_purged_entries(&self) -> bool {
         self.log().purged.is_some()
     }
 
     fn log(&self) -> MutexGuard<'_, Log> {
-        // A thread that panicked while holding the lock was only reading or had not yet changed anything.
+        // Ignoring lock poisoning is safe, because no code can panic partway through a change to the log.
         self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -225,11 +225,11 @@ fn unreadable(reason: &str) -> StorageError {
     }
 }
 
-fn value<T: serde::de::DeserializeOwned>(
+fn read_value<T: serde::de::DeserializeOwned>(
     db: &RaftLogDb,
     name: &str,
 ) -> Result<Option<T>, StorageError> {
-    let Some(bytes) = db.value(name)? else {
+    let Some(bytes) = db.read_value(name)? else {
         return Ok(None);
     };
     let decoded = decode(&bytes).map_err(|error| unreadable(&format!("{name}: {error}")))?;
@@ -315,7 +315,7 @@ impl RaftLogStorage<Types> for LogStore {
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         if !failpoints::is("vote-not-persisted") {
-            self.write(RaftWrite::Set(VOTE, encode(vote))).await?;
+            self.write(RaftWrite::Set(VOTE_KEY, encode(vote))).await?;
         }
         self.log().vote = Some(*vote);
         Ok(())
@@ -325,7 +325,7 @@ impl RaftLogStorage<Types> for LogStore {
         self.log().committed = committed;
         // The commit index needs no fsync of its own. If a power failure loses it, the leader sends it again.
         if let Some(committed) = committed {
-            let write = RaftWrite::SetLazily(COMMITTED, encode(&committed));
+            let write = RaftWrite::SetLazily(COMMITTED_KEY, encode(&committed));
             self.db.submit(write, |_| ()).await;
         }
         Ok(())
@@ -376,7 +376,7 @@ impl RaftLogStorage<Types> for LogStore {
         {
             let mut log = self.log();
             log.recent.truncate_from(from);
-            // Truncating past the end removes nothing and must not move the end.
+            // Truncating past the last entry removes nothing, so `log.last` must stay unchanged in that case.
             if log.last.is_some_and(|end| end.index() >= from) {
                 log.last = last.or(log.purged);
             }
@@ -392,7 +392,7 @@ impl RaftLogStorage<Types> for LogStore {
             log.purged = Some(purged);
             log.last = log.last.max(Some(purged));
         }
-        let write = RaftWrite::PurgeTo(purged.index(), PURGED, encode(&purged));
+        let write = RaftWrite::PurgeTo(purged.index(), PURGED_KEY, encode(&purged));
         self.write(write).await
     }
 }

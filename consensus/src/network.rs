@@ -108,12 +108,12 @@ impl Connection {
         }
     }
 
-    async fn control(&self, kind: RPCTypes, body: RaftRequest) -> RpcResult<RaftResponse> {
+    async fn call_control(&self, kind: RPCTypes, body: RaftRequest) -> RpcResult<RaftResponse> {
         let limit = self.shared.timing.rpc_timeout;
         self.call(StreamClass::Control, kind, limit, body).await
     }
 
-    async fn snapshot_step(&self, limit: Duration, body: RaftRequest) -> RpcResult<RaftResponse> {
+    async fn call_snapshot(&self, limit: Duration, body: RaftRequest) -> RpcResult<RaftResponse> {
         self.call(
             StreamClass::Snapshot,
             RPCTypes::InstallSnapshot,
@@ -123,9 +123,9 @@ impl Connection {
         .await
     }
 
-    async fn progress(&self, body: RaftRequest) -> RpcResult<TransferProgress> {
+    async fn call_for_progress(&self, body: RaftRequest) -> RpcResult<TransferProgress> {
         let limit = self.shared.timing.snapshot_chunk_timeout;
-        match self.snapshot_step(limit, body).await? {
+        match self.call_snapshot(limit, body).await? {
             RaftResponse::SnapshotProgress(progress) => Ok(progress),
             other => Err(unexpected(&other)),
         }
@@ -138,13 +138,15 @@ impl Connection {
         file: SnapshotFile,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         let seal = file.seal();
-        let mut progress = self.progress(RaftRequest::SnapshotBegin(seal)).await?;
+        let mut progress = self
+            .call_for_progress(RaftRequest::SnapshotBegin(seal))
+            .await?;
         let mut failures = 0;
         while !progress.complete {
             let chunk = self
                 .shared
                 .snapshots
-                .chunk(file.clone(), progress.last.clone());
+                .read_chunk(file.clone(), progress.last.clone());
             let chunk = chunk.await.map_err(|error| NetworkError::new(&error))?;
             if chunk.last.is_none() {
                 break;
@@ -154,7 +156,7 @@ impl Connection {
                 after: progress.last.clone(),
                 rows: Bytes::from(chunk.bytes),
             };
-            match self.progress(rows).await {
+            match self.call_for_progress(rows).await {
                 Ok(further) => {
                     progress = further;
                     failures = 0;
@@ -165,7 +167,7 @@ impl Connection {
         }
         let limit = self.shared.timing.snapshot_install_timeout;
         let end = RaftRequest::SnapshotEnd { seal, vote };
-        match self.snapshot_step(limit, end).await? {
+        match self.call_snapshot(limit, end).await? {
             RaftResponse::SnapshotInstalled(response) => Ok(response),
             other => Err(unexpected(&other).into()),
         }
@@ -188,7 +190,8 @@ impl RaftNetworkV2<Types> for Connection {
         request: AppendEntriesRequest<Types>,
         _option: RPCOption,
     ) -> RpcResult<AppendEntriesResponse<Types>> {
-        // openraft's own timeout is one heartbeat interval, which a slow disk can exceed, so use longer ones.
+        // openraft's own timeout is one heartbeat interval, which is too short for a node with a slow disk.
+        // Use the longer timeouts from `Timing` instead.
         let timing = &self.shared.timing;
         let limit = match self.append_class {
             StreamClass::Append => timing.append_timeout,
@@ -208,7 +211,7 @@ impl RaftNetworkV2<Types> for Connection {
         _option: RPCOption,
     ) -> RpcResult<VoteResponse<Types>> {
         match self
-            .control(RPCTypes::Vote, RaftRequest::Vote(request))
+            .call_control(RPCTypes::Vote, RaftRequest::Vote(request))
             .await?
         {
             RaftResponse::Vote(response) => Ok(response),
@@ -222,7 +225,7 @@ impl RaftNetworkV2<Types> for Connection {
         _option: RPCOption,
     ) -> RpcResult<VoteResponse<Types>> {
         match self
-            .control(RPCTypes::Vote, RaftRequest::PreVote(request))
+            .call_control(RPCTypes::Vote, RaftRequest::PreVote(request))
             .await?
         {
             RaftResponse::Vote(response) => Ok(response),
@@ -236,7 +239,7 @@ impl RaftNetworkV2<Types> for Connection {
         _option: RPCOption,
     ) -> RpcResult<TransferLeaderResponse<Types>> {
         let body = RaftRequest::TransferLeader(request);
-        match self.control(RPCTypes::TransferLeader, body).await? {
+        match self.call_control(RPCTypes::TransferLeader, body).await? {
             RaftResponse::TransferLeader(response) => Ok(response),
             other => Err(unexpected(&other)),
         }

@@ -20,7 +20,7 @@ use crate::liveness::Liveness;
 use crate::log_store::LogStore;
 use crate::network::ConnectionFactory;
 use crate::rpc::{RaftRequest, RaftResponse, Request};
-use crate::snapshots::{APPLIED, SnapshotActor, to_openraft};
+use crate::snapshots::{APPLIED_KEY, SnapshotActor, to_openraft_snapshot};
 use crate::state_machine::StateMachine;
 use crate::status::{self, RaftStatus};
 use crate::types::{Payload, Types};
@@ -119,7 +119,7 @@ impl Inner {
     }
 }
 
-/// Spawns the task that keeps the node's status up to date until `stopping` closes.
+/// Spawns the task that keeps the node's status up to date until the `stopping` channel closes.
 fn spawn_status_task(
     raft: &RaftNode,
     liveness: &Arc<Liveness>,
@@ -132,7 +132,7 @@ fn spawn_status_task(
         group: raft.server_metrics(),
         log: raft.data_metrics(),
     };
-    let (sender, status) = watch::channel(metrics.status(liveness, timing));
+    let (sender, status) = watch::channel(metrics.current_status(liveness, timing));
     Types::spawn(status::publish_updates(
         metrics,
         liveness.clone(),
@@ -145,8 +145,8 @@ fn spawn_status_task(
 }
 
 impl Consensus {
-    /// Starts the node from the state on disk. A node that has never been in a group waits until it creates
-    /// one or a leader adds it.
+    /// Starts the node from the state on disk. A node that has never been in a group stays idle until it
+    /// creates a group or a leader adds it.
     pub fn start(
         config: ConsensusConfig,
         disk: SharedDisk,
@@ -187,9 +187,7 @@ impl Consensus {
             free_space.clone(),
         )?;
         let liveness = Arc::new(Liveness::new(clock.clone()));
-        let ConsensusConfig {
-            group, me, timing, ..
-        } = config;
+        let (group, me, timing) = (config.group, config.me, config.timing);
         let connections = ConnectionFactory {
             group: group.clone(),
             me,
@@ -221,15 +219,13 @@ impl Consensus {
         };
         Types::spawn(inner.autopilot().run(stopping));
         let inner = Arc::new(inner);
-        Types::spawn(step_down_while_disk_is_full(
-            Arc::downgrade(&inner),
-            inner.free_space.waiting(),
-        ));
+        let (weak, waiting) = (Arc::downgrade(&inner), inner.free_space.waiting());
+        Types::spawn(step_down_while_disk_is_full(weak, waiting));
         Ok(Consensus { inner })
     }
 
     /// Creates a group whose only voter is this node.
-    pub fn create(&self, me: Member) -> BoxFuture<'_, Result<(), ConsensusError>> {
+    pub fn create_group(&self, me: Member) -> BoxFuture<'_, Result<(), ConsensusError>> {
         Box::pin(async move {
             let members = BTreeMap::from([(self.inner.me, me)]);
             match self.inner.raft.initialize(members).await {
@@ -243,8 +239,8 @@ impl Consensus {
     }
 
     /// Returns the first corruption found in the log since startup.
-    pub fn damage(&self) -> Option<StorageError> {
-        self.inner.damage_detector.first()
+    pub fn first_corruption(&self) -> Option<StorageError> {
+        self.inner.damage_detector.first_error()
     }
 
     /// Allows a node that was started with `defer_elections` to start elections.
@@ -259,20 +255,21 @@ impl Consensus {
         member: Member,
     ) -> BoxFuture<'_, Result<(), ConsensusError>> {
         Box::pin(async move {
-            if self.status().borrow().members.get(&node) == Some(&member) {
+            if self.watch_status().borrow().members.get(&node) == Some(&member) {
                 return Ok(());
             }
-            self.change([ChangeMembers::AddNodes(BTreeMap::from([(node, member)]))])
+            self.change_membership([ChangeMembers::AddNodes(BTreeMap::from([(node, member)]))])
                 .await
         })
     }
 
-    /// Permanently removes a lane, whose node id is never reused. This is idempotent. If the lane is the only
-    /// voter, the most up-to-date learner replaces it first. A leader that removes itself is finished once
-    /// another node is the leader.
+    /// Permanently removes a lane. Its node id is never reused. This is idempotent.
+    ///
+    /// If the lane is the only voter, the most up-to-date learner replaces it first. If the leader removes
+    /// itself, the removal is complete once another node is the leader.
     pub fn remove_lane(&self, node: NodeId) -> BoxFuture<'_, Result<(), ConsensusError>> {
         Box::pin(async move {
-            let status = self.status().borrow().clone();
+            let status = self.watch_status().borrow().clone();
             if !status.members.contains_key(&node) {
                 return Ok(());
             }
@@ -284,21 +281,24 @@ impl Consensus {
                     ChangeMembers::ReplaceAllVoters(successor),
                     ChangeMembers::RemoveNodes(nodes),
                 ];
-                return self.change(changes).await;
+                return self.change_membership(changes).await;
             }
             if !status.voters.contains(&node) {
-                return self.change([ChangeMembers::RemoveNodes(nodes)]).await;
+                return self
+                    .change_membership([ChangeMembers::RemoveNodes(nodes)])
+                    .await;
             }
             let demoted = ChangeMembers::RemoveVoters(nodes.clone());
             let removed = ChangeMembers::RemoveNodes(nodes);
-            self.change([demoted, removed]).await
+            self.change_membership([demoted, removed]).await
         })
     }
 
-    /// Applies the changes in order while holding off the autopilot, which would otherwise promote a lane
-    /// that was just demoted for removal. Each change keeps demoted lanes as learners, so a change that is
-    /// interrupted by another never removes a lane.
-    async fn change(
+    /// Applies the membership changes in order. The autopilot is blocked in the meantime, so that it cannot
+    /// promote a lane that is about to be removed.
+    ///
+    /// Demoted lanes always remain learners, so an interrupted change never removes a lane by accident.
+    async fn change_membership(
         &self,
         changes: impl IntoIterator<Item = ChangeMembers<NodeId, Member>>,
     ) -> Result<(), ConsensusError> {
@@ -322,18 +322,18 @@ impl Consensus {
             let changed = self.inner.raft.change_membership(change.clone(), true);
             match changed.await {
                 Ok(_) => return Ok(()),
-                // Only one change can run at a time. The one in progress will finish soon unless there is no
-                // quorum.
+                // Only one membership change can run at a time. The current change will finish soon unless
+                // there is no quorum.
                 Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(_))) => {
                     self.inner.clock.sleep(CHANGE_RETRY_DELAY).await;
                 }
-                Err(error) => return Err(change_error(error)),
+                Err(error) => return Err(to_consensus_error(error)),
             }
         }
     }
 
     /// Tells the autopilot which lanes were shut down on purpose, so that it does not treat them as dead.
-    pub fn set_closed(&self, closed: BTreeSet<NodeId>) {
+    pub fn set_closed_lanes(&self, closed: BTreeSet<NodeId>) {
         *self
             .inner
             .closed
@@ -371,7 +371,7 @@ impl Consensus {
 
     /// Handles a request from another node's [`Transport::call`]. Requests from the same stream must be
     /// handled sequentially.
-    pub fn handle(&self, _class: StreamClass, request: Bytes) -> BoxFuture<'_, Bytes> {
+    pub fn handle_request(&self, _class: StreamClass, request: Bytes) -> BoxFuture<'_, Bytes> {
         Box::pin(async move {
             let answer = match decode::<Request>(&request) {
                 Ok(request) => self.dispatch(request).await,
@@ -390,7 +390,7 @@ impl Consensus {
             return RaftResponse::Refused(format!("this is node {}", inner.me));
         }
         let leads_quorum = request.leads_quorum;
-        let answered = match request.ask {
+        let response = match request.ask {
             RaftRequest::Append(append) => inner.append(append, leads_quorum).await,
             RaftRequest::Vote(vote) => inner
                 .raft
@@ -412,13 +412,13 @@ impl Consensus {
                 .map_err(refused),
             RaftRequest::SnapshotBegin(seal) => inner
                 .snapshot_actor
-                .begin(seal)
+                .begin_transfer(seal)
                 .await
                 .map(RaftResponse::SnapshotProgress)
                 .map_err(refused),
             RaftRequest::SnapshotRows { seal, after, rows } => inner
                 .snapshot_actor
-                .receive(seal, after, rows.into())
+                .receive_chunk(seal, after, rows.into())
                 .await
                 .map(RaftResponse::SnapshotProgress)
                 .map_err(refused),
@@ -426,22 +426,24 @@ impl Consensus {
                 Box::pin(inner.install(seal, vote)).await.map_err(refused)
             }
         };
-        answered.unwrap_or_else(|refusal| refusal)
+        response.unwrap_or_else(|refusal| refusal)
     }
 
     /// Subscribes to this node's view of the group.
-    pub fn status(&self) -> watch::Receiver<RaftStatus> {
+    pub fn watch_status(&self) -> watch::Receiver<RaftStatus> {
         self.inner.status.clone()
     }
 
     /// Subscribes to the last log index applied on this lane.
-    pub fn applied(&self) -> watch::Receiver<u64> {
+    pub fn watch_applied_index(&self) -> watch::Receiver<u64> {
         self.inner.applied.clone()
     }
 
     /// If this node is the leader, transfers leadership to another voter. Returns `true` if this node is not
-    /// the leader afterwards. Any voter change in progress is finished first, because in the middle of one
-    /// every commit may depend on this node.
+    /// the leader afterwards.
+    ///
+    /// Waits for any voter change to finish first, because during a voter change every commit may depend on
+    /// this node.
     pub fn hand_over_leadership(&self) -> BoxFuture<'_, bool> {
         Box::pin(async move {
             let Inner {
@@ -451,7 +453,7 @@ impl Consensus {
                 ..
             } = self.inner.as_ref();
             let limit = 2 * timing.election_max;
-            let mut status = self.status();
+            let mut status = self.watch_status();
             if !status.borrow().is_leader {
                 return true;
             }
@@ -491,7 +493,7 @@ impl Inner {
         append: openraft::raft::AppendEntriesRequest<Types>,
         leads_quorum: bool,
     ) -> Result<RaftResponse, RaftResponse> {
-        let committed = crate::status::index(append.leader_commit.as_ref());
+        let committed = crate::status::index_or_zero(append.leader_commit.as_ref());
         let response = self.raft.append_entries(append).await.map_err(refused)?;
         let is_from_leader = !matches!(
             response,
@@ -510,18 +512,18 @@ impl Inner {
     ) -> Result<RaftResponse, String> {
         let file = self
             .snapshot_actor
-            .finish(seal)
+            .finish_transfer(seal)
             .await
             .map_err(|e| e.to_string())?;
-        let snapshot = to_openraft(file).map_err(|error| error.to_string())?;
+        let snapshot = to_openraft_snapshot(file).map_err(|error| error.to_string())?;
         let installed = self.raft.install_full_snapshot(vote, snapshot).await;
         installed
             .map(RaftResponse::SnapshotInstalled)
             .map_err(|error| error.to_string())
     }
 
-    /// Like [`Inner::best_successor`], but waits briefly, because right after a membership change the leader
-    /// has not heard from any node yet.
+    /// Like [`Inner::best_successor`], but waits briefly for a candidate. Right after a membership change,
+    /// the leader has not heard from any node yet.
     async fn wait_for_successor(&self, nodes: &BTreeSet<NodeId>) -> Option<NodeId> {
         if nodes.iter().all(|node| *node == self.me) {
             return None;
@@ -537,7 +539,8 @@ impl Inner {
         timeout(self.clock.as_ref(), self.timing.election_max, found).await
     }
 
-    /// Returns the node in `nodes` with the most up-to-date log, among those that responded recently.
+    /// Returns the node in `nodes` that has the most up-to-date log. Only nodes that responded recently are
+    /// considered.
     fn best_successor(&self, nodes: &BTreeSet<NodeId>) -> Option<NodeId> {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let replication = metrics.replication.as_ref()?;
@@ -563,7 +566,7 @@ fn stopped(error: impl ToString) -> ConsensusError {
     }
 }
 
-pub fn change_error(error: RaftError<Types, ClientWriteError<Types>>) -> ConsensusError {
+pub fn to_consensus_error(error: RaftError<Types, ClientWriteError<Types>>) -> ConsensusError {
     match error {
         RaftError::APIError(
             ClientWriteError::ForwardToLeader(forward)
@@ -584,7 +587,8 @@ fn open_log(
     snapshots: &Snapshots,
 ) -> Result<LogStore, ConsensusError> {
     let lost = |reason: String| {
-        // Record the loss, because on the next start the log would look like a new one.
+        // Record the loss in a marker file. Otherwise, the next start would mistake the lost log for a new
+        // one.
         disk.write(LOST_FILE, reason.as_bytes())
             .map_err(StorageError::from)?;
         Err(ConsensusError::LogLost { reason })
@@ -597,23 +601,24 @@ fn open_log(
     if let Some(quarantined) = quarantined {
         return lost(quarantined.to_string());
     }
-    let has_applied = state.writer.private(APPLIED)?.is_some();
+    let has_applied = state.writer.read_private(APPLIED_KEY)?.is_some();
     if log.is_pristine() && has_applied {
         return lost("raft.db is empty".to_owned());
     }
-    if log.is_purged() && !has_applied && snapshots.current().is_none() {
+    if log.has_purged_entries() && !has_applied && snapshots.current().is_none() {
         return Err(ConsensusError::StateLost);
     }
     // After a failed fsync, the log may be missing entries that were already applied. openraft then purges
-    // the log up to the applied index. That leaves the state as the only record of those entries, so it must
-    // survive a power failure.
+    // the log up to the applied index. The state database becomes the only record of those entries, so it
+    // must be made durable first.
     if state.writer.applied_index()? > log.last_index() {
         state.writer.make_durable()?;
     }
     Ok(log)
 }
 
-/// Transfers leadership away while the disk rejects writes, because this node could commit little or nothing.
+/// Transfers leadership to another node while this node's disk rejects writes. A leader that cannot write can
+/// commit little or nothing.
 async fn step_down_while_disk_is_full(node: Weak<Inner>, mut waiting: watch::Receiver<usize>) {
     while waiting.wait_for(|writes| *writes > 0).await.is_ok() {
         let Some(inner) = node.upgrade() else { return };

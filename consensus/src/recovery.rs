@@ -1,8 +1,8 @@
 //! Recovers a group that has permanently lost its majority, by continuing with a single node.
 //!
-//! The node's entire log is kept, and entries that the old group may or may not have committed become
-//! committed. The log continues at the next index, so no index or node id is reused. The old and new groups
-//! have different names, which keeps them from talking to each other.
+//! The node's entire log is kept. Every entry in it becomes committed, whether or not the old group had
+//! committed it. The log continues at the next index, so no index or node id is reused. The old and new
+//! groups have different names, which keeps them from talking to each other.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,14 +15,14 @@ use storage::StateDb;
 
 use crate::codec::decode;
 use crate::log_store::LogStore;
-use crate::snapshots::MEMBERSHIP;
+use crate::snapshots::MEMBERSHIP_KEY;
 use crate::types::{LogEntry, LogId, StoredMembership, Types, Vote};
 use crate::{ConsensusError, Member, NodeId};
 
 /// Returns the voters as of the last entry this lane applied. The set is empty if the lane has never been in
 /// a group.
-pub fn voters(state: &StateDb) -> Result<BTreeSet<NodeId>, ConsensusError> {
-    let Some(bytes) = state.writer.private(MEMBERSHIP)? else {
+pub fn read_voters(state: &StateDb) -> Result<BTreeSet<NodeId>, ConsensusError> {
+    let Some(bytes) = state.writer.read_private(MEMBERSHIP_KEY)? else {
         return Ok(BTreeSet::new());
     };
     let membership: StoredMembership =

@@ -1,7 +1,8 @@
-//! The runtime for openraft. It uses tokio's timers and channels, and the providers' tasks and randomness.
+//! The runtime for openraft. Timers and channels come from tokio, while task spawning and randomness come
+//! from the `providers` crate.
 //!
-//! Invariant: tasks that openraft spawns belong to the lane's process like any other task, and in the
-//! simulator its random numbers (election timeouts) come from the seed.
+//! Invariant: tasks that openraft spawns belong to the lane's process like any other task. In the simulator,
+//! openraft's random election timeouts are derived from the seed.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -10,7 +11,7 @@ use std::time::Duration;
 use openraft::{AsyncRuntime, OptionalSend, TokioRuntime};
 use rand_core::TryRng;
 
-/// openraft's [`AsyncRuntime`], built on tokio and the providers.
+/// openraft's [`AsyncRuntime`], built on tokio and the `providers` crate.
 #[derive(Debug)]
 pub struct LaneRuntime(TokioRuntime);
 

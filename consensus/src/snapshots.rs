@@ -1,4 +1,4 @@
-//! Builds, sends and receives snapshots on a dedicated worker, so that apply is never blocked.
+//! Builds, sends and receives snapshots on a dedicated worker, so that applying entries is never blocked.
 //!
 //! A transfer consists of a seal, which describes the complete snapshot, and chunks of rows. The receiver
 //! reports the last row it has, so an interrupted transfer resumes instead of starting over.
@@ -9,7 +9,7 @@ use openraft::storage::{RaftSnapshotBuilder, Snapshot};
 use providers::SharedDisk;
 use serde::{Deserialize, Serialize};
 use storage::{
-    RowKey, SnapshotFile, SnapshotIncoming, SnapshotRows, SnapshotSeal, Snapshots, StateReader,
+    IncomingSnapshot, RowKey, SnapshotFile, SnapshotRows, SnapshotSeal, Snapshots, StateReader,
     StorageError, WriteRetry,
 };
 use tokio::sync::{mpsc, oneshot};
@@ -20,9 +20,9 @@ use crate::types::{LogId, SnapshotMeta, Types};
 /// The capacity of the worker's queue. Callers wait when it is full.
 const QUEUE_MAX: usize = 64;
 
-/// The keys under which the state stores openraft's metadata: the last applied log id and the membership.
-pub const APPLIED: &str = "applied";
-pub const MEMBERSHIP: &str = "membership";
+/// The keys for openraft's metadata in the state database: the last applied log id and the membership.
+pub const APPLIED_KEY: &str = "applied";
+pub const MEMBERSHIP_KEY: &str = "membership";
 
 type Reply<T> = oneshot::Sender<Result<T, StorageError>>;
 
@@ -31,7 +31,7 @@ type Reply<T> = oneshot::Sender<Result<T, StorageError>>;
 pub struct TransferProgress {
     /// The last row received.
     pub last: Option<RowKey>,
-    /// Whether the receiver already has this snapshot as its current one.
+    /// Whether this snapshot is already the receiver's current snapshot.
     pub complete: bool,
 }
 
@@ -85,12 +85,12 @@ impl SnapshotActor {
         }
     }
 
-    pub fn current(&self) -> Option<SnapshotFile> {
+    pub fn current_snapshot(&self) -> Option<SnapshotFile> {
         self.snapshots.current()
     }
 
     /// Reads the next chunk of `file`, starting after the row `after`.
-    pub async fn chunk(
+    pub async fn read_chunk(
         &self,
         file: SnapshotFile,
         after: Option<RowKey>,
@@ -99,12 +99,15 @@ impl SnapshotActor {
     }
 
     /// Starts or resumes receiving the snapshot that `seal` describes.
-    pub async fn begin(&self, seal: SnapshotSeal) -> Result<TransferProgress, StorageError> {
+    pub async fn begin_transfer(
+        &self,
+        seal: SnapshotSeal,
+    ) -> Result<TransferProgress, StorageError> {
         self.request(|reply| Job::Begin(seal, reply)).await
     }
 
     /// Stores a chunk of rows that follows the row `after`.
-    pub async fn receive(
+    pub async fn receive_chunk(
         &self,
         seal: SnapshotSeal,
         after: Option<RowKey>,
@@ -115,7 +118,7 @@ impl SnapshotActor {
     }
 
     /// Verifies the fully received snapshot, makes it durable and returns it.
-    pub async fn finish(&self, seal: SnapshotSeal) -> Result<SnapshotFile, StorageError> {
+    pub async fn finish_transfer(&self, seal: SnapshotSeal) -> Result<SnapshotFile, StorageError> {
         self.request(|reply| Job::Finish(seal, reply)).await
     }
 
@@ -134,12 +137,13 @@ struct Worker {
     state: StateReader,
     /// The most recently read snapshot, kept open for the next chunk.
     sending: Option<(SnapshotSeal, SnapshotRows)>,
-    receiving: Option<(SnapshotSeal, SnapshotIncoming)>,
+    receiving: Option<(SnapshotSeal, IncomingSnapshot)>,
 }
 
 impl Worker {
     fn run(&mut self, job: Job) {
-        // The caller may be gone. The work is kept in case the request is repeated.
+        // Send errors are ignored because the caller may be gone. The worker keeps its progress in case the
+        // request is repeated.
         match job {
             Job::Build(reply) => drop(reply.send(self.snapshots.build(&self.state))),
             Job::Chunk(file, after, reply) => {
@@ -160,9 +164,9 @@ impl Worker {
     ) -> Result<storage::SnapshotChunk, StorageError> {
         let rows = match self.sending.take() {
             Some((seal, rows)) if seal == file.seal() => rows,
-            _ => file.rows()?,
+            _ => file.open_rows()?,
         };
-        let chunk = rows.chunk(after)?;
+        let chunk = rows.read_chunk(after)?;
         // An empty chunk marks the end, so the file no longer needs to stay open.
         if chunk.last.is_some() {
             self.sending = Some((file.seal(), rows));
@@ -183,9 +187,9 @@ impl Worker {
             .as_ref()
             .is_none_or(|(begun, _)| *begun != seal)
         {
-            // Drop the abandoned transfer first to free its slot.
+            // Drop the abandoned transfer first, so that the new transfer can reuse its snapshot file.
             self.receiving = None;
-            self.receiving = Some((seal, self.snapshots.receive()?));
+            self.receiving = Some((seal, self.snapshots.start_receiving()?));
         }
         Ok(self.progress())
     }
@@ -235,22 +239,24 @@ impl Worker {
 
 /// Reads openraft's snapshot metadata from the snapshot file.
 pub fn read_meta(file: &SnapshotFile) -> io::Result<SnapshotMeta> {
-    let private = |name| file.private(name).map_err(io::Error::other);
-    let applied: Option<LogId> = private(APPLIED)?.map(|bytes| decode(&bytes)).transpose()?;
+    let private = |name| file.read_private(name).map_err(io::Error::other);
+    let applied: Option<LogId> = private(APPLIED_KEY)?
+        .map(|bytes| decode(&bytes))
+        .transpose()?;
     Ok(SnapshotMeta {
         last_log_id: failpoints::instead(
             "snapshot-lacks-its-last-entries",
             applied.map(|id| LogId::new(*id.committed_leader_id(), id.index() + 2)),
             applied,
         ),
-        last_membership: private(MEMBERSHIP)?
+        last_membership: private(MEMBERSHIP_KEY)?
             .map(|bytes| decode(&bytes))
             .transpose()?
             .unwrap_or_default(),
     })
 }
 
-pub fn to_openraft(
+pub fn to_openraft_snapshot(
     file: SnapshotFile,
 ) -> io::Result<openraft::type_config::alias::SnapshotOf<Types, SnapshotFile>> {
     Ok(Snapshot {
@@ -268,7 +274,7 @@ impl RaftSnapshotBuilder<Types> for SnapshotActor {
         loop {
             match self.request(Job::Build).await {
                 Err(error) if self.free_space.wait_to_retry(&error).await => {}
-                built => return to_openraft(built.map_err(io::Error::other)?),
+                built => return to_openraft_snapshot(built.map_err(io::Error::other)?),
             }
         }
     }

@@ -1,8 +1,8 @@
 //! openraft's state machine. A worker owns the state and passes committed entries to the applier, one batch
 //! per transaction.
 //!
-//! Invariant: the last applied log id, the membership and the rows an entry wrote are committed in the same
-//! transaction. Responses are sent only after that transaction commits.
+//! Invariant: the rows that an entry writes are committed in the same transaction as the last applied log id
+//! and the membership. Responses are sent only after that transaction commits.
 
 use std::io;
 
@@ -15,7 +15,7 @@ use storage::{SnapshotFile, Snapshots, StateTransaction, StateWriter, StorageErr
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::codec::{decode, encode};
-use crate::snapshots::{APPLIED, MEMBERSHIP, SnapshotActor, to_openraft};
+use crate::snapshots::{APPLIED_KEY, MEMBERSHIP_KEY, SnapshotActor, to_openraft_snapshot};
 use crate::types::{ApplyResult, LogEntry, LogId, SnapshotMeta, StoredMembership, Types};
 
 /// The maximum number of entries applied in one transaction.
@@ -121,9 +121,11 @@ impl Worker {
     }
 
     fn state(&self) -> io::Result<(Option<LogId>, StoredMembership)> {
-        let private = |name| self.writer.private(name).map_err(io::Error::other);
-        let applied = private(APPLIED)?.map(|bytes| decode(&bytes)).transpose()?;
-        let membership = private(MEMBERSHIP)?
+        let private = |name| self.writer.read_private(name).map_err(io::Error::other);
+        let applied = private(APPLIED_KEY)?
+            .map(|bytes| decode(&bytes))
+            .transpose()?;
+        let membership = private(MEMBERSHIP_KEY)?
             .map(|bytes| decode(&bytes))
             .transpose()?
             .unwrap_or_default();
@@ -163,7 +165,7 @@ impl Worker {
             if let Some((last, _)) = batch.last()
                 && !failpoints::is("applied-index-not-persisted")
             {
-                state.set_private(APPLIED, &encode(&last.log_id))?;
+                state.set_private(APPLIED_KEY, &encode(&last.log_id))?;
                 state.set_applied_index(last.log_id.index())?;
             }
             Ok(answers)
@@ -172,8 +174,8 @@ impl Worker {
 
     async fn install(&mut self, file: &SnapshotFile) -> io::Result<()> {
         loop {
-            // Adopt the snapshot first, so that after a crash between the two steps the next start installs
-            // it again.
+            // Make the snapshot current before replacing the state. If the lane crashes between the two
+            // steps, the next start installs the snapshot again.
             let adopted = self.snapshots.adopt(file);
             match adopted.and_then(|()| self.writer.replace_with(file)) {
                 Err(error) if self.free_space.wait_to_retry(&error).await => {}
@@ -196,7 +198,7 @@ fn apply(
         EntryPayload::Normal(payload) => applier.apply(state, entry.log_id.index(), &payload.0)?,
         EntryPayload::Membership(membership) => {
             let stored = OpenraftStoredMembership::new(Some(entry.log_id), membership.clone());
-            state.set_private(MEMBERSHIP, &encode(&stored))?;
+            state.set_private(MEMBERSHIP_KEY, &encode(&stored))?;
             Vec::new()
         }
     };
@@ -239,6 +241,9 @@ impl RaftStateMachine<Types> for StateMachine {
         &mut self,
     ) -> Result<Option<openraft::type_config::alias::SnapshotOf<Types, SnapshotFile>>, io::Error>
     {
-        self.snapshot_actor.current().map(to_openraft).transpose()
+        self.snapshot_actor
+            .current_snapshot()
+            .map(to_openraft_snapshot)
+            .transpose()
     }
 }

@@ -15,15 +15,14 @@ use crate::liveness::Liveness;
 use crate::types::{LogId, StoredMembership, Types};
 use crate::{Member, NodeId, Timing};
 
-/// How often the status is recomputed when nothing happens, so that timeouts are noticed.
+/// How often the status is recomputed while the metrics are unchanged, so that timeouts are noticed.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The group as this node sees it. An index is 0 until there is an entry for it to refer to.
+/// The Raft group as this node sees it. A log index field is 0 if there is no such entry yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RaftStatus {
     pub me: NodeId,
     pub term: u64,
-    /// The current leader, if known.
     pub leader: Option<Member>,
     pub is_leader: bool,
     /// The last index applied to this lane's state.
@@ -48,20 +47,20 @@ pub struct RaftStatus {
     pub failed: Option<String>,
 }
 
-/// openraft's metrics channels. `all` is updated about 40 times per second, usually with no change. `group`
-/// and `log` are updated only when they change, which is rare on a follower.
+/// openraft's metrics channels. `all` is updated about 40 times per second, even if nothing has changed.
+/// `group` and `log` are updated only when their values change, which is rare on a follower.
 pub struct Metrics {
     pub all: WatchReceiverOf<Types, RaftMetrics<Types>>,
     pub group: WatchReceiverOf<Types, RaftServerMetrics<Types>>,
     pub log: WatchReceiverOf<Types, RaftDataMetrics<Types>>,
 }
 
-pub fn index(id: Option<&LogId>) -> u64 {
+pub fn index_or_zero(id: Option<&LogId>) -> u64 {
     id.map_or(0, |id| id.index())
 }
 
-/// The inputs that the status is derived from. They are cached for cheap change detection, because a leader's
-/// metrics change with every heartbeat response.
+/// The inputs from which the status is derived. A leader's metrics change with every heartbeat response, so
+/// these values are cached to detect relevant changes cheaply.
 struct StatusInputs {
     term: u64,
     state: ServerState,
@@ -72,7 +71,6 @@ struct StatusInputs {
     purged: Option<LogId>,
     membership: Arc<StoredMembership>,
     committed_membership: Arc<StoredMembership>,
-    /// Whether this node is the only voter.
     is_only_voter: bool,
 }
 
@@ -117,7 +115,7 @@ impl StatusInputs {
         liveness: &Liveness,
         timing: &Timing,
     ) -> bool {
-        // This is long enough to tolerate one lost heartbeat, but shorter than an election.
+        // This window is long enough to tolerate one lost heartbeat, but shorter than an election.
         let span = timing.election_max + timing.heartbeat;
         let is_leader = self.state == ServerState::Leader;
         let has_heard = || {
@@ -134,13 +132,13 @@ impl StatusInputs {
 
     /// Whether this node trails the leader's commit index. The result can change merely because time passes.
     fn is_behind(&self, liveness: &Liveness) -> bool {
-        let lags = liveness.is_behind(index(self.applied.as_ref()));
+        let lags = liveness.is_behind(index_or_zero(self.applied.as_ref()));
         lags && self.state != ServerState::Leader
     }
 }
 
 /// Builds the status from openraft's metrics and the liveness state.
-fn status_of(
+fn build_status(
     group: &RaftServerMetrics<Types>,
     log: &RaftDataMetrics<Types>,
     liveness: &Liveness,
@@ -161,10 +159,10 @@ fn status_of(
             .current_leader
             .and_then(|leader| members.get(&leader).cloned()),
         is_leader: group.state == ServerState::Leader,
-        applied: index(log.last_applied.as_ref()),
-        committed: index(log.local_committed.as_ref()),
-        last_log: index(log.last_log.as_ref()),
-        purged: index(log.purged.as_ref()),
+        applied: index_or_zero(log.last_applied.as_ref()),
+        committed: index_or_zero(log.local_committed.as_ref()),
+        last_log: index_or_zero(log.last_log.as_ref()),
+        purged: index_or_zero(log.purged.as_ref()),
         learners: members
             .keys()
             .copied()
@@ -181,12 +179,11 @@ fn status_of(
 }
 
 impl Metrics {
-    pub fn status(&self, liveness: &Liveness, timing: &Timing) -> RaftStatus {
+    pub fn current_status(&self, liveness: &Liveness, timing: &Timing) -> RaftStatus {
         let (group, log) = (self.group.borrow_watched(), self.log.borrow_watched());
-        status_of(&group, &log, liveness, timing)
+        build_status(&group, &log, liveness, timing)
     }
 
-    /// Updates the published status.
     fn publish(
         &self,
         source: &mut Option<StatusInputs>,
@@ -209,7 +206,7 @@ impl Metrics {
             return;
         }
         *source = Some(StatusInputs::new(&group, &log));
-        let now = status_of(&group, &log, liveness, timing);
+        let now = build_status(&group, &log, liveness, timing);
         status.send_if_modified(|published| {
             let is_new = *published != now;
             *published = now;
@@ -234,7 +231,6 @@ pub async fn publish_updates(
     mut stop: watch::Receiver<()>,
 ) {
     let mut source = None;
-    // Reuse the timer across iterations.
     let mut tick = clock.sleep(POLL_INTERVAL);
     while metrics.failure().is_none() {
         metrics.publish(&mut source, &liveness, &timing, &status);

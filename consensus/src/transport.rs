@@ -1,4 +1,5 @@
-//! The network interface that consensus needs: a request and its response, with a timeout.
+//! The network interface that consensus needs: sending a request and waiting for the response, with a
+//! timeout.
 
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ pub enum TransportError {
     Refused(String),
 }
 
-/// Delivers requests to [`crate::Consensus::handle`] on other nodes.
+/// Delivers requests to [`crate::Consensus::handle_request`] on other nodes.
 #[async_trait]
 pub trait Transport: Send + Sync + 'static {
     /// Sends a request to `to` on the stream for `class` and returns the response. Votes, heartbeats and

@@ -14,7 +14,8 @@ use consensus::{Consensus, ConsensusConfig, ConsensusError, NodeId, ProposeError
 use in_process::{Node, Store, member};
 use providers::StreamClass;
 
-/// Much longer than any step takes, so it expires only if the expected state is never reached.
+/// The timeout for every wait. It is much longer than any step takes, so it expires only if the expected
+/// state is never reached.
 const DEADLINE: Duration = Duration::from_secs(60);
 
 fn fast_timing(config: &mut ConsensusConfig) {
@@ -33,7 +34,8 @@ fn stable_leader(config: &mut ConsensusConfig) {
     config.timing.propose_timeout = DEADLINE;
 }
 
-/// A configuration in which no election timeout expires, so only a transfer can change the leader.
+/// A configuration in which no election timeout expires, so the leader changes only through a leadership
+/// transfer.
 fn no_elections(config: &mut ConsensusConfig) {
     stable_leader(config);
     config.timing.rpc_timeout = DEADLINE;
@@ -48,13 +50,17 @@ fn frequent_snapshots(config: &mut ConsensusConfig) {
     config.limits.entries_retained = 5;
 }
 
-async fn wait_until(consensus: &Consensus, what: &str, condition: impl Fn(&RaftStatus) -> bool) {
-    let mut status = consensus.status();
+async fn wait_until(
+    consensus: &Consensus,
+    description: &str,
+    condition: impl Fn(&RaftStatus) -> bool,
+) {
+    let mut status = consensus.watch_status();
     let waited = tokio::time::timeout(DEADLINE, status.wait_for(&condition)).await;
     if waited.is_err() {
         panic!(
-            "timed out waiting until {what}; {:#?}",
-            *consensus.status().borrow()
+            "timed out waiting until {description}; {:#?}",
+            *consensus.watch_status().borrow()
         );
     }
     waited.unwrap().unwrap();
@@ -69,7 +75,7 @@ async fn leader(nodes: &[Node]) -> &Node {
     let led = async {
         loop {
             for node in nodes {
-                let status = node.consensus.status().borrow().clone();
+                let status = node.consensus.watch_status().borrow().clone();
                 if status.is_leader && status.has_quorum {
                     return node;
                 }
@@ -81,7 +87,7 @@ async fn leader(nodes: &[Node]) -> &Node {
     found.unwrap_or_else(|_| {
         let statuses = nodes
             .iter()
-            .map(|node| node.consensus.status().borrow().clone());
+            .map(|node| node.consensus.watch_status().borrow().clone());
         panic!("no leader was elected; {:#?}", statuses.collect::<Vec<_>>())
     })
 }
@@ -115,18 +121,19 @@ async fn add(nodes: &[Node], id: NodeId) {
 }
 
 async fn wait_until_applied(node: &Node, index: u64) {
-    let mut applied = node.consensus.applied();
+    let mut applied = node.consensus.watch_applied_index();
     let waited = tokio::time::timeout(DEADLINE, applied.wait_for(|applied| *applied >= index));
     waited.await.expect("never applied").unwrap();
 }
 
-/// Starts a group of nodes 1 to `count`, created by node 1, and waits for the autopilot to choose the voters.
-async fn group(store: &Store, count: u64) -> Vec<Node> {
+/// Starts nodes 1 to `count` and has node 1 create a group for them. Waits for the autopilot to choose the
+/// voters.
+async fn start_group(store: &Store, count: u64) -> Vec<Node> {
     let mut nodes = Vec::new();
     for id in 1..=count {
         nodes.push(store.start(id).await.unwrap());
     }
-    nodes[0].consensus.create(member(1)).await.unwrap();
+    nodes[0].consensus.create_group(member(1)).await.unwrap();
     wait_until(&nodes[0].consensus, "node 1 is the leader", |s| s.is_leader).await;
     for id in 2..=count {
         add(&nodes, id).await;
@@ -157,26 +164,29 @@ fn take(nodes: &mut Vec<Node>, id: NodeId) -> Node {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_lanes_commit_and_a_follower_redirects_to_the_leader() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), stable_leader), 3).await;
+    let nodes = start_group(&Store::new(folder.path(), stable_leader), 3).await;
     let index = commit(&nodes, "milk=129").await;
     for node in &nodes {
         wait_until_applied(node, index).await;
         assert_eq!(node.value("milk").as_deref(), Some("129"));
-        assert_eq!(node.consensus.status().borrow().voters, set(&[1, 2, 3]));
+        assert_eq!(
+            node.consensus.watch_status().borrow().voters,
+            set(&[1, 2, 3])
+        );
     }
     let leads = leader(&nodes).await.id;
     let follower = nodes.iter().find(|node| node.id != leads).unwrap();
     let refused = follower.consensus.propose(b"milk=1".to_vec()).await;
     let leader = Some(member(leads));
     assert_eq!(refused, Err(ProposeError::NotLeader { leader }));
-    let again = nodes[0].consensus.create(member(1)).await;
+    let again = nodes[0].consensus.create_group(member(1)).await;
     assert!(matches!(again, Err(ConsensusError::AlreadyCreated)));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_proposals_each_get_one_response() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), stable_leader), 3).await;
+    let nodes = start_group(&Store::new(folder.path(), stable_leader), 3).await;
     let leader = leader(&nodes).await;
     let proposals = (0..500).map(|i| leader.consensus.propose(format!("{i}={i}").into_bytes()));
     let answers = futures::future::join_all(proposals).await;
@@ -189,7 +199,7 @@ async fn concurrent_proposals_each_get_one_response() {
 async fn a_killed_leader_is_replaced_and_catches_up_after_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), fast_timing);
-    let mut nodes = group(&store, 3).await;
+    let mut nodes = start_group(&store, 3).await;
     let before = commit(&nodes, "milk=129").await;
     let killed = leader(&nodes).await.id;
     take(&mut nodes, killed).kill();
@@ -208,9 +218,9 @@ async fn a_killed_leader_is_replaced_and_catches_up_after_a_restart() {
 async fn committed_entries_survive_a_restart_of_all_nodes() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), fast_timing);
-    let nodes = group(&store, 3).await;
+    let nodes = start_group(&store, 3).await;
     let index = commit(&nodes, "milk=129").await;
-    let term = nodes[0].consensus.status().borrow().term;
+    let term = nodes[0].consensus.watch_status().borrow().term;
     for node in nodes {
         node.consensus.shutdown().await;
         node.kill();
@@ -221,7 +231,7 @@ async fn committed_entries_survive_a_restart_of_all_nodes() {
     }
     let next = commit(&nodes, "bread=249").await;
     assert!(next > index);
-    assert!(leader(&nodes).await.consensus.status().borrow().term > term);
+    assert!(leader(&nodes).await.consensus.watch_status().borrow().term > term);
     for node in &nodes {
         wait_until_applied(node, next).await;
         assert_eq!(node.value("milk").as_deref(), Some("129"));
@@ -232,7 +242,7 @@ async fn committed_entries_survive_a_restart_of_all_nodes() {
 async fn a_partitioned_leader_commits_nothing_and_rejoins_as_a_follower() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), fast_timing);
-    let mut nodes = group(&store, 3).await;
+    let mut nodes = start_group(&store, 3).await;
     let cut = leader(&nodes).await.id;
     store.links.isolate(&[cut]);
     let alone = take(&mut nodes, cut);
@@ -264,10 +274,10 @@ async fn a_partitioned_leader_commits_nothing_and_rejoins_as_a_follower() {
 async fn lagging_and_new_lanes_catch_up_from_a_snapshot() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), frequent_snapshots);
-    let mut nodes = group(&store, 3).await;
+    let mut nodes = start_group(&store, 3).await;
     let away = nodes
         .iter()
-        .find(|node| !node.consensus.status().borrow().is_leader);
+        .find(|node| !node.consensus.watch_status().borrow().is_leader);
     let away = away.unwrap().id;
     take(&mut nodes, away).kill();
     // Each value is large, so that the snapshot takes several chunks.
@@ -300,7 +310,7 @@ async fn lagging_and_new_lanes_catch_up_from_a_snapshot() {
 async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), frequent_snapshots);
-    let mut nodes = group(&store, 1).await;
+    let mut nodes = start_group(&store, 1).await;
     for i in 0..170 {
         commit(&nodes, &format!("{i}=1")).await;
     }
@@ -309,7 +319,7 @@ async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
     node.consensus.shutdown().await;
     node.kill();
     for file in ["store.db", "store.db-wal", "store.db-shm"] {
-        let _ = fs::remove_file(store.folder(1).join(file));
+        let _ = fs::remove_file(store.data_dir(1).join(file));
     }
     let node = store.start(1).await.unwrap();
     wait_until_applied(&node, index).await;
@@ -324,20 +334,20 @@ async fn a_node_that_lost_its_log_refuses_to_start() {
         |folder: &std::path::Path| fs::remove_file(folder.join("raft.db")).unwrap(),
         |folder: &std::path::Path| fs::write(folder.join("raft.db"), [7; 9000]).unwrap(),
         |folder: &std::path::Path| {
-            // As if the file had never been there.
+            // Remove the status file too, so that there is no sign that the log ever existed.
             fs::remove_file(folder.join("raft.db")).unwrap();
             fs::remove_file(folder.join("raft.db.status")).unwrap();
         },
     ] {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::new(folder.path(), fast_timing);
-        let mut nodes = group(&store, 1).await;
+        let mut nodes = start_group(&store, 1).await;
         commit(&nodes, "milk=129").await;
         let node = take(&mut nodes, 1);
         node.consensus.shutdown().await;
         node.kill();
         drop(store.start(1).await.map(Node::kill));
-        damage(&store.folder(1));
+        damage(&store.data_dir(1));
         for _ in 0..2 {
             let refused = store.start(1).await.err().unwrap();
             assert!(
@@ -352,14 +362,19 @@ async fn a_node_that_lost_its_log_refuses_to_start() {
 async fn a_dead_voter_is_replaced_and_a_closed_one_is_not() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), fast_timing);
-    let mut nodes = group(&store, 4).await;
-    let status = leader(&nodes).await.consensus.status().borrow().clone();
+    let mut nodes = start_group(&store, 4).await;
+    let status = leader(&nodes)
+        .await
+        .consensus
+        .watch_status()
+        .borrow()
+        .clone();
     let spare = *status.learners.first().unwrap();
     let leads = leader(&nodes).await.id;
     let mut others = status.voters.iter().copied().filter(|node| *node != leads);
     let (dead, closed) = (others.next().unwrap(), others.next().unwrap());
     for node in &nodes {
-        node.consensus.set_closed(set(&[closed]));
+        node.consensus.set_closed_lanes(set(&[closed]));
     }
     take(&mut nodes, dead).kill();
     let wanted = set(&[leads, closed, spare]);
@@ -374,7 +389,7 @@ async fn a_dead_voter_is_replaced_and_a_closed_one_is_not() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lanes_leave_until_one_is_left() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), fast_timing), 3).await;
+    let nodes = start_group(&Store::new(folder.path(), fast_timing), 3).await;
     let leads = leader(&nodes).await;
     let others: Vec<NodeId> = (1..=3).filter(|node| *node != leads.id).collect();
     leads.consensus.remove_lane(others[0]).await.unwrap();
@@ -388,7 +403,7 @@ async fn lanes_leave_until_one_is_left() {
         status.has_quorum
     })
     .await;
-    // The only voter leaves, so the other lane becomes the voter and the leader.
+    // Remove the only voter. The other lane then becomes both the voter and the leader.
     let itself = leads.consensus.remove_lane(leads.id).await;
     assert!(
         matches!(itself, Ok(()) | Err(ConsensusError::NotLeader { .. })),
@@ -415,7 +430,8 @@ impl XorShift {
     }
 }
 
-/// Starts three lanes led by the first, with the other two about to be promoted.
+/// Starts a group of three lanes. The first is the leader, and the other two are about to be promoted to
+/// voters.
 async fn growing_group(folder: &std::path::Path) -> (Store, Vec<Node>) {
     let store = Store::new(folder, |config| {
         fast_timing(config);
@@ -426,7 +442,7 @@ async fn growing_group(folder: &std::path::Path) -> (Store, Vec<Node>) {
     for id in 1..=3 {
         nodes.push(store.start(id).await.unwrap());
     }
-    nodes[0].consensus.create(member(1)).await.unwrap();
+    nodes[0].consensus.create_group(member(1)).await.unwrap();
     wait_until(&nodes[0].consensus, "node 1 is the leader", |s| s.is_leader).await;
     for id in 2..=3 {
         add(&nodes, id).await;
@@ -434,7 +450,7 @@ async fn growing_group(folder: &std::path::Path) -> (Store, Vec<Node>) {
     (store, nodes)
 }
 
-/// Long enough to span the whole transition from one voter to three.
+/// The maximum time that a group takes to grow from one voter to three, in microseconds.
 const GROWN_WITHIN_US: u64 = 60_000;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -450,11 +466,11 @@ async fn the_group_keeps_its_quorum_when_the_leader_closes_during_a_promotion() 
         tokio::time::sleep(Duration::from_micros(rng.below(GROWN_WITHIN_US))).await;
         let closing = take(&mut nodes, 1);
         closing.consensus.hand_over_leadership().await;
-        let status = closing.consensus.status().borrow().clone();
+        let status = closing.consensus.watch_status().borrow().clone();
         closing.consensus.shutdown().await;
         closing.kill();
-        // The remaining lanes can commit, unless they were not voters yet or the change outlasted the closing
-        // lane's wait.
+        // The remaining lanes must be able to commit, except in two cases: they were not voters yet, or the
+        // closing lane gave up waiting for the voter change.
         if status.voters != set(&[1]) && !status.is_changing {
             commit(&nodes, "milk=135").await;
         }
@@ -495,8 +511,13 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
         fast_timing(config);
         config.timing.dead_after = Duration::from_millis(400);
     });
-    let mut nodes = group(&store, 6).await;
-    let status = leader(&nodes).await.consensus.status().borrow().clone();
+    let mut nodes = start_group(&store, 6).await;
+    let status = leader(&nodes)
+        .await
+        .consensus
+        .watch_status()
+        .borrow()
+        .clone();
     let leads = leader(&nodes).await.id;
     let dead = *status.voters.iter().find(|node| **node != leads).unwrap();
     let learner = *status.learners.first().unwrap();
@@ -519,9 +540,9 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leadership_is_handed_over_before_a_lane_closes() {
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes = group(&Store::new(folder.path(), no_elections), 3).await;
+    let mut nodes = start_group(&Store::new(folder.path(), no_elections), 3).await;
     let closing = take(&mut nodes, 1);
-    let term = closing.consensus.status().borrow().term;
+    let term = closing.consensus.watch_status().borrow().term;
     wait_until(&closing.consensus, "it leads", |status| status.is_leader).await;
     assert!(closing.consensus.hand_over_leadership().await);
     assert!(closing.consensus.hand_over_leadership().await);
@@ -540,21 +561,21 @@ async fn leadership_is_handed_over_before_a_lane_closes() {
     closing.kill();
     commit(&nodes, "milk=129").await;
     let successor = leader(&nodes).await;
-    assert_eq!(successor.consensus.status().borrow().term, term + 1);
+    assert_eq!(successor.consensus.watch_status().borrow().term, term + 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_recovered_node_stays_isolated_from_its_old_group() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), fast_timing);
-    let mut nodes = group(&store, 3).await;
+    let mut nodes = start_group(&store, 3).await;
     let index = commit(&nodes, "milk=129").await;
     for node in &nodes {
         wait_until_applied(node, index).await;
     }
     let terms = nodes
         .iter()
-        .map(|node| node.consensus.status().borrow().term);
+        .map(|node| node.consensus.watch_status().borrow().term);
     let term = terms.max().unwrap();
     take(&mut nodes, 1).kill();
     take(&mut nodes, 2).kill();
@@ -569,11 +590,11 @@ async fn a_recovered_node_stays_isolated_from_its_old_group() {
     let nodes = vec![store.start(3).await.unwrap()];
     let next = commit(&nodes, "milk=135").await;
     assert!(next > index, "no index is used twice");
-    let status = nodes[0].consensus.status().borrow().clone();
+    let status = nodes[0].consensus.watch_status().borrow().clone();
     assert_eq!((status.voters, status.members.len()), (set(&[3]), 1));
     assert!(status.term > term);
     assert_eq!(nodes[0].value("milk").as_deref(), Some("135"));
-    // The other nodes restart and form a quorum, but the two groups ignore each other.
+    // The old group's other nodes restart and form a quorum, but the old and new groups ignore each other.
     let old = vec![store.start(1).await.unwrap(), store.start(2).await.unwrap()];
     commit(&old, "milk=1").await;
     commit(&nodes, "tea=499").await;
@@ -595,13 +616,13 @@ async fn a_recovered_node_stays_isolated_from_its_old_group() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_malformed_request_is_rejected_and_changes_nothing() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), fast_timing), 1).await;
+    let nodes = start_group(&Store::new(folder.path(), fast_timing), 1).await;
     let node = &nodes[0].consensus;
     wait_until(node, "no entries are in flight", |status| {
         status.applied == status.last_log && status.committed == status.last_log
     })
     .await;
-    let before = node.status().borrow().clone();
+    let before = node.watch_status().borrow().clone();
     for request in [
         &b""[..],
         b"\x01",
@@ -610,11 +631,11 @@ async fn a_malformed_request_is_rejected_and_changes_nothing() {
         &[0xff; 4096],
     ] {
         let answer = node
-            .handle(StreamClass::Control, Bytes::copy_from_slice(request))
+            .handle_request(StreamClass::Control, Bytes::copy_from_slice(request))
             .await;
         let text = String::from_utf8_lossy(&answer).into_owned();
         assert!(text.contains("Refused"), "{text}");
     }
-    assert_eq!(*node.status().borrow(), before);
+    assert_eq!(*node.watch_status().borrow(), before);
     commit(&nodes, "milk=129").await;
 }

@@ -1,10 +1,10 @@
 //! Generates Rust code from a Fluent file, so that an unknown message or a wrong set of arguments is a
 //! compile error. Build scripts include this file.
 //!
-//! The message `paper-total = TOTAL` becomes the constant `paper::TOTAL`, and `paper-slip = Slip { $number }`
-//! becomes the struct `paper::Slip { number }`. Each has a `localize` method, and a `note` method for
-//! messages that are stored. An argument that selects a variant, as in `{ $count -> …`, must be a number. Any
-//! other argument must implement `Display`.
+//! The message `printout-total = TOTAL` becomes the constant `printout::TOTAL`, and `printout-slip = Slip {
+//! $number }` becomes the struct `printout::Slip { number }`. Each has a `localize` method, and a `note`
+//! method that converts the message to a form that can be stored. An argument that selects a variant, as in
+//! `{ $count -> …`, must be a number. Any other argument must implement `Display`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -116,7 +116,8 @@ fn write_message(code: &mut String, message: &Message, name: &str) {
          impl<{bounds}> {name}<{types}> {{\n\
          pub fn localize(self, language: ::i18n::Language) -> String {{ TEXTS.format(language, {id:?}, [{values}]) }}\n}}"
     );
-    // A note stores its arguments as strings, so it cannot select on numbers.
+    // A note stores its arguments as strings, so messages that select a variant by number get no `note`
+    // method.
     if message.numbers.is_empty() {
         let _ = writeln!(
             code,

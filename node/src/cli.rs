@@ -129,7 +129,7 @@ pub fn run() -> ExitCode {
         .command
         .unwrap_or_else(|| Command::Demo(DemoArgs::default()));
     let json = cli.json;
-    let done = match command {
+    let result = match command {
         Command::Demo(args) => commands::demo::run(&args, json),
         Command::Store { command } => commands::store::run(command),
         Command::Invite { dir, auth } => commands::invite::run(&dir, &auth),
@@ -155,18 +155,18 @@ pub fn run() -> ExitCode {
         Command::Promotions { command } => commands::promotions::run(&command),
         Command::Schema { file } => Ok(commands::schema::run(file)),
     };
-    finish(done, json)
+    print_result(result, json)
 }
 
 /// Prints a command's report or error, and returns the exit code.
-pub fn finish(done: anyhow::Result<Report>, json: bool) -> ExitCode {
-    let report = done.unwrap_or_else(|error| failure(&error));
+pub fn print_result(result: anyhow::Result<Report>, json: bool) -> ExitCode {
+    let report = result.unwrap_or_else(|error| error_report(&error));
     print(&report, json);
     ExitCode::from(report.exit as u8)
 }
 
 /// Converts an error and its causes into a one-line report.
-fn failure(error: &anyhow::Error) -> Report {
+fn error_report(error: &anyhow::Error) -> Report {
     let message = format!("{error:#}");
     let exit = match error.downcast_ref::<ClientError>() {
         Some(ClientError::Import(_)) | None => Exit::Failed,

@@ -9,7 +9,7 @@ mod report;
 
 use mimalloc::MiMalloc;
 
-pub use cli::finish;
+pub use cli::print_result;
 pub use commands::join::{JoinArgs, join_store};
 pub use commands::lane::{LaneArgs, WindowServer};
 pub use commands::promotions::{items as read_items, read as read_file};
@@ -19,21 +19,21 @@ pub use commands::window::{WindowArgs, show as show_window};
 pub use production::{LaneOptions, NetworkOptions, start_lane, wait_until_released};
 pub use report::Report;
 
-/// With the system allocator, allocation took a fifth of the time to price a basket against a thousand
-/// promotions.
+/// Uses mimalloc for speed. When pricing a basket against a thousand promotions, the system allocator
+/// accounted for a fifth of the run time.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 
-/// Runs the `lanemesh` command that this process's arguments name.
+/// Parses this process's arguments and runs the `lanemesh` command.
 pub fn run() -> std::process::ExitCode {
-    create_private_files();
+    set_private_umask();
     cli::run()
 }
 
-/// Sets the umask so that directories get mode 0700 and files 0600. This also covers files created by
-/// libraries, such as databases, logs and exports.
+/// Sets the umask so that new directories get mode 0700 and new files get mode 0600. This also applies to
+/// databases, logs, exports and any other files that libraries create.
 #[allow(unsafe_code)]
-pub fn create_private_files() {
+pub fn set_private_umask() {
     // SAFETY: `umask` only sets a per-process value and cannot fail.
     unsafe { libc::umask(0o077) };
 }

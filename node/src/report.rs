@@ -10,7 +10,7 @@ pub struct Report {
 }
 
 impl Report {
-    pub fn done(text: impl Into<String>, json: Value) -> Report {
+    pub fn success(text: impl Into<String>, json: Value) -> Report {
         Report {
             text: text.into(),
             json,
@@ -18,7 +18,7 @@ impl Report {
         }
     }
 
-    /// Creates the report of a check, which exits with a failure unless `passed` is true.
+    /// Creates a report for a check. The exit code indicates failure unless `passed` is true.
     pub fn from_check(passed: bool, text: String, json: Value) -> Report {
         let exit = if passed { Exit::Done } else { Exit::Failed };
         Report { text, json, exit }

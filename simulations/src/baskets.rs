@@ -18,14 +18,16 @@ use crate::scenario::CountRange;
 /// The maximum quantity on a line. Larger real quantities (fuel, coins) are capped at this value.
 const QUANTITY_MAX: u32 = 24;
 
-/// The line quantities of every basket, shortest basket first.
+/// A list of baskets, shortest first. Each basket is a list of the quantities on its lines.
 type Shapes = Vec<Vec<u32>>;
 
 /// The path of the baskets file and the shapes read from it.
 static FILE: OnceLock<(String, Shapes)> = OnceLock::new();
 
-/// Makes every simulation in this process take its basket shapes from a CSV or gzip file, in the format that
-/// the demo's robots use. Fails if the file is unreadable or invalid.
+/// Loads the basket shapes for every simulation in this process.
+///
+/// The file is CSV, optionally gzipped, in the format that the demo's robots use. Fails if the file is
+/// unreadable or invalid.
 pub fn load_shapes(path: &Path) -> anyhow::Result<()> {
     let name = path.display().to_string();
     let bytes = std::fs::read(path).with_context(|| format!("cannot read {name}"))?;
@@ -40,7 +42,7 @@ fn shapes(bytes: &[u8]) -> anyhow::Result<Shapes> {
         anyhow!(first.unwrap_or_default())
     })?;
     let shapes = file.baskets.iter().map(|basket| {
-        let pieces = basket.lines.iter().filter_map(|line| line.pieces());
+        let pieces = basket.lines.iter().filter_map(|line| line.piece_count());
         pieces.map(|pieces| pieces.min(QUANTITY_MAX)).collect()
     });
     let mut shapes: Shapes = shapes
@@ -52,18 +54,20 @@ fn shapes(bytes: &[u8]) -> anyhow::Result<Shapes> {
 }
 
 /// Returns the path of the baskets file, or `None` if shapes are random.
-pub fn file() -> Option<&'static str> {
+pub fn loaded_file_path() -> Option<&'static str> {
     FILE.get().map(|(name, _)| name.as_str())
 }
 
 /// Returns the `--baskets` argument for the replay command, or an empty string if there is no file.
 pub fn replay_argument() -> String {
-    file().map_or_else(String::new, |name| format!(" --baskets {name}"))
+    loaded_file_path().map_or_else(String::new, |name| format!(" --baskets {name}"))
 }
 
-/// Returns the quantity of each line in the next basket, or `None` for lines that do not come from a real
-/// basket. Only real baskets whose line count is within `lines` are used.
-pub fn next(rng: &mut SimRng, lines: CountRange) -> Vec<Option<u32>> {
+/// Returns the quantity on each line of the next basket.
+///
+/// This picks a real basket whose line count is within `lines`. If there is none, the line count is random
+/// and every quantity is `None`.
+pub fn next_quantities(rng: &mut SimRng, lines: CountRange) -> Vec<Option<u32>> {
     let real = FILE.get().map(|(_, shapes)| shapes_in_range(shapes, lines));
     match real.filter(|shapes| !shapes.is_empty()) {
         Some(shapes) => rng.pick(shapes).iter().copied().map(Some).collect(),
@@ -72,9 +76,12 @@ pub fn next(rng: &mut SimRng, lines: CountRange) -> Vec<Option<u32>> {
 }
 
 /// Returns the shapes whose line count is within the given range.
-fn shapes_in_range(shapes: &[Vec<u32>], CountRange(fewest, most): CountRange) -> &[Vec<u32>] {
-    let from = shapes.partition_point(|shape| (shape.len() as u64) < fewest);
-    let to = shapes.partition_point(|shape| shape.len() as u64 <= most);
+fn shapes_in_range(
+    shapes: &[Vec<u32>],
+    CountRange(min_lines, max_lines): CountRange,
+) -> &[Vec<u32>] {
+    let from = shapes.partition_point(|shape| (shape.len() as u64) < min_lines);
+    let to = shapes.partition_point(|shape| shape.len() as u64 <= max_lines);
     shapes.get(from..to).unwrap_or_default()
 }
 
@@ -111,7 +118,7 @@ mod tests {
 
     #[test]
     fn shapes_are_random_without_a_file() {
-        let basket = next(&mut SimRng::new(1), CountRange(3, 3));
+        let basket = next_quantities(&mut SimRng::new(1), CountRange(3, 3));
         assert_eq!(basket, [None; 3]);
         assert_eq!(replay_argument(), "");
         assert!(shapes(b"no baskets").is_err());

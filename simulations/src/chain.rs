@@ -1,5 +1,5 @@
-//! Two stores with one head office, in which every lane keeps trying to spend the same gift card and the same
-//! points.
+//! Simulates two stores that share a head office. Every lane keeps trying to spend the same gift card and the
+//! same points.
 //!
 //! The run is checked using receipts only. Spending must never exceed the balance, and the whole balance must
 //! be spendable in the end.
@@ -17,9 +17,9 @@ use model::{
     Tender, TenderCommand,
 };
 use tokio::time::{Instant, sleep};
-use wire::{HqPublish, HqRecord};
+use wire::{HqPublishRequest, HqRecord};
 
-use crate::checks::{Check, unsettled};
+use crate::checks::{Check, unsettled_reason};
 use crate::fixtures;
 use crate::random::SimRng;
 use crate::store::{LaneSlot, Store};
@@ -32,7 +32,7 @@ const POINTS: i64 = 170;
 /// The time between customers at a lane, in milliseconds.
 const PAUSE_MS: (u64, u64) = (500, 12_000);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Longer than a store takes to notice that head office is back.
+/// A wait that is long enough for a store to notice that head office is reachable again.
 const QUIET_PERIOD: Duration = Duration::from_secs(35);
 const CASH: Command = Command::Tender(TenderCommand::TenderCash { amount: None });
 
@@ -58,19 +58,19 @@ fn customer() -> Command {
 impl TwoStores {
     /// Opens a second store with two lanes, then buys the gift card and earns the points in the first store.
     pub async fn open(first: Arc<Store>) -> anyhow::Result<TwoStores> {
-        let second = first.second();
-        let founder = second.create().await?;
+        let second = first.create_second_store();
+        let founder = second.create_first_lane().await?;
         let process = founder
             .process()
             .context("the second store is not running")?;
         second
-            .join(&(founder, process))
+            .join_new_lane(&(founder, process))
             .await
             .context("a lane could not join the second store")?;
-        let records = Vec::from_iter(HqRecord::of(&Record::Customer(Customer::new(
+        let records = Vec::from_iter(HqRecord::from_record(&Record::Customer(Customer::new(
             CUSTOMER.into(),
         ))));
-        first.office.publish(HqPublish {
+        first.office.publish(HqPublishRequest {
             author: "head office".to_owned(),
             stores: None,
             records,
@@ -96,24 +96,28 @@ impl TwoStores {
     }
 
     async fn wait_until_settled(&self) {
-        while self.stores.iter().any(|store| unsettled(store).is_some()) {
+        while self
+            .stores
+            .iter()
+            .any(|store| unsettled_reason(store).is_some())
+        {
             sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Runs the commands at a lane and records any receipts. Anything that the lane refuses or loses is paid
+    /// Runs the commands at a lane and records any receipts. If a tender is refused or lost, the sale is paid
     /// in cash.
     async fn serve(&self, slot: &LaneSlot, commands: &[Command]) {
         let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: fixtures::MANAGER.into(),
+            employee: fixtures::MANAGER_ID.into(),
             pin: Pin(fixtures::PIN.to_owned()),
         });
         let Some(process) = slot.process() else {
             return;
         };
-        // The first payment completes any sale left open by an earlier process.
+        // Send a cash payment first, to complete any sale that an earlier process left open.
         for command in [&sign_in, &CASH].into_iter().chain(commands) {
-            let printed = match process.command(command.clone()).await {
+            let printed = match process.execute_command(command.clone()).await {
                 Some(Ok(done)) => done.events.into_iter().find_map(|event| match event {
                     model::Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
                     _ => None,
@@ -129,7 +133,7 @@ impl TwoStores {
         }
     }
 
-    /// Makes a sale that is too small to earn a point and pays for it with `with`.
+    /// Makes a sale that is too small to earn a point, and pays with the given method.
     async fn spend(&self, slot: &LaneSlot, with: PaymentMethod) {
         let tender = Command::Tender(TenderCommand::Tender { with, amount: None });
         self.serve(slot, &[scan("BANANAS", "0.5"), customer(), tender, CASH])
@@ -145,7 +149,7 @@ impl TwoStores {
         ]
     }
 
-    pub async fn sell(&self, rng: &SimRng, until: Instant) {
+    pub async fn sell_until(&self, rng: &SimRng, until: Instant) {
         let slots = Vec::from_iter(self.stores.iter().flat_map(|store| store.slots()));
         let lanes = slots.iter().map(|slot| async move {
             let mut rng = rng.fork(&format!("customers of {}", slot.name));
@@ -167,7 +171,7 @@ impl TwoStores {
             .sum()
     }
 
-    /// Returns the points and the gift card cents spent so far.
+    /// Returns the points spent so far, and the amount spent from the gift card in cents.
     fn spent(&self) -> (i64, i64) {
         let by =
             |units: fn(&Tender) -> i64| self.sum(|receipt| receipt.tenders.iter().map(units).sum());
@@ -191,14 +195,14 @@ impl TwoStores {
     }
 
     /// Spends the remaining balances in the second store after all faults have ended, then checks the totals.
-    pub async fn finish(&self) {
+    pub async fn drain_and_check(&self) {
         let [first, second] = &self.stores;
         for slot in self.stores.iter().flat_map(|store| store.slots()) {
             self.serve(&slot, &[]).await;
         }
         self.wait_until_settled().await;
         sleep(QUIET_PERIOD).await;
-        first.timeline.note(
+        first.timeline.record_event(
             "customer",
             format!("has spent {:?} in points and cents", self.spent()),
         );
@@ -209,21 +213,23 @@ impl TwoStores {
                 self.spend(&second.slots()[0], with).await;
             }
         }
-        first.count(|counts| counts.sales_in_chain = self.sum(|_| 1) as u64);
+        first.update_counters(|counts| counts.sales_in_chain = self.sum(|_| 1) as u64);
         let (points, minor) = self.spent();
         let message =
             format!("{points} of {POINTS} points and {minor} of {CARD_MINOR} cents were spent");
         if points > POINTS || minor > CARD_MINOR {
             first
                 .timeline
-                .violation(Check::NeverOverspent, "customer", message);
+                .record_violation(Check::NeverOverspent, "customer", message);
         } else if points < POINTS || minor < CARD_MINOR {
-            first.timeline.violation(Check::Credit, "customer", message);
+            first
+                .timeline
+                .record_violation(Check::Credit, "customer", message);
         }
-        for (slot, process) in self.stores.iter().flat_map(|store| store.running()) {
+        for (slot, process) in self.stores.iter().flat_map(|store| store.running_lanes()) {
             let exceptions = process
                 .lane
-                .read(|tables| StoreView::new(tables).exception_list())
+                .read_committed(|tables| StoreView::new(tables).exception_list())
                 .unwrap_or_default();
             // A lane that recovered must have resolved its stranded sales and reservations.
             let is_stranded = |kind| {
@@ -236,7 +242,7 @@ impl TwoStores {
                 .iter()
                 .filter(|one| !is_stranded(one.kind) || one.settled.is_none())
             {
-                first.timeline.violation(
+                first.timeline.record_violation(
                     Check::NoFalseExceptions,
                     &slot.name,
                     wrong.message.to_string(),
@@ -247,7 +253,7 @@ impl TwoStores {
 
     pub async fn close(&self) {
         for slot in self.stores[1].slots() {
-            self.stores[1].close(&slot).await;
+            self.stores[1].close_lane(&slot).await;
         }
     }
 }

@@ -14,7 +14,7 @@ use providers::Clock;
 use tokio::time::Instant;
 
 /// The true wall-clock time at which every simulation starts: 2026-11-27 09:00 UTC.
-pub const START_MS: u64 = 1_795_770_000_000;
+pub const START_UNIX_MS: u64 = 1_795_770_000_000;
 
 pub struct SimClock {
     started_at: Instant,
@@ -31,13 +31,13 @@ pub struct SimClock {
 struct Wall {
     /// The offset from true time at `since`, in milliseconds.
     offset_ms: i64,
-    /// The drift since then, in parts per million.
+    /// The drift from `since` onward, in parts per million.
     drift_ppm: i64,
     since: Instant,
 }
 
 impl Wall {
-    fn off_ms(&self) -> i64 {
+    fn current_offset_ms(&self) -> i64 {
         let elapsed_ms = i64::try_from(self.since.elapsed().as_millis()).unwrap_or(i64::MAX);
         let drifted_ms = elapsed_ms.saturating_mul(self.drift_ppm) / 1_000_000;
         self.offset_ms.saturating_add(drifted_ms)
@@ -70,23 +70,23 @@ impl SimClock {
     }
 
     /// Sets the wall clock forward or back.
-    pub fn jump(&self, by_ms: i64) {
+    pub fn jump_by_ms(&self, by_ms: i64) {
         let mut wall = self.wall();
         wall.offset_ms = wall.offset_ms.saturating_add(by_ms);
         self.jumps.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Returns how many times the wall clock has jumped.
-    pub fn jumps(&self) -> u64 {
+    pub fn jump_count(&self) -> u64 {
         self.jumps.load(Ordering::Relaxed)
     }
 
     /// Sets the wall clock's drift in parts per million and returns the previous value.
-    pub fn set_drift(&self, ppm: i64) -> i64 {
+    pub fn set_drift_ppm(&self, ppm: i64) -> i64 {
         let mut wall = self.wall();
         let before = wall.drift_ppm;
         *wall = Wall {
-            offset_ms: wall.off_ms(),
+            offset_ms: wall.current_offset_ms(),
             drift_ppm: ppm,
             since: Instant::now(),
         };
@@ -104,10 +104,10 @@ impl SimClock {
 impl Clock for SimClock {
     fn wall_ms(&self) -> u64 {
         let true_ms = i64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(i64::MAX);
-        START_MS.saturating_add_signed(true_ms.saturating_add(self.wall().off_ms()))
+        START_UNIX_MS.saturating_add_signed(true_ms.saturating_add(self.wall().current_offset_ms()))
     }
 
-    fn monotonic(&self) -> Duration {
+    fn monotonic_time(&self) -> Duration {
         let suspended = Duration::from_micros(self.suspended_us.load(Ordering::Relaxed));
         (self.initial_uptime + self.started_at.elapsed()).saturating_sub(suspended)
     }
@@ -136,25 +136,25 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn offset_and_drift_affect_only_the_wall_clock() {
         let clock = SimClock::new(Instant::now(), -1_000, 500, Duration::from_secs(9));
-        assert_eq!(clock.wall_ms(), START_MS - 1_000);
+        assert_eq!(clock.wall_ms(), START_UNIX_MS - 1_000);
         clock.sleep(Duration::from_secs(100)).await;
-        assert_eq!(clock.wall_ms(), START_MS - 1_000 + 100_050);
-        clock.jump(-3_600_000);
-        assert_eq!(clock.wall_ms(), START_MS - 3_601_000 + 100_050);
-        assert_eq!(clock.monotonic(), Duration::from_secs(109));
+        assert_eq!(clock.wall_ms(), START_UNIX_MS - 1_000 + 100_050);
+        clock.jump_by_ms(-3_600_000);
+        assert_eq!(clock.wall_ms(), START_UNIX_MS - 3_601_000 + 100_050);
+        assert_eq!(clock.monotonic_time(), Duration::from_secs(109));
     }
 
     #[tokio::test(start_paused = true)]
     async fn changing_the_drift_does_not_make_the_clock_jump() {
         let clock = SimClock::new(Instant::now(), 0, 0, Duration::ZERO);
         clock.sleep(Duration::from_secs(10)).await;
-        assert_eq!(clock.set_drift(10_000), 0);
-        assert_eq!(clock.wall_ms(), START_MS + 10_000);
+        assert_eq!(clock.set_drift_ppm(10_000), 0);
+        assert_eq!(clock.wall_ms(), START_UNIX_MS + 10_000);
         clock.sleep(Duration::from_secs(10)).await;
-        assert_eq!(clock.wall_ms(), START_MS + 20_100);
-        assert_eq!(clock.set_drift(0), 10_000);
+        assert_eq!(clock.wall_ms(), START_UNIX_MS + 20_100);
+        assert_eq!(clock.set_drift_ppm(0), 10_000);
         clock.sleep(Duration::from_secs(10)).await;
-        assert_eq!(clock.wall_ms(), START_MS + 30_100);
+        assert_eq!(clock.wall_ms(), START_UNIX_MS + 30_100);
     }
 
     #[tokio::test(start_paused = true)]
@@ -164,9 +164,9 @@ mod tests {
         let slept = clock.sleep(Duration::from_secs(5));
         tokio::time::sleep(Duration::from_secs(60)).await;
         clock.record_suspend(Duration::from_secs(58));
-        assert_eq!(clock.monotonic(), Duration::from_secs(3));
+        assert_eq!(clock.monotonic_time(), Duration::from_secs(3));
         slept.await;
         assert_eq!(started_at.elapsed(), Duration::from_secs(63));
-        assert_eq!(clock.wall_ms(), START_MS + 63_000);
+        assert_eq!(clock.wall_ms(), START_UNIX_MS + 63_000);
     }
 }

@@ -1,11 +1,12 @@
 //! Tracks what customers carry between lanes: suspend tickets, items with their receipts, gift cards and
-//! store credit. Some customers present the same one at two lanes at once.
+//! store credit. Some customers present the same ticket, receipt or card at two lanes at once.
 //!
 //! Every claim that a lane acknowledged is recorded with its journal position, so that a later claim can be
-//! checked against what its lane knew. Two lanes that had not replicated each other's claims may both grant
-//! one. The ledger must then raise an exception, which `checks` verifies. Every refusal must be justified by
-//! a claim that was granted earlier or is still in flight. A refused or abandoned claim does not justify
-//! another refusal.
+//! checked against what its lane knew. Two lanes may both grant the same claim if neither has replicated the
+//! other's entry yet. The ledger must then raise an exception, which `checks` verifies.
+//!
+//! A lane may refuse a claim only if a competing claim was granted earlier or is still in flight. A competing
+//! claim that was refused or abandoned does not count.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -20,17 +21,18 @@ use tokio::time::Instant;
 use crate::random::SimRng;
 use crate::script::ScriptedRequest;
 
-/// The maximum number of customers from other lanes who queue at a lane. Further customers leave.
+/// The maximum number of customers from other lanes who can wait in a lane's queue. Customers who arrive at a
+/// full queue leave.
 const QUEUE_MAX: usize = 4;
 /// How many times a ticket is refused before its customer gives up.
 const TRIES_MAX: u32 = 5;
 
-/// The fraction of vouchers and coupons that duplicate one of the `DUPLICATE_WINDOW` most recent ones.
+/// The fraction of vouchers and coupons that reuse one of the last `DUPLICATE_WINDOW` serial numbers.
 const DUPLICATE_PERMILLE: u64 = 400;
 const DUPLICATE_WINDOW: usize = 3;
 
 /// The head of each journal that a lane holds.
-pub type JournalEnds = BTreeMap<LaneId, Head>;
+pub type SimJournalHeads = BTreeMap<LaneId, Head>;
 
 /// A position in a lane's journal.
 #[derive(Clone, Copy, Debug)]
@@ -40,8 +42,8 @@ pub struct JournalPosition {
 }
 
 impl JournalPosition {
-    /// Returns whether a lane with the journal heads `held` has this entry.
-    pub fn is_in(&self, held: &JournalEnds) -> bool {
+    /// Returns whether a lane has the entry at this position, given its journal heads `held`.
+    pub fn is_covered_by(&self, held: &SimJournalHeads) -> bool {
         held.get(&self.lane)
             .is_some_and(|head| head.next_seq > self.seq)
     }
@@ -55,8 +57,8 @@ pub struct SimTicket {
     pub open: Cart,
     /// The position of the entry that suspended the cart.
     pub at: JournalPosition,
-    /// The lane's journal heads when payment began, if it had begun.
-    pub heads_at_payment: JournalEnds,
+    /// The lane's journal heads at the time payment began. Only meaningful if payment had begun.
+    pub heads_at_payment: SimJournalHeads,
     pub tries: u32,
 }
 
@@ -81,8 +83,8 @@ pub enum Visit {
     Resume(Box<SimTicket>),
     Return(ReturnedItems),
     Scripted(ScriptedRequest),
-    /// A takeover. The cashier signals when they are free, then waits for the customer of the lane that is
-    /// about to fail.
+    /// A request to take over a sale. The cashier signals when they are free, then waits for a customer from
+    /// the lane that is about to fail.
     Takeover(oneshot::Sender<oneshot::Sender<StrandedCustomer>>),
 }
 
@@ -119,9 +121,10 @@ struct Inner {
     /// The number of in-flight resume requests for each ticket.
     resuming: BTreeMap<String, u32>,
     granted: BTreeMap<String, Vec<JournalPosition>>,
-    /// The quantity of each line with a refund in flight, in thousandths.
+    /// The quantity currently being refunded from each line, in thousandths of a unit.
     returning: BTreeMap<ReturnSource, i64>,
-    /// The refunds of each line, with journal position and quantity in thousandths.
+    /// The refunds granted for each line. Each holds a journal position and a quantity in thousandths of a
+    /// unit.
     returned: BTreeMap<ReturnSource, Vec<(JournalPosition, i64)>>,
 }
 
@@ -133,7 +136,6 @@ impl Customers {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Opens a lane's customer queue.
     pub fn open_queue(&self, lane_name: &str) -> mpsc::Receiver<Visit> {
         let (visits, queue) = mpsc::channel(QUEUE_MAX);
         self.lock().queues.insert(lane_name.to_owned(), visits);
@@ -146,14 +148,14 @@ impl Customers {
         let mut others = inner.queues.iter().filter(|(name, _)| *name != from);
         let count = others.clone().count();
         if count > 0
-            && let Some((_, queue)) = others.nth(rng.index(count))
+            && let Some((_, queue)) = others.nth(rng.pick_index(count))
         {
             // If the queue is full, the customer leaves.
             drop(queue.try_send(visit));
         }
     }
 
-    pub fn queue(&self, lane_name: &str) -> Option<mpsc::Sender<Visit>> {
+    pub fn queue_sender(&self, lane_name: &str) -> Option<mpsc::Sender<Visit>> {
         self.lock().queues.get(lane_name).cloned()
     }
 
@@ -168,7 +170,7 @@ impl Customers {
         if tickets.is_empty() {
             None
         } else {
-            Some(tickets.swap_remove(rng.index(tickets.len())))
+            Some(tickets.swap_remove(rng.pick_index(tickets.len())))
         }
     }
 
@@ -199,26 +201,28 @@ impl Customers {
         if credits.is_empty() {
             return None;
         }
-        let nth = rng.index(credits.len());
+        let nth = rng.pick_index(credits.len());
         let credit = credits.values_mut().nth(nth)?;
         credit.attempts += 1;
         Some(credit.with.clone())
     }
 
-    /// Checks a lane's claim that a gift card or store credit is unknown or empty, and discards it. `held` is
-    /// the lane's journal heads at the time of the request. Returns an error message if the claim is
-    /// unjustified.
-    pub fn check_credit_refusal(&self, number: &str, held: &JournalEnds) -> Option<String> {
+    /// Checks a lane's claim that a gift card or store credit is unknown or empty, and stops tracking that
+    /// number. Returns an error message if the claim is unjustified.
+    ///
+    /// `held` contains the lane's journal heads at the time of the request.
+    pub fn check_credit_refusal(&self, number: &str, held: &SimJournalHeads) -> Option<String> {
         let credit = self.lock().credits.remove(number)?;
-        (credit.attempts == 1 && credit.at.is_in(held)).then(|| {
+        (credit.attempts == 1 && credit.at.is_covered_by(held)).then(|| {
             format!("{number} is unused, but was refused by a lane that knew it was issued")
         })
     }
 
-    /// Returns a voucher or coupon number: either `new` or a duplicate of another customer's.
-    pub fn serial_number(&self, rng: &mut SimRng, new: String) -> String {
+    /// Returns a voucher or coupon number. This is either `new` or a number that another customer already
+    /// has.
+    pub fn pick_serial_number(&self, rng: &mut SimRng, new: String) -> String {
         let serial_numbers = &mut self.lock().serial_numbers;
-        if !serial_numbers.is_empty() && rng.chance(DUPLICATE_PERMILLE) {
+        if !serial_numbers.is_empty() && rng.chance_permille(DUPLICATE_PERMILLE) {
             let newest = serial_numbers.len().saturating_sub(DUPLICATE_WINDOW);
             return rng.pick(&serial_numbers[newest..]).clone();
         }
@@ -231,18 +235,21 @@ impl Customers {
         *self.lock().resuming.entry(ticket.to_owned()).or_default() += 1;
     }
 
-    /// Records that a lane with the journal heads `held` resumed a ticket at `place`. Returns an error
-    /// message if the lane knew that it was already resumed.
+    /// Records that a lane resumed a ticket at journal position `place`. Returns an error message if the
+    /// lane's journal heads, `held`, show that it knew the ticket was already resumed.
     pub fn record_resume(
         &self,
         ticket: &str,
         place: JournalPosition,
-        held: &JournalEnds,
+        held: &SimJournalHeads,
     ) -> Option<String> {
         let mut inner = self.lock();
         inner.finish_resume(ticket);
         let granted = inner.granted.entry(ticket.to_owned()).or_default();
-        let known = granted.iter().find(|before| before.is_in(held)).copied();
+        let known = granted
+            .iter()
+            .find(|before| before.is_covered_by(held))
+            .copied();
         granted.push(place);
         known.map(|before| {
             format!(
@@ -254,19 +261,19 @@ impl Customers {
         })
     }
 
-    /// Records that a lane with the journal heads `held` did not recognize a ticket. Returns an error message
-    /// if the refusal is unjustified.
+    /// Records that a lane did not recognize a ticket. Returns an error message if the refusal is
+    /// unjustified, given the lane's journal heads `held`.
     pub fn check_resume_refusal(
         &self,
         ticket: &str,
         at: JournalPosition,
-        held: &JournalEnds,
+        held: &SimJournalHeads,
     ) -> Option<String> {
         let mut inner = self.lock();
         inner.finish_resume(ticket);
         let is_wanted_elsewhere = inner.resuming.contains_key(ticket);
         let was_granted = inner.granted.contains_key(ticket);
-        (at.is_in(held) && !is_wanted_elsewhere && !was_granted).then(|| {
+        (at.is_covered_by(held) && !is_wanted_elsewhere && !was_granted).then(|| {
             format!(
                 "ticket {ticket} was refused by a lane that had its cart, although nobody \
                  has resumed it"
@@ -279,25 +286,31 @@ impl Customers {
         self.lock().finish_resume(ticket);
     }
 
-    /// Records that a lane was asked to refund `milli` thousandths of a line.
+    /// Records that a lane was asked to refund part of a line. `milli` is the quantity, in thousandths of a
+    /// unit.
     pub fn begin_return(&self, of: &ReturnSource, milli: i64) {
         *self.lock().returning.entry(of.clone()).or_default() += milli;
     }
 
-    /// Records that a lane with the journal heads `held` refunded `milli` of a line's `sold_milli`. Returns
-    /// an error message if the lane knowingly refunded more than was sold.
+    /// Records that a lane refunded part of a line. Returns an error message if the lane knowingly refunded
+    /// more than was sold.
+    ///
+    /// `milli` is the quantity refunded and `sold_milli` is the quantity sold, both in thousandths of a unit.
+    /// `held` contains the lane's journal heads.
     pub fn record_return(
         &self,
         of: ReturnSource,
         milli: i64,
         sold_milli: i64,
         place: JournalPosition,
-        held: &JournalEnds,
+        held: &SimJournalHeads,
     ) -> Option<String> {
         let mut inner = self.lock();
         inner.finish_return(&of, milli);
         let returned = inner.returned.entry(of.clone()).or_default();
-        let known = returned.iter().filter(|(before, _)| before.is_in(held));
+        let known = returned
+            .iter()
+            .filter(|(before, _)| before.is_covered_by(held));
         let known: i64 = known.map(|(_, milli)| milli).sum();
         returned.push((place, milli));
         (known + milli > sold_milli).then(|| {
@@ -314,17 +327,18 @@ impl Customers {
         self.lock().finish_return(of, milli);
     }
 
-    /// Checks a lane's claim that `milli` of a line can no longer be returned, given that `sold_milli` were
-    /// sold and `in_basket_milli` are already in the open cart. Returns an error message if the claim is
-    /// unjustified.
+    /// Checks a lane's refusal to accept a return. Returns an error message if the refusal is unjustified.
+    ///
+    /// `milli` is the quantity requested, `sold_milli` is the quantity sold, and `in_cart_milli` is the
+    /// quantity already being returned in the open cart. All are in thousandths of a unit.
     pub fn check_return_refusal(
         &self,
         of: &ReturnSource,
         milli: i64,
-        in_basket_milli: i64,
+        in_cart_milli: i64,
         sold_milli: i64,
     ) -> Option<String> {
-        let claimed = self.lock().claimed(of) + in_basket_milli;
+        let claimed = self.lock().claimed_milli(of) + in_cart_milli;
         (claimed + milli <= sold_milli).then(|| {
             format!(
                 "a return of {milli} of {sold_milli} thousandths of line {} of receipt {} \
@@ -334,38 +348,38 @@ impl Customers {
         })
     }
 
-    /// Returns the quantity of a line that was or may have been refunded, in thousandths.
+    /// Returns how much of a line has been or may have been refunded, in thousandths of a unit.
     pub fn claimed_milli(&self, of: &ReturnSource) -> i64 {
-        self.lock().claimed(of)
+        self.lock().claimed_milli(of)
     }
 
-    /// Returns whether any of a line was or may have been refunded, apart from the caller's own request for
-    /// `own_milli`.
+    /// Returns whether another request has refunded, or may have refunded, part of a line. `own_milli` is the
+    /// quantity in the caller's own request.
     pub fn is_claimed_by_others(&self, of: &ReturnSource, own_milli: i64) -> bool {
-        self.lock().claimed(of) > own_milli
+        self.lock().claimed_milli(of) > own_milli
     }
 }
 
 impl Inner {
     /// Marks one resume request for this ticket as finished.
     fn finish_resume(&mut self, ticket: &str) {
-        if let Some(asked) = self.resuming.get_mut(ticket) {
-            *asked -= 1;
-            if *asked == 0 {
+        if let Some(requests) = self.resuming.get_mut(ticket) {
+            *requests -= 1;
+            if *requests == 0 {
                 self.resuming.remove(ticket);
             }
         }
     }
 
-    /// Marks a refund request for `milli` thousandths as finished.
+    /// Marks a refund request as finished. `milli` is the quantity requested, in thousandths of a unit.
     fn finish_return(&mut self, of: &ReturnSource, milli: i64) {
         if let Some(returning) = self.returning.get_mut(of) {
             *returning -= milli;
         }
     }
 
-    /// Returns the quantity of a line that was or may have been refunded, in thousandths.
-    fn claimed(&self, of: &ReturnSource) -> i64 {
+    /// Returns how much of a line has been or may have been refunded, in thousandths of a unit.
+    fn claimed_milli(&self, of: &ReturnSource) -> i64 {
         let returned = self.returned.get(of).into_iter().flatten();
         let returned: i64 = returned.map(|(_, milli)| milli).sum();
         returned + self.returning.get(of).copied().unwrap_or(0)
@@ -379,7 +393,7 @@ mod tests {
     const LANE: LaneId = LaneId([1; 16]);
     const OTHER: LaneId = LaneId([2; 16]);
 
-    fn held(entries: Seq) -> JournalEnds {
+    fn held(entries: Seq) -> SimJournalHeads {
         let head = Head {
             next_seq: entries + 1,
             ..Head::default()
@@ -416,8 +430,8 @@ mod tests {
         let customers = Customers::default();
         let of = ("R-1".to_owned(), 1);
         let place = JournalPosition { lane: LANE, seq: 9 };
-        let is_wrong = |milli, in_basket_milli| {
-            let wrong = customers.check_return_refusal(&of, milli, in_basket_milli, 3000);
+        let is_wrong = |milli, in_cart_milli| {
+            let wrong = customers.check_return_refusal(&of, milli, in_cart_milli, 3000);
             wrong.is_some()
         };
         assert!(is_wrong(3000, 0));
@@ -441,11 +455,11 @@ mod tests {
     fn refusing_a_gift_card_requires_it_to_be_used_or_unknown() {
         let customers = Customers::default();
         let mut rng = SimRng::new(1);
-        let mut is_wrong = |asked: u32, entries| {
+        let mut is_wrong = |requests: u32, entries| {
             let number = "G-1".to_owned();
             let at = JournalPosition { lane: LANE, seq: 3 };
             customers.add_credit(PaymentMethod::GiftCard { number }, at);
-            for _ in 0..asked {
+            for _ in 0..requests {
                 assert!(customers.pick_credit(&mut rng).is_some());
             }
             customers

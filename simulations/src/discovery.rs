@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 use tokio::sync::mpsc;
 
-use crate::executor::spawn_world;
+use crate::executor::spawn_in_world;
 use crate::network::Fabric;
 use crate::random::SimRng;
 
@@ -46,7 +46,8 @@ impl Announcements {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Creates the discovery handle for a lane's process, replacing that of any earlier process.
+    /// Creates the discovery handle for a lane's process. It replaces the handle of any earlier process at
+    /// that location.
     pub fn join(self: &Arc<Self>, location: PeerId) -> SimDiscovery {
         let (sender, found) = mpsc::channel(UNREAD_MAX);
         let known = {
@@ -72,7 +73,7 @@ impl Announcements {
     }
 
     /// Repeats all announcements, as happens when a network recovers.
-    pub fn repeat(&self) {
+    pub fn repeat_all(&self) {
         let (announced, listeners) = {
             let inner = self.lock();
             let listeners: Vec<PeerId> = inner.listeners.keys().cloned().collect();
@@ -86,7 +87,7 @@ impl Announcements {
     }
 
     fn deliver(&self, from: &PeerId, announcement: &Announcement, listener: &PeerId) {
-        if !self.fabric.is_up(from, listener) {
+        if !self.fabric.is_link_up(from, listener) {
             return;
         }
         let mut inner = self.lock();
@@ -100,7 +101,7 @@ impl Announcements {
             lane_name: announcement.lane_name.clone(),
             addresses: announcement.addresses.clone(),
         };
-        spawn_world(async move {
+        spawn_in_world(async move {
             tokio::time::sleep(Duration::from_millis(after_ms)).await;
             // A lane that is not listening misses the announcement.
             drop(sender.try_send(found));
@@ -109,7 +110,6 @@ impl Announcements {
 }
 
 impl Inner {
-    /// Returns the announcements from all other locations.
     fn announcements_from_others(&self, location: &PeerId) -> Vec<(PeerId, Announcement)> {
         let others = self.announced.iter().filter(|(from, _)| *from != location);
         others
@@ -143,7 +143,7 @@ impl Discovery for SimDiscovery {
         }
     }
 
-    async fn next(&self) -> Option<DiscoveredLane> {
+    async fn next_lane(&self) -> Option<DiscoveredLane> {
         self.found.lock().await.recv().await
     }
 

@@ -1,12 +1,13 @@
 //! Runs all tasks of a simulation on one thread, in an order determined by the seed.
 //!
-//! Each task belongs to a process: either a lane's, or the world process, which runs cashiers, faults and the
-//! network. Killing a process drops its tasks before anything else runs. Freezing a process stops its tasks
-//! from being polled, and defers their wakeups until it thaws.
+//! Each task belongs either to a lane's process or to the world process. The world process runs cashiers,
+//! faults and the network. Killing a process drops its tasks before anything else runs. Freezing a process
+//! stops its tasks from being polled, and defers their wakeups until it thaws.
 //!
-//! Invariant: the next task to run depends only on the set of ready tasks and the seed, never on the order in
-//! which wakers were called, since tokio's channels wake in an unspecified order. Timers come from tokio,
-//! whose clock is paused and jumps to the next timer when no task is ready.
+//! Invariant: the next task to run depends only on the set of ready tasks and the seed. It never depends on
+//! the order in which wakers were called, because tokio's channels wake tasks in an unspecified order.
+//!
+//! Timers come from tokio, whose clock is paused and jumps to the next timer when no task is ready.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -25,7 +26,7 @@ use tokio::task::coop::unconstrained;
 use crate::random::SimRng;
 use crate::trace::{self, TraceKind};
 
-/// The number of polls at one virtual instant after which the simulation is considered livelocked.
+/// The maximum number of polls at one virtual instant. A simulation that exceeds it is considered livelocked.
 const POLLS_PER_INSTANT_MAX: u64 = 3_000_000;
 
 /// Identifies a simulated process. Ids are never reused.
@@ -33,17 +34,17 @@ const POLLS_PER_INSTANT_MAX: u64 = 3_000_000;
 pub struct ProcessId(u64);
 
 /// The process that runs people, the network and faults. It is never killed.
-pub const WORLD: ProcessId = ProcessId(0);
+pub const WORLD_PROCESS: ProcessId = ProcessId(0);
 
 /// Identifies a task. Ids are ordered by spawn time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct TaskId {
     number: u64,
-    /// The task's slot in the task table, which is reused after the task ends.
+    /// The task's slot in the task table. The slot is reused after the task ends.
     slot: usize,
 }
 
-/// A callback that runs when a process is killed by its own countdown.
+/// A callback that runs when a process is killed for reaching its limit on polls or disk operations.
 type OnKilled = Box<dyn FnOnce() + Send>;
 
 struct Task {
@@ -101,7 +102,7 @@ impl Wake for TaskWaker {
     }
 }
 
-/// The task table, indexed by slot because every poll needs a lookup.
+/// The task table. Every poll looks up a task, so tasks are indexed by slot for fast access.
 #[derive(Default)]
 struct Tasks {
     slots: Vec<Option<Task>>,
@@ -134,7 +135,7 @@ impl Tasks {
     }
 
     /// Returns the tasks of a process, oldest first.
-    fn of_process(&self, process: ProcessId) -> Vec<TaskId> {
+    fn ids_for_process(&self, process: ProcessId) -> Vec<TaskId> {
         let tasks = self.slots.iter().flatten();
         let ids = tasks.filter(|task| task.process == process);
         let mut ids: Vec<TaskId> = ids.map(|task| task.id).collect();
@@ -151,7 +152,7 @@ struct State {
     /// Processes whose tasks are to be dropped.
     to_reap: Vec<ProcessId>,
     order_rng: SimRng,
-    /// The RNG for the libraries that the lane uses.
+    /// The RNG for third-party libraries, such as openraft.
     library_rng: SimRng,
 }
 
@@ -173,10 +174,10 @@ thread_local! {
 /// Spawns `task` in the world process, so that data in flight outlives the process that sent it. Without an
 /// executor, as in unit tests, it spawns a tokio task instead.
 #[track_caller]
-pub fn spawn_world(task: impl Future<Output = ()> + Send + 'static) {
+pub fn spawn_in_world(task: impl Future<Output = ()> + Send + 'static) {
     match CURRENT.with_borrow(Clone::clone) {
         Some(executor) => {
-            executor.spawn(WORLD, task);
+            executor.spawn(WORLD_PROCESS, task);
         }
         None => {
             tokio::spawn(task);
@@ -190,7 +191,7 @@ impl Executor {
             tasks: Tasks::default(),
             processes: BTreeMap::new(),
             processes_created: 0,
-            current: WORLD,
+            current: WORLD_PROCESS,
             to_reap: Vec::new(),
             order_rng: rng.fork("order of tasks"),
             library_rng: rng.fork("libraries"),
@@ -212,11 +213,11 @@ impl Executor {
         runtime: &tokio::runtime::Runtime,
         main: impl Future<Output = T> + Send + 'static,
     ) -> T {
-        let _entered = providers::enter(Rc::new(Shim(self.clone())));
+        let _entered = providers::install_spawner(Rc::new(Shim(self.clone())));
         CURRENT.set(Some(self.clone()));
         let outcome: Arc<Mutex<Option<std::thread::Result<T>>>> = Arc::default();
         let result_slot = outcome.clone();
-        self.spawn(WORLD, async move {
+        self.spawn(WORLD_PROCESS, async move {
             let value = AssertUnwindSafe(main).catch_unwind().await;
             *lock(&result_slot) = Some(value);
         });
@@ -238,7 +239,7 @@ impl Executor {
         let mut polls = 0;
         trace::update_time();
         loop {
-            let Some((id, action)) = self.next(cx) else {
+            let Some((id, action)) = self.next_task(cx) else {
                 return Poll::Pending;
             };
             if self.poll(id, action)
@@ -255,7 +256,7 @@ impl Executor {
     }
 
     /// Reaps killed processes, then picks a random ready task.
-    fn next(&self, cx: &Context<'_>) -> Option<(TaskId, TaskAction)> {
+    fn next_task(&self, cx: &Context<'_>) -> Option<(TaskId, TaskAction)> {
         let mut state = loop {
             let state = self.state();
             if state.to_reap.is_empty() {
@@ -272,14 +273,14 @@ impl Executor {
         }
         let slot = match len {
             1 => 0,
-            len => state.order_rng.index(len),
+            len => state.order_rng.pick_index(len),
         };
         let id = ready.ids.remove(slot);
         drop(ready);
         Some((id, state.take(id)))
     }
 
-    /// Polls a task and returns whether it finished. Tasks are dropped here because no lock is held.
+    /// Polls a task and returns whether it finished. Finished tasks are dropped here, while no lock is held.
     fn poll(&self, id: TaskId, action: TaskAction) -> bool {
         let TaskAction::Poll(mut future, waker) = action else {
             return false;
@@ -290,7 +291,7 @@ impl Executor {
         let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(&mut cx)));
         let is_pending = matches!(polled, Ok(Poll::Pending));
         let mut state = self.state();
-        state.current = WORLD;
+        state.current = WORLD_PROCESS;
         let kept = state.tasks.get_mut(id).filter(|_| is_pending);
         if let Some(task) = kept {
             task.future = Some(future);
@@ -312,7 +313,7 @@ impl Executor {
                     return;
                 };
                 let ended = state.processes.remove(&id);
-                let ids = state.tasks.of_process(id);
+                let ids = state.tasks.ids_for_process(id);
                 let tasks = ids.into_iter();
                 let tasks: Vec<_> = tasks.filter_map(|task| state.tasks.remove(task)).collect();
                 (tasks, ended.and_then(|process| process.on_killed))
@@ -330,7 +331,8 @@ impl Executor {
         drop(tasks);
     }
 
-    /// Creates a process with no tasks. `on_killed` is called if the process is killed by its own countdown.
+    /// Creates a process with no tasks. `on_killed` is called if the process is killed for reaching its limit
+    /// on polls or disk operations.
     pub fn new_process(&self, on_killed: impl FnOnce() + Send + 'static) -> ProcessId {
         let mut state = self.state();
         state.processes_created += 1;
@@ -381,7 +383,7 @@ impl Executor {
             id,
             executor: self.clone(),
         });
-        if process != WORLD && !state.processes.contains_key(&process) {
+        if process != WORLD_PROCESS && !state.processes.contains_key(&process) {
             state.tasks.free.push(id.slot);
             return handle;
         }
@@ -399,7 +401,7 @@ impl Executor {
     }
 
     /// Runs `task` in a process and waits for its result. Returns `None` if the process is killed first.
-    pub async fn call<T: Send + 'static>(
+    pub async fn run_in_process<T: Send + 'static>(
         &self,
         process: ProcessId,
         task: impl Future<Output = T> + Send + 'static,
@@ -534,6 +536,6 @@ impl Spawner for Shim {
     }
 
     fn random(&self) -> u64 {
-        self.0.state().library_rng.next()
+        self.0.state().library_rng.next_u64()
     }
 }

@@ -1,11 +1,11 @@
-//! `simulations failover`: measures how long a store cannot commit after losing its leader.
+//! `simulations failover`: measures how long a store is unable to commit after losing its leader.
 //!
-//! This is the simulated counterpart of `bench failover`, which kills real processes, and it
-//! measures the same way. A surviving lane journals a fact at the moment the leader dies, and the (virtual)
-//! clock stops when that lane has applied the fact as committed.
+//! This is the simulated counterpart of `bench failover`, which kills real processes. Both take the same
+//! measurement. A surviving lane journals a fact at the moment the leader dies. The failover time is the
+//! virtual time from then until the fact is committed and that lane has applied it.
 
 use anyhow::ensure;
-use measurements::{Measurement, table};
+use measurements::{Measurement, format_table};
 use simulations::{Options, scenario, simulate};
 
 /// The guaranteed failover time at the 99th percentile.
@@ -16,8 +16,8 @@ const RUNS_PER_TRIAL_MAX: u64 = 2;
 
 /// Runs seeds starting at `seed` until `trials` failovers are measured, and returns whether the guarantee was
 /// met.
-pub fn failover(trials: usize, seed: u64, json: bool) -> anyhow::Result<bool> {
-    let scenarios = scenario::named(SCENARIO)?;
+pub fn measure_failover(trials: usize, seed: u64, json: bool) -> anyhow::Result<bool> {
+    let scenarios = scenario::load_by_name(SCENARIO)?;
     ensure!(scenarios.len() == 1, "there is no scenario {SCENARIO}");
     let mut took_ms: Vec<u64> = Vec::new();
     let mut next = seed;
@@ -46,7 +46,7 @@ pub fn failover(trials: usize, seed: u64, json: bool) -> anyhow::Result<bool> {
         });
         println!("{report}");
     } else {
-        print!("{}", table(&[measurement]));
+        print!("{}", format_table(&[measurement]));
         println!("in virtual time, seeds {seed} to {}", next - 1);
     }
     Ok(ok)

@@ -21,7 +21,7 @@ use model::{DrawerCommand, LineCommand};
 use providers::PeerId;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::checks::{ChangeResponse, Check, PriceProposal, healthy_lanes};
+use crate::checks::{Check, PriceChangeResponse, PriceProposal, healthy_lanes};
 use crate::fixtures;
 use crate::random::SimRng;
 use crate::scenario::{FaultKind, FaultSpec, FaultTarget, Link, Range};
@@ -84,7 +84,7 @@ impl FaultDriver {
             }
             FaultKind::IsolateAll => self.isolate_all(end).await,
             FaultKind::OneWay => {
-                let cuts = self.links().unwrap_or_else(|| self.one_way());
+                let cuts = self.links().unwrap_or_else(|| self.pick_one_way_link());
                 self.cut("one-way partition", cuts, end).await;
             }
             FaultKind::Isolate => {
@@ -105,40 +105,40 @@ impl FaultDriver {
             }
             FaultKind::Freeze => self.freeze_one(end).await,
             FaultKind::SlowDisk => self.slow_disk(end).await,
-            FaultKind::PowerCutAll => self.power_cut(end).await,
+            FaultKind::PowerCutAll => self.cut_all_power(end).await,
             FaultKind::Restart => {
                 if let Some((slot, _)) = self.pick_target() {
                     self.restart(&slot, end).await;
                 }
             }
             FaultKind::RollingRestart => self.rolling_restart(duration).await,
-            FaultKind::WanDown => self.wan_down(end).await,
-            FaultKind::HqCrash => self.office_crash(end).await,
-            FaultKind::HqSlow => self.office_slow(end).await,
-            FaultKind::DiskErrors => self.disk_errors(end).await,
-            FaultKind::DiskFull => self.disk_full(end).await,
-            FaultKind::BitRot => self.bit_rot(end).await,
+            FaultKind::WanDown => self.take_wan_down(end).await,
+            FaultKind::HqCrash => self.crash_hq(end).await,
+            FaultKind::HqSlow => self.slow_down_hq(end).await,
+            FaultKind::DiskErrors => self.inject_disk_errors(end).await,
+            FaultKind::DiskFull => self.fill_disk(end).await,
+            FaultKind::BitRot => self.inject_bit_rot(end).await,
             FaultKind::SlowLink
             | FaultKind::JitteryLink
             | FaultKind::ThrottledLink
             | FaultKind::LossyLink => self.degrade_links(end).await,
             FaultKind::Suspend => self.suspend(end).await,
-            FaultKind::SlowStart => self.slow_start(end).await,
-            FaultKind::ClockDrift => self.drift(end).await,
-            FaultKind::WrongDay => self.wrong_day(end).await,
+            FaultKind::SlowStart => self.stall_startup(end).await,
+            FaultKind::ClockDrift => self.inject_clock_drift(end).await,
+            FaultKind::WrongDay => self.set_wrong_hq_day(end).await,
             FaultKind::ClockJump => self.jump_clock(),
             FaultKind::Join => self.join().await,
-            FaultKind::WipedDisk => self.wiped_disk(end).await,
-            FaultKind::DeadVoter => self.dead_voter(end).await,
+            FaultKind::WipedDisk => self.wipe_disk(end).await,
+            FaultKind::DeadVoter => self.kill_voter(end).await,
             FaultKind::CrashDuringReconfig => self.crash_during_reconfig(duration).await,
-            FaultKind::MajorityLost => self.majority_lost(end).await,
-            FaultKind::NightShutdown => self.night_shutdown(end).await,
-            FaultKind::NewPrices => self.new_prices().await,
-            FaultKind::HqPublishes => self.office_publishes(),
-            FaultKind::ClonedDisk => self.cloned_disk(end).await,
-            FaultKind::CloneJoins => self.clone_joins().await,
-            FaultKind::CloneOffline => self.clone_offline(end).await,
-            FaultKind::SpareMachine => self.spare_machine(end).await,
+            FaultKind::MajorityLost => self.inject_majority_loss(end).await,
+            FaultKind::NightShutdown => self.shut_down_overnight(end).await,
+            FaultKind::NewPrices => self.change_prices().await,
+            FaultKind::HqPublishes => self.publish_from_hq(),
+            FaultKind::ClonedDisk => self.inject_cloned_disk(end).await,
+            FaultKind::CloneJoins => self.inject_clone_join().await,
+            FaultKind::CloneOffline => self.inject_offline_clone(end).await,
+            FaultKind::SpareMachine => self.inject_spare_machine(end).await,
         }
     }
 
@@ -151,9 +151,9 @@ impl FaultDriver {
         self.cut("partition of all lanes", cuts, end).await;
     }
 
-    async fn crash_one(&mut self, death: CrashKind, end: Instant) {
+    async fn crash_one(&mut self, crash_kind: CrashKind, end: Instant) {
         if let Some((slot, process)) = self.pick_target() {
-            self.crash(slot, process, death, end).await;
+            self.crash(slot, process, crash_kind, end).await;
         }
     }
 
@@ -161,12 +161,12 @@ impl FaultDriver {
         if let Some((slot, _)) = self.pick_target() {
             let fault_id = self.record_start(&[&slot], Vec::new());
             let led = self.is_leader(&slot);
-            self.store.freeze(&slot);
+            self.store.freeze_lane(&slot);
             if led {
                 self.check_progress_without(&slot, end).await;
             }
             sleep_until(end).await;
-            self.store.thaw(&slot);
+            self.store.thaw_lane(&slot);
             self.store.timeline.end_fault(fault_id);
         }
     }
@@ -175,8 +175,8 @@ impl FaultDriver {
         if let Some((slot, _)) = self.pick_target() {
             let fault_id = self.record_start(&[&slot], Vec::new());
             let (from_ms, to_ms) = SLOW_SYNC_MS;
-            let takes = (Duration::from_millis(from_ms), Duration::from_millis(to_ms));
-            slot.device.set_sync_latency(Some(takes));
+            let latency = (Duration::from_millis(from_ms), Duration::from_millis(to_ms));
+            slot.device.set_sync_latency(Some(latency));
             sleep_until(end).await;
             slot.device.set_sync_latency(None);
             self.store.timeline.end_fault(fault_id);
@@ -218,11 +218,11 @@ impl FaultDriver {
                 slot.process().map(|process| (slot, process))
             }
             FaultTarget::Any => {
-                let mut running = self.store.running();
+                let mut running = self.store.running_lanes();
                 if running.is_empty() {
                     None
                 } else {
-                    Some(running.swap_remove(self.rng.index(running.len())))
+                    Some(running.swap_remove(self.rng.pick_index(running.len())))
                 }
             }
         }
@@ -233,7 +233,7 @@ impl FaultDriver {
         let slot = self.store.slot(number);
         if slot.is_none() {
             let message = format!("{} finds no lane {number}", self.spec.kind.name());
-            self.store.timeline.note("store", message);
+            self.store.timeline.record_event("store", message);
         }
         slot
     }
@@ -271,7 +271,7 @@ impl FaultDriver {
             .collect()
     }
 
-    fn one_way(&mut self) -> Vec<(PeerId, PeerId)> {
+    fn pick_one_way_link(&mut self) -> Vec<(PeerId, PeerId)> {
         let mut peers = self.peers();
         self.rng.shuffle(&mut peers);
         match &peers[..] {
@@ -281,7 +281,7 @@ impl FaultDriver {
     }
 
     /// Converts links to pairs of lane numbers.
-    fn numbered(&self, links: &[(PeerId, PeerId)]) -> Vec<(usize, usize)> {
+    fn to_lane_numbers(&self, links: &[(PeerId, PeerId)]) -> Vec<(usize, usize)> {
         let slots = self.store.slots();
         let number = |peer: &PeerId| {
             let slot = slots.iter().find(|slot| slot.location == *peer);
@@ -295,7 +295,7 @@ impl FaultDriver {
         if cuts.is_empty() {
             return;
         }
-        let links = self.numbered(&cuts);
+        let links = self.to_lane_numbers(&cuts);
         let listed: Vec<String> = links
             .iter()
             .map(|(from, to)| format!("{from}→{to}"))
@@ -303,7 +303,7 @@ impl FaultDriver {
         let fault_id = self.record_start(&[], links);
         self.store
             .timeline
-            .note("network", format!("{message}: {}", listed.join(" ")));
+            .record_event("network", format!("{message}: {}", listed.join(" ")));
         for (from, to) in &cuts {
             self.store.fabric.cut(from, to);
         }
@@ -314,54 +314,55 @@ impl FaultDriver {
         self.store.timeline.end_fault(fault_id);
         self.store
             .timeline
-            .note("network", format!("{message} healed"));
-        self.store.announce_again();
+            .record_event("network", format!("{message} healed"));
+        self.store.repeat_announcements();
     }
 
     async fn crash(
         &self,
         slot: Arc<LaneSlot>,
         process: SimProcess,
-        death: CrashKind,
+        crash_kind: CrashKind,
         end: Instant,
     ) {
         let led = process.lane.view().borrow().status.is_leader;
         let fault_id = self.record_start(&[&slot], Vec::new());
-        self.store.kill(&slot, death);
+        self.store.kill_lane(&slot, crash_kind);
         if led && let Some(limit) = self.store.scenario.expect.failover_max {
             let limit = Duration::from_millis(limit.0);
             self.measure_failover(limit).await;
         }
         sleep_until(end).await;
-        self.store.start(&slot).await;
+        self.store.start_lane(&slot).await;
         self.store.timeline.end_fault(fault_id);
     }
 
     /// Kills a process at a random disk operation or await point.
     async fn crash_midway(&mut self, slot: &Arc<LaneSlot>, run: u32, end: Instant) {
         let fault_id = self.record_start(&[slot], Vec::new());
-        if self.rng.chance(500) {
-            slot.die_after_operations(self.rng.between(1, OPERATIONS_MAX))
+        if self.rng.chance_permille(500) {
+            slot.kill_after_disk_ops(self.rng.between(1, OPERATIONS_MAX))
         } else {
             let polls = self.rng.between(1, POLLS_MAX);
             self.store.kill_after_polls(slot, polls);
         }
         sleep_until(end).await;
-        // An idle process may not have reached the countdown, so kill it now.
+        // An idle process may not have done enough work for the countdown to expire, so kill it now.
         if slot.is_current_incarnation(run) {
-            self.store.kill(slot, CrashKind::Killed);
+            self.store.kill_lane(slot, CrashKind::Killed);
         }
         if slot.process().is_none() {
-            self.store.start(slot).await;
+            self.store.start_lane(slot).await;
         }
         self.store.timeline.end_fault(fault_id);
     }
 
-    /// Journals a fact on a surviving lane and measures how long it takes to be committed and applied there.
-    /// The lanes take turns, because the time differs between the next leader and its followers.
+    /// Journals a fact on a surviving lane, and measures the time until the fact is committed and that lane
+    /// has applied it. Each call uses a different lane, because the time differs between the next leader and
+    /// its followers.
     async fn measure_failover(&self, limit: Duration) {
-        let turn = self.store.counts().failovers_ms.len();
-        let running = self.store.running();
+        let turn = self.store.counters().failovers_ms.len();
+        let running = self.store.running_lanes();
         let Some((slot, process)) = running.get(turn % running.len().max(1)) else {
             return;
         };
@@ -371,7 +372,7 @@ impl FaultDriver {
         };
         let applied = process.wait_committed(seq, 2 * limit).await;
         let took = begun.elapsed();
-        self.store.count(|counts| {
+        self.store.update_counters(|counts| {
             let took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
             counts.failovers_ms.push(took_ms);
         });
@@ -379,11 +380,11 @@ impl FaultDriver {
         match applied {
             Some(applied) if applied >= seq && took <= limit => {
                 let message = format!("its next fact was committed {took:?} after the leader died");
-                timeline.note(&slot.name, message);
+                timeline.record_event(&slot.name, message);
             }
             _ => {
                 let message = format!("nothing was committed within {limit:?} (waited {took:?})");
-                timeline.violation(Check::Expected, &slot.name, message);
+                timeline.record_violation(Check::Expected, &slot.name, message);
             }
         }
     }
@@ -394,8 +395,9 @@ impl FaultDriver {
             .is_some_and(|(leader, _)| leader.name == slot.name)
     }
 
-    /// Checks liveness after the leader has stopped working, if the scenario sets `failover_max`. Before
-    /// `end`, the other lanes must commit a manager's change and keep uploading to head office.
+    /// Checks that the other lanes make progress after the leader has stopped working. Before `end`, they
+    /// must commit a manager's change and keep uploading to head office. Does nothing unless the scenario
+    /// sets `failover_max`.
     async fn check_progress_without(&self, lost: &LaneSlot, end: Instant) {
         let limit = self
             .store
@@ -408,19 +410,19 @@ impl FaultDriver {
         };
         let Some((slot, process)) = self
             .store
-            .running()
+            .running_lanes()
             .into_iter()
             .find(|(slot, _)| slot.name != lost.name)
         else {
             return;
         };
         let (begun, timeline) = (Instant::now(), &self.store.timeline);
-        let changed = process.invite().await;
+        let changed = process.create_invitation().await;
         let took = begun.elapsed();
         self.store
-            .count(|counts| counts.failovers_ms.push(took.as_millis() as u64));
+            .update_counters(|counts| counts.failovers_ms.push(took.as_millis() as u64));
         if changed.is_err() || took > limit {
-            timeline.violation(
+            timeline.record_violation(
                 Check::MakesProgress,
                 &slot.name,
                 format!("a manager's change was not committed within {limit:?}"),
@@ -428,7 +430,7 @@ impl FaultDriver {
         }
         sleep_until(begun + limit).await;
         if self.is_leader(lost) {
-            timeline.violation(
+            timeline.record_violation(
                 Check::MakesProgress,
                 &lost.name,
                 format!("it is still the leader after {limit:?}"),
@@ -436,33 +438,33 @@ impl FaultDriver {
         }
         let applied = process
             .lane
-            .read(|tables| StoreView::new(tables).entry_count())
+            .read_committed(|tables| StoreView::new(tables).entry_count())
             .unwrap_or(0);
         sleep_until(end).await;
-        if self.store.office.acknowledged(self.store.id) < applied {
-            timeline.violation(Check::MakesProgress, "hq", "its backlog did not shrink");
+        if self.store.office.acknowledged_cursor(self.store.id) < applied {
+            timeline.record_violation(Check::MakesProgress, "hq", "its backlog did not shrink");
         }
     }
 
     /// Makes a lane journal a fact that does not affect its cashier's sale.
     async fn journal_fact(&self, process: &SimProcess) -> Option<Seq> {
-        let words = || "failover".to_owned();
+        let text = || "failover".to_owned();
         let steps = [
-            SaleCommand::Drawer(DrawerCommand::NoSale { reason: words() }),
+            SaleCommand::Drawer(DrawerCommand::NoSale { reason: text() }),
             SaleCommand::Line(LineCommand::Note {
                 line: None,
-                text: words(),
+                text: text(),
             }),
         ];
         for step in steps {
-            if let Some(Ok(done)) = process.command(step).await {
+            if let Some(Ok(done)) = process.execute_command(step).await {
                 return Some(done.seq);
             }
         }
         None
     }
 
-    async fn power_cut(&self, end: Instant) {
+    async fn cut_all_power(&self, end: Instant) {
         let slots = self.store.slots();
         let hit: Vec<&LaneSlot> = slots
             .iter()
@@ -470,27 +472,29 @@ impl FaultDriver {
             .filter(|slot| slot.process().is_some())
             .collect();
         let fault_id = self.record_start(&hit, Vec::new());
-        self.store.timeline.note("store", "the power fails");
+        self.store.timeline.record_event("store", "the power fails");
         let mut killed = Vec::new();
         for slot in slots {
             if slot.process().is_some() {
-                self.store.kill(&slot, CrashKind::PowerCut);
+                self.store.kill_lane(&slot, CrashKind::PowerCut);
                 killed.push(slot);
             }
         }
         sleep_until(end).await;
-        self.store.timeline.note("store", "power is restored");
+        self.store
+            .timeline
+            .record_event("store", "power is restored");
         self.store.timeline.end_fault(fault_id);
         for slot in killed {
-            self.store.start(&slot).await;
+            self.store.start_lane(&slot).await;
         }
     }
 
     async fn restart(&self, slot: &Arc<LaneSlot>, end: Instant) {
         let fault_id = self.record_start(&[slot], Vec::new());
-        self.store.close(slot).await;
+        self.store.close_lane(slot).await;
         sleep_until(end).await;
-        self.store.start(slot).await;
+        self.store.start_lane(slot).await;
         self.store.timeline.end_fault(fault_id);
     }
 
@@ -508,9 +512,9 @@ impl FaultDriver {
             by_ms: Some(by_ms),
             ..InjectedFault::default()
         });
-        slot.clock.jump(by_ms);
+        slot.clock.jump_by_ms(by_ms);
         let message = format!("its wall clock jumps by {by_ms} ms");
-        self.store.timeline.note(&slot.name, message);
+        self.store.timeline.record_event(&slot.name, message);
     }
 
     async fn join(&mut self) {
@@ -519,7 +523,7 @@ impl FaultDriver {
         }
         if let Some(inviter) = self.pick_target() {
             let fault_id = self.record_start(&[&inviter.0], Vec::new());
-            if let Some(slot) = self.store.join(&inviter).await {
+            if let Some(slot) = self.store.join_new_lane(&inviter).await {
                 // The receiver is gone once the store has closed.
                 drop(self.joined.send(slot));
             }
@@ -528,14 +532,17 @@ impl FaultDriver {
     }
 
     /// Has a manager change prices at a lane and then read back the current prices.
-    async fn new_prices(&mut self) {
+    async fn change_prices(&mut self) {
         let Some((slot, process)) = self.pick_target() else {
             return;
         };
-        let Some(number) = self.store.record(|history| history.begin()) else {
+        let Some(number) = self
+            .store
+            .update_history(|history| history.next_change_number())
+        else {
             return;
         };
-        let (records, prices) = fixtures::new_prices(&mut self.rng, number);
+        let (records, prices) = fixtures::random_prices(&mut self.rng, number);
         let command = Proposal::Reference {
             at_ms: process.lane.providers().clock.wall_ms(),
             author: "manager".to_owned(),
@@ -550,16 +557,16 @@ impl FaultDriver {
             let message = "a majority is healthy, but a manager's change failed";
             self.store
                 .timeline
-                .violation(Check::MakesProgress, &slot.name, message);
+                .record_violation(Check::MakesProgress, &slot.name, message);
         }
         let response = match &proposed {
-            Ok(Outcome::Changed { version }) => Some(ChangeResponse {
+            Ok(Outcome::Changed { version }) => Some(PriceChangeResponse {
                 at_us: self.now_us(),
                 version: version.0,
             }),
             _ => None,
         };
-        self.store.record(|history| {
+        self.store.update_history(|history| {
             history.record_change(PriceProposal {
                 requested_us,
                 response,
@@ -570,7 +577,7 @@ impl FaultDriver {
             Ok(outcome) => format!("a manager changed prices: {outcome:?}"),
             Err(failure) => format!("a manager could not change prices: {failure}"),
         };
-        self.store.timeline.note(&slot.name, message);
+        self.store.timeline.record_event(&slot.name, message);
         self.store.timeline.end_fault(fault_id);
         if let Some(response) = response {
             self.read_prices(&slot, &process, requested_us, response.version)
@@ -578,8 +585,8 @@ impl FaultDriver {
         }
     }
 
-    /// Waits until the lane has applied the change, then records its prices. Such a read is equivalent to a
-    /// read at the leader.
+    /// Waits until the lane has applied the change, then records the prices that the lane shows. Because of
+    /// the wait, this is equivalent to reading from the leader.
     async fn read_prices(
         &mut self,
         slot: &LaneSlot,
@@ -589,7 +596,7 @@ impl FaultDriver {
     ) {
         let deadline = Instant::now() + VISIBILITY_TIMEOUT;
         while slot.is_current_incarnation(process.run) && Instant::now() < deadline {
-            let read = process.lane.read(|tables| {
+            let read = process.lane.read_committed(|tables| {
                 let view = StoreView::new(tables);
                 let seen = catalog::Reference::version(&view).0 >= version;
                 seen.then(|| view.items_after(None, fixtures::ITEMS_MAX))
@@ -597,7 +604,7 @@ impl FaultDriver {
             });
             if let Ok(Some(items)) = read {
                 let now_us = self.now_us();
-                self.store.record(|history| {
+                self.store.update_history(|history| {
                     for item in &items {
                         history.record_read(&item.id, requested_us, now_us, item.price.minor());
                     }
@@ -614,7 +621,7 @@ impl FaultDriver {
     }
 }
 
-/// Returns the links in both directions between one lane and the others.
+/// Returns the links from `peer` to each of the other lanes, and the links back.
 pub(crate) fn links_between(peer: &PeerId, others: &[PeerId]) -> Vec<(PeerId, PeerId)> {
     let others = others.iter().filter(|other| *other != peer);
     others

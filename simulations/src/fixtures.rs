@@ -16,24 +16,23 @@ use crate::scenario::Scenario;
 const CURRENCY: Currency = Currency::USD;
 /// The PIN of every employee. The simulated PIN check compares plain text.
 pub const PIN: &str = "2468";
-/// The employee ids of the cashiers.
-pub const CASHIERS: [&str; 2] = ["101", "102"];
+pub const CASHIER_IDS: [&str; 2] = ["101", "102"];
 /// The employee id of the supervisor, who approves restricted commands.
-pub const SUPERVISOR: &str = "201";
+pub const SUPERVISOR_ID: &str = "201";
 /// The employee id of the manager, who closes the day.
-pub const MANAGER: &str = "301";
+pub const MANAGER_ID: &str = "301";
 /// Existing customers who may buy on account.
-pub const CUSTOMERS: [&str; 6] = ["701", "702", "703", "704", "705", "706"];
+pub const CUSTOMER_IDS: [&str; 6] = ["701", "702", "703", "704", "705", "706"];
 /// The item that is sold by the kilogram.
-const WEIGHED: &str = "BANANAS";
+const WEIGHED_ITEM: &str = "BANANAS";
 /// The item that requires an age check.
-const RESTRICTED: &str = "WINE";
+const RESTRICTED_ITEM: &str = "WINE";
 /// The minimum age for the restricted item.
 pub const AGE_MIN: u8 = 18;
 /// A code that matches no item.
 pub const UNKNOWN_CODE: &str = "NO-SUCH-ITEM";
 /// The gift card item. Its price is loaded onto the card.
-pub const GIFT_CARD: &str = "GIFT";
+pub const GIFT_CARD_ITEM: &str = "GIFT";
 
 /// The items sold by the unit, as (item id, price in cents, tax category).
 const UNIT_ITEMS: [(&str, i64, &str); 10] = [
@@ -49,7 +48,6 @@ const UNIT_ITEMS: [(&str, i64, &str); 10] = [
     ("CARD", 499, "included"),
 ];
 
-/// An upper bound on the number of items.
 pub const ITEMS_MAX: usize = 100;
 /// The item with a bottle deposit, and the deposit in cents.
 const DEPOSIT: (&str, i64) = ("COLA", 10);
@@ -63,23 +61,23 @@ pub fn initial_price_minor(item: &str) -> i64 {
     let piece = UNIT_ITEMS.iter().find(|(id, ..)| *id == item);
     match piece {
         Some((_, cents, _)) => *cents,
-        None if item == WEIGHED => WEIGHED_CENTS,
-        None if item == GIFT_CARD => GIFT_CARD_CENTS,
+        None if item == WEIGHED_ITEM => WEIGHED_CENTS,
+        None if item == GIFT_CARD_ITEM => GIFT_CARD_CENTS,
         None => 0,
     }
 }
 
 pub fn has_account(customer: &CustomerId) -> bool {
-    CUSTOMERS.contains(&customer.0.as_str())
+    CUSTOMER_IDS.contains(&customer.0.as_str())
 }
 
 /// Returns whether an item is ordinary merchandise, as opposed to a gift card or account payment.
 pub fn is_merchandise(item: &str) -> bool {
-    item == WEIGHED || UNIT_ITEMS.iter().any(|(id, ..)| *id == item)
+    item == WEIGHED_ITEM || UNIT_ITEMS.iter().any(|(id, ..)| *id == item)
 }
 
 /// Returns an item's tax rate in millionths, and whether the price includes the tax.
-pub fn tax_millionths(item: &str) -> (i64, bool) {
+pub fn tax_rate_millionths(item: &str) -> (i64, bool) {
     let piece = UNIT_ITEMS.iter().find(|(id, ..)| *id == item);
     match piece.map(|(_, _, tax)| *tax) {
         Some("standard") => (82_500, false),
@@ -93,7 +91,7 @@ pub fn deposit_minor(item: &str) -> i64 {
     if item == DEPOSIT.0 { DEPOSIT.1 } else { 0 }
 }
 
-/// A three-for-one-price promotion, which spans several lines.
+/// A "3 for 5.00" promotion whose items can come from several lines.
 const PROMOTIONS: &str = r#"schema = 1
 
 [[promotion]]
@@ -112,7 +110,7 @@ points_per = { points = 1, spend = "1.00" }
 "#;
 
 /// The code of the single-use coupons, which is also the id of their promotion.
-pub const COUPON: &str = "THANKS";
+pub const COUPON_CODE: &str = "THANKS";
 
 const COUPONS: &str = r#"
 [[promotion]]
@@ -123,7 +121,7 @@ coupon = "THANKS"
 limit = { basket = 1 }
 "#;
 
-/// The credit limit of a customer account in cents, in scenarios that have one.
+/// The credit limit for each customer account, in cents. Only some scenarios enforce a credit limit.
 pub const CREDIT_LIMIT_MINOR: i64 = 4_000;
 
 /// The most offline risk that a lane may accept per day, in cents.
@@ -137,7 +135,7 @@ const POINTS_WORTH: PointsValue = PointsValue {
 
 /// A promotion with a redemption limit.
 #[derive(Debug)]
-pub struct Limit {
+pub struct LimitedOffer {
     pub promotion: &'static str,
     item: &'static str,
     price: &'static str,
@@ -146,23 +144,24 @@ pub struct Limit {
     pub is_store_wide: bool,
 }
 
-/// A store-wide limit that runs out quickly, one that lasts longer, and a per-customer limit.
-pub const LIMITS: [Limit; 3] = [
-    Limit {
+/// The limited promotions: one with a low store-wide limit, one with a high store-wide limit, and one with a
+/// per-customer limit.
+pub const LIMITED_OFFERS: [LimitedOffer; 3] = [
+    LimitedOffer {
         promotion: "first-soaps",
         item: "SOAP",
         price: "1.00",
         times: 8,
         is_store_wide: true,
     },
-    Limit {
+    LimitedOffer {
         promotion: "first-towels",
         item: "TOWELS",
         price: "4.00",
         times: 50,
         is_store_wide: true,
     },
-    Limit {
+    LimitedOffer {
         promotion: "two-breads",
         item: "BREAD",
         price: "1.50",
@@ -171,10 +170,9 @@ pub const LIMITS: [Limit; 3] = [
     },
 ];
 
-impl Limit {
-    /// Formats the promotion as TOML.
+impl LimitedOffer {
     fn to_toml(&self) -> String {
-        let Limit {
+        let LimitedOffer {
             promotion,
             item,
             price,
@@ -199,7 +197,7 @@ fn promotions(scenario: &Scenario) -> String {
     let mut file = PROMOTIONS.to_owned();
     file.push_str(POINTS);
     if scenario.limited_promotions {
-        file.extend(LIMITS.iter().map(Limit::to_toml));
+        file.extend(LIMITED_OFFERS.iter().map(LimitedOffer::to_toml));
     }
     if scenario.all_tenders {
         file.push_str(COUPONS);
@@ -213,7 +211,7 @@ fn item(id: &str, cents: i64, tax: &str) -> Item {
         description: id.to_lowercase(),
         department: "all".into(),
         brand: None,
-        sold_by: if id == WEIGHED {
+        sold_by: if id == WEIGHED_ITEM {
             Unit::Kilogram
         } else {
             Unit::Each
@@ -222,7 +220,7 @@ fn item(id: &str, cents: i64, tax: &str) -> Item {
         earlier_prices: Vec::new(),
         price_since: Default::default(),
         tax: tax.into(),
-        age_min: (id == RESTRICTED).then_some(AGE_MIN),
+        age_min: (id == RESTRICTED_ITEM).then_some(AGE_MIN),
         deposit: (id == DEPOSIT.0).then(|| Money::from_minor(DEPOSIT.1, CURRENCY)),
         codes: Vec::<ItemCode>::new(),
         selling: Default::default(),
@@ -294,7 +292,7 @@ fn gift_card() -> Record {
     };
     Record::Item(Item {
         selling,
-        ..item(GIFT_CARD, GIFT_CARD_CENTS, "none")
+        ..item(GIFT_CARD_ITEM, GIFT_CARD_CENTS, "none")
     })
 }
 
@@ -306,25 +304,27 @@ pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
             id: "all".into(),
             name: "All".to_owned(),
         }),
-        employee(CASHIERS[0], "Ada", Role::Cashier),
-        employee(CASHIERS[1], "Ben", Role::Cashier),
-        employee(SUPERVISOR, "Cleo", Role::Supervisor),
-        employee(MANAGER, "Dora", Role::Manager),
+        employee(CASHIER_IDS[0], "Ada", Role::Cashier),
+        employee(CASHIER_IDS[1], "Ben", Role::Cashier),
+        employee(SUPERVISOR_ID, "Cleo", Role::Supervisor),
+        employee(MANAGER_ID, "Dora", Role::Manager),
     ];
     records.extend(tax("none", "0", false));
     records.extend(tax("standard", "8.25", false));
     records.extend(tax("included", "5", true));
-    records.push(Record::Item(item(WEIGHED, WEIGHED_CENTS, "none")));
+    records.push(Record::Item(item(WEIGHED_ITEM, WEIGHED_CENTS, "none")));
     records.extend(UNIT_ITEMS.map(|(id, cents, tax)| Record::Item(item(id, cents, tax))));
     records.push(Record::Promotions(promotions(scenario)));
     records.push(gift_card());
-    records.extend(CUSTOMERS.map(customer));
+    records.extend(CUSTOMER_IDS.map(customer));
     records
 }
 
-/// Generates new prices for a few items and returns the records and the prices in cents. `number` is the
-/// change number, which makes each price unique and traceable to its change.
-pub fn new_prices(rng: &mut SimRng, number: usize) -> (Vec<Record>, BTreeMap<ItemId, i64>) {
+/// Generates new prices for a few items. Returns the records to apply, and the new prices in cents.
+///
+/// `number` identifies the price change. It is used to make each price unique, so that a price can be traced
+/// back to its change.
+pub fn random_prices(rng: &mut SimRng, number: usize) -> (Vec<Record>, BTreeMap<ItemId, i64>) {
     let mut pieces = UNIT_ITEMS;
     rng.shuffle(&mut pieces);
     let changed = rng.between(1, 4) as usize;
@@ -346,15 +346,15 @@ pub fn foreign_currency_item() -> Record {
     })
 }
 
-/// Picks a random code to scan, with a quantity unless it is a single unit. If `pieces` is more than one, the
-/// weighed item is not picked.
-pub fn pick(rng: &mut SimRng, pieces: Option<u32>) -> (String, Option<String>) {
+/// Picks a random code to scan and a quantity. The quantity is `None` for a single unit. The weighed item is
+/// never picked if `pieces` is more than one.
+pub fn pick_scan(rng: &mut SimRng, pieces: Option<u32>) -> (String, Option<String>) {
     match (rng.between(1, 20), pieces) {
         (1, _) => (UNKNOWN_CODE.to_owned(), None),
         (2 | 3, None | Some(1)) => {
             let grams = rng.between(50, 2_500);
             let weight = format!("{}.{:03}", grams / 1000, grams % 1000);
-            (WEIGHED.to_owned(), Some(weight))
+            (WEIGHED_ITEM.to_owned(), Some(weight))
         }
         (4..=6, None) => {
             let (id, ..) = rng.pick(&UNIT_ITEMS);
@@ -371,7 +371,7 @@ pub fn pick(rng: &mut SimRng, pieces: Option<u32>) -> (String, Option<String>) {
 
 pub fn gift_card_sale(number: &str) -> Command {
     Command::Item(ItemCommand::Sell {
-        code: GIFT_CARD.to_owned(),
+        code: GIFT_CARD_ITEM.to_owned(),
         quantity: None,
         price: None,
         serial: Some(number.to_owned()),
@@ -380,8 +380,8 @@ pub fn gift_card_sale(number: &str) -> Command {
     })
 }
 
-/// Returns a command that returns the whole first line of a receipt.
-pub fn whole_return(receipt: &str) -> Command {
+/// Builds a command to return the full quantity of a receipt's first line.
+pub fn return_first_line(receipt: &str) -> Command {
     Command::Return(ReturnCommand::Return {
         receipt: receipt.to_owned(),
         line: 1,
@@ -400,7 +400,7 @@ mod tests {
 
     #[test]
     fn the_promotions_compile_and_every_tax_exists() {
-        for scenario in scenario::all().unwrap() {
+        for scenario in scenario::load_built_in().unwrap() {
             let file = PromotionFile::parse(&promotions(&scenario)).unwrap();
             let book = CompiledBook::compile(&file, CURRENCY).unwrap();
             assert_eq!(book.has_cross_basket_limits(), scenario.limited_promotions);

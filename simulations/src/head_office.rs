@@ -1,9 +1,11 @@
 //! Simulates head office and the WAN link to it.
 //!
-//! Head office runs its real SQLite database in a process that can be killed and restarted, immediately or
-//! mid-operation, with or without a power cut. The WAN goes up and down and loses requests and responses. A
-//! lost response is the interesting case, because head office has the batch but the store does not know it. A
-//! response that arrives after the timeout is equivalent to a lost one.
+//! Head office runs its real SQLite database in a process that can be killed and restarted. The process may
+//! be killed immediately or mid-operation, with or without a power cut.
+//!
+//! The WAN goes up and down and loses requests and responses. A lost response is the interesting case,
+//! because head office has received the batch but the store does not know that. A response that arrives after
+//! the timeout is equivalent to a lost one.
 //!
 //! Invariant: everything that head office has acknowledged stays in its database across restarts.
 
@@ -23,18 +25,19 @@ use sync::{HqLink, HqLinkError};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 use wire::{
-    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt,
-    HqReservationRequest, HqReservationResponse,
+    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublishRequest,
+    HqReceipt, HqReservationRequest, HqReservationResponse,
 };
 
 use crate::clock::SimClock;
-use crate::disk::{SimDevice, SimDisk, Workers};
+use crate::disk::{SimDevice, SimDisk, WorkerMode};
 use crate::network::SimEndpoint;
 use crate::random::SimRng;
 use crate::scenario::Range;
 use crate::store::CrashKind;
 
-/// How long a lost request takes to fail, in milliseconds. The range spans the uploader's own timeout.
+/// How long a lost request takes to fail, in milliseconds. Some values in this range exceed the uploader's
+/// own timeout and some do not.
 const TIMEOUT_MS: (u64, u64) = (500, 15_000);
 
 /// The maximum number of polls for one database request. This is far more than any request needs.
@@ -42,7 +45,7 @@ const POLLS_MAX: usize = 10_000;
 
 /// The latency and loss rates of the WAN.
 #[derive(Clone, Copy, Debug)]
-pub struct Wan {
+pub struct WanQuality {
     /// The one-way latency, in milliseconds.
     pub delay_ms: (u64, u64),
     pub lost_requests_permille: u64,
@@ -66,14 +69,15 @@ struct Process {
     /// The database workers. The caller polls them, so that a request takes no virtual time.
     workers: Arc<Mutex<Vec<BoxFuture<'static, ()>>>>,
     disk: Arc<SimDisk>,
-    /// The kind of crash that occurs when the countdown expires.
+    /// The kind of crash to simulate when the process reaches its limit on disk operations.
     crash_kind: CrashKind,
-    /// Set when the countdown expires.
+    /// Set when the process is killed for reaching its limit on disk operations.
     has_died: Arc<AtomicBool>,
 }
 
 impl Process {
-    /// Starts incarnation `run` on the device, or returns an error message for the operator.
+    /// Starts head office on the device. `run` is the incarnation number. On failure, returns an error
+    /// message for the operator.
     fn start(device: &SimDevice, run: u32) -> Result<Process, String> {
         let workers = Arc::default();
         let has_died = Arc::new(AtomicBool::new(false));
@@ -81,12 +85,12 @@ impl Process {
         let disk = Arc::new(SimDisk::new(
             &format!("hq-{run}"),
             device,
-            Workers::Manual(Arc::clone(&workers)),
+            WorkerMode::Manual(Arc::clone(&workers)),
             move || dies.store(true, Ordering::Relaxed),
         ));
         let opened = SqliteStore::open(disk.clone()).map_err(|error| error.to_string())?;
-        if let Some(set_aside) = opened.quarantined {
-            return Err(set_aside.to_string());
+        if let Some(quarantined) = opened.quarantined {
+            return Err(quarantined.to_string());
         }
         Ok(Process {
             store: opened.store,
@@ -130,7 +134,7 @@ impl Drop for Process {
 
 struct Inner {
     rng: SimRng,
-    wan: Wan,
+    wan: WanQuality,
     /// The number of faults that are currently keeping the WAN down.
     down: u32,
     /// The cursor most recently acknowledged to each store.
@@ -145,7 +149,11 @@ struct Inner {
 
 impl SimHeadOffice {
     /// Creates a head office with an empty database and its own `clock`.
-    pub fn open(clock: SimClock, wan: Wan, rng: SimRng) -> Result<Arc<SimHeadOffice>, String> {
+    pub fn open(
+        clock: SimClock,
+        wan: WanQuality,
+        rng: SimRng,
+    ) -> Result<Arc<SimHeadOffice>, String> {
         let device = SimDevice::new(rng.fork("device"));
         let process = Process::start(&device, 1)?;
         let inner = Inner {
@@ -171,19 +179,19 @@ impl SimHeadOffice {
     }
 
     /// Kills the process if it is running.
-    pub fn kill(&self, death: CrashKind) {
+    pub fn kill(&self, crash_kind: CrashKind) {
         if let Some(process) = self.process().take() {
-            process.disk.die();
+            process.disk.mark_dead();
             drop(process);
-            self.device.apply_crash(death);
+            self.device.apply_crash(crash_kind);
         }
     }
 
     /// Kills the process after `operations` more disk operations.
-    pub fn die_after(&self, operations: u64, death: CrashKind) {
+    pub fn kill_after_ops(&self, operations: u64, crash_kind: CrashKind) {
         if let Some(process) = &mut *self.process() {
-            process.crash_kind = death;
-            process.disk.die_after(operations);
+            process.crash_kind = crash_kind;
+            process.disk.kill_after_ops(operations);
         }
     }
 
@@ -219,7 +227,6 @@ impl SimHeadOffice {
         Ok(())
     }
 
-    /// Head office's wall clock.
     pub fn clock(&self) -> &SimClock {
         &self.clock
     }
@@ -233,18 +240,18 @@ impl SimHeadOffice {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes the WAN down. Calls stack, so the WAN is up again only after a matching number of `wan_up`
+    /// Takes the WAN down. Calls stack, so the WAN is up again only after a matching number of `restore_wan`
     /// calls.
-    pub fn wan_down(&self) {
+    pub fn cut_wan(&self) {
         self.lock().down += 1;
     }
 
-    pub fn wan_up(&self) {
+    pub fn restore_wan(&self) {
         self.lock().down -= 1;
     }
 
     /// Returns the cursor most recently acknowledged to a store.
-    pub fn acknowledged(&self, store: StoreId) -> u64 {
+    pub fn acknowledged_cursor(&self, store: StoreId) -> u64 {
         self.lock().acknowledged.get(&store).copied().unwrap_or(0)
     }
 
@@ -255,21 +262,21 @@ impl SimHeadOffice {
 
     /// Queries the database. Returns `None` if head office is down or crashes during the request.
     fn try_query<T>(&self, query: impl AsyncFnOnce(&SqliteStore) -> T) -> Option<T> {
-        let (response, death) = {
+        let (response, crash_kind) = {
             let process = self.process();
             let process = process.as_ref()?;
             let response = process.query(query);
             (response, process.has_died().then_some(process.crash_kind))
         };
-        if let Some(death) = death {
-            self.kill(death);
+        if let Some(crash_kind) = crash_kind {
+            self.kill(crash_kind);
         }
         response
     }
 
     fn ingest(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
-        let (heard_ms, id) = (self.clock.wall_ms(), batch.store);
-        let taken = self.try_query(async |store| store.ingest(batch, heard_ms).await);
+        let (received_ms, id) = (self.clock.wall_ms(), batch.store);
+        let taken = self.try_query(async |store| store.ingest(batch, received_ms).await);
         let taken = taken.ok_or_else(not_running)?;
         let ack = taken.map_err(|error| HqLinkError::Refused(error.to_string()))?;
         self.lock().acknowledged.insert(id, ack.cursor);
@@ -280,7 +287,7 @@ impl SimHeadOffice {
 impl SimHeadOffice {
     /// Publishes records and returns the publication number. The publication may be stored even if this
     /// fails.
-    pub fn publish(&self, publish: HqPublish) -> Result<u64, HqLinkError> {
+    pub fn publish(&self, publish: HqPublishRequest) -> Result<u64, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let result = self.try_query(async |db| db.publish(publish, now_ms).await);
         let number = result.ok_or_else(not_running)?;
@@ -290,12 +297,16 @@ impl SimHeadOffice {
     }
 
     /// Returns the number of the last publication that head office confirmed, or 0 if there is none.
-    pub fn last_published(&self) -> u64 {
+    pub fn last_publication_number(&self) -> u64 {
         self.lock().published
     }
 
-    /// Returns the first publication for a store after number `after`.
-    fn published(&self, store: StoreId, after: u64) -> Result<Option<HqPublication>, HqLinkError> {
+    /// Returns a store's first publication with a number greater than `after`.
+    fn next_publication(
+        &self,
+        store: StoreId,
+        after: u64,
+    ) -> Result<Option<HqPublication>, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let result = self.try_query(async |db| db.next_publication(store, after, now_ms).await);
         let response = result.ok_or_else(not_running)?;
@@ -303,7 +314,7 @@ impl SimHeadOffice {
     }
 
     fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
-        let result = self.try_query(async |db| db.receipt(store, code).await);
+        let result = self.try_query(async |db| db.find_receipt(store, code).await);
         let response = result.ok_or_else(not_running)?;
         response.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
@@ -314,7 +325,8 @@ impl SimHeadOffice {
         request: HqReservationRequest,
     ) -> Result<HqReservationResponse, HqLinkError> {
         let now_ms = self.clock.wall_ms();
-        let result = self.try_query(async |db| db.reservations(store, request, now_ms).await);
+        let result =
+            self.try_query(async |db| db.handle_reservations(store, request, now_ms).await);
         let response = result.ok_or_else(not_running)?;
         let (response, concerned) =
             response.map_err(|error| HqLinkError::Refused(error.to_string()))?;
@@ -326,7 +338,7 @@ impl SimHeadOffice {
     fn hold_return(
         &self,
         store: StoreId,
-        keep: HoldReturn,
+        keep: HoldReturnRequest,
     ) -> Result<HoldReturnResponse, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let result = self.try_query(async |db| db.hold_return(store, keep, now_ms).await);
@@ -360,21 +372,22 @@ impl SimHqLink {
             let mut inner = self.office.lock();
             let wan = inner.wan;
             let delay_ms = inner.rng.between(wan.delay_ms.0, wan.delay_ms.1);
-            (delay_ms, inner.rng.chance(lost_permille))
+            (delay_ms, inner.rng.chance_permille(lost_permille))
         };
         let was_up = self.is_up();
         tokio::time::sleep(Duration::from_millis(delay_ms)).await;
         was_up && !lost && self.is_up()
     }
 
-    /// Randomly adds head office's extra latency, either before or after it handles the request.
+    /// Waits for head office's extra latency, with a 50% chance. This is called both before and after head
+    /// office handles a request.
     async fn maybe_delay(&self) {
         let extra_delay_ms = {
             let mut inner = self.office.lock();
             let Some((low, high)) = inner.extra_delay_ms else {
                 return;
             };
-            if inner.rng.chance(500) {
+            if inner.rng.chance_permille(500) {
                 return;
             }
             inner.rng.between(low, high)
@@ -425,16 +438,20 @@ impl HqLink for SimHqLink {
         after: u64,
     ) -> Result<Option<HqPublication>, HqLinkError> {
         self.send_request().await?;
-        self.send_response(self.office.published(store, after))
+        self.send_response(self.office.next_publication(store, after))
             .await
     }
 
-    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
+    async fn fetch_receipt(
+        &self,
+        store: StoreId,
+        code: &str,
+    ) -> Result<Option<HqReceipt>, HqLinkError> {
         self.send_request().await?;
         self.send_response(self.office.receipt(store, code)).await
     }
 
-    async fn reservations(
+    async fn request_reservations(
         &self,
         store: StoreId,
         request: HqReservationRequest,
@@ -442,7 +459,7 @@ impl HqLink for SimHqLink {
         self.send_request().await?;
         let waits = matches!(request, HqReservationRequest::Exchange { .. });
         let mut response = self.office.reservations(store, request);
-        let (mut rung, until) = (
+        let (mut changes, until) = (
             self.office.transfers_changed.subscribe(),
             Instant::now() + wire::HQ_LONG_POLL_TIMEOUT,
         );
@@ -450,7 +467,7 @@ impl HqLink for SimHqLink {
             && response
                 .as_ref()
                 .is_ok_and(|response| !response.has_transfers())
-            && timeout_at(until, rung.changed()).await.is_ok()
+            && timeout_at(until, changes.changed()).await.is_ok()
         {
             let (sent, received) = (Vec::new(), Vec::new());
             response = self
@@ -463,7 +480,7 @@ impl HqLink for SimHqLink {
     async fn hold_return(
         &self,
         store: StoreId,
-        keep: HoldReturn,
+        keep: HoldReturnRequest,
     ) -> Result<HoldReturnResponse, HqLinkError> {
         self.send_request().await?;
         self.send_response(self.office.hold_return(store, keep))

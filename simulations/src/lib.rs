@@ -1,20 +1,20 @@
 //! A deterministic simulator that runs a whole store in one process, on one thread, in virtual time. It runs
-//! the real lane code on simulated clocks, randomness, network, discovery and disks, adds head office,
+//! the real lane code with simulated clocks, randomness, network, discovery and disks. It adds head office,
 //! cashiers and faults, and checks the product's guarantees. All random choices derive from a single seed.
 //!
 //! The real components are `lane` (including consensus, the ledger, sync, storage and SQLite) and head
-//! office's database. Everything under `providers`, the WAN and the people are simulated.
+//! office's database. The WAN, the people and everything under `providers` are simulated.
 //!
-//! A given seed and commit always produce the same trace, byte for byte ([`trace`]): the seed determines the
-//! order in which tasks run ([`executor`]) and the random numbers that openraft uses, and disks are in memory
-//! ([`disk`]). Processes can be killed, frozen and thawed ([`store`]), and links can be cut, slow or lossy
-//! ([`network`]). The invariants are in `checks` and the faults in `faults`. [`mutants`] verifies that the
-//! checks catch the bugs they are meant to catch.
+//! A given seed and Git commit always produce the same trace, byte for byte ([`trace`]). The seed determines
+//! the order in which tasks run ([`executor`]) and the random numbers that openraft uses. Disks are kept in
+//! memory ([`disk`]). Processes can be killed, frozen and thawed ([`store`]), and links can be cut, slow or
+//! lossy ([`network`]). The invariants are in `checks` and the faults are in `faults`. [`mutants`] verifies
+//! that the checks catch the bugs they are meant to catch.
 //!
 //! Limitations: libp2p and mDNS are not simulated (`tests/` runs them in network namespaces), and neither is
 //! a lane that runs a different release. Monotonic time passes at the same rate on all lanes, although wall
 //! clocks drift and jump. The timers of a frozen process keep running, as under SIGSTOP. On a suspended
-//! machine they stop, except for openraft's.
+//! machine, all timers stop except openraft's.
 
 mod accounts;
 pub mod baskets;

@@ -10,12 +10,12 @@ use tracing_subscriber::fmt::MakeWriter;
 use crate::timeline::Timeline;
 
 /// The source name of log lines in the timeline.
-pub const SOURCE: &str = "log";
+pub const SOURCE_NAME: &str = "log";
 /// The log filter used when `RUST_LOG` is not set.
 const DEFAULT_FILTER: &str = "warn,node=debug,consensus=info,sync=info,storage=info,openraft=error";
 
 /// Sends this thread's log to the timeline until the guard is dropped.
-pub fn forward_to(timeline: Arc<Timeline>) -> DefaultGuard {
+pub fn forward_to_timeline(timeline: Arc<Timeline>) -> DefaultGuard {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| DEFAULT_FILTER.into());
     let subscriber = tracing_subscriber::fmt()
         .with_env_filter(filter)
@@ -41,7 +41,7 @@ struct Line<'a>(&'a Timeline);
 impl io::Write for Line<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         for line in String::from_utf8_lossy(bytes).lines() {
-            self.0.note(SOURCE, line.trim());
+            self.0.record_event(SOURCE_NAME, line.trim());
         }
         Ok(bytes.len())
     }

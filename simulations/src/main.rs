@@ -85,7 +85,7 @@ enum Command {
         /// Test only this mutant. May be repeated.
         #[arg(long)]
         only: Vec<String>,
-        /// Test only one quickly caught mutant of each kind, for CI.
+        /// Test only one quickly caught mutant from each category, for CI.
         #[arg(long, conflicts_with = "only")]
         quick: bool,
         /// The first seed.
@@ -131,7 +131,7 @@ enum Command {
         #[arg(long, default_value = "20", value_parser = seeds)]
         seeds: (u64, u64),
         /// Stop starting new simulations after this long, such as 90s or 10min.
-        #[arg(long, value_parser = span)]
+        #[arg(long, value_parser = parse_duration_arg)]
         within: Option<Duration>,
         /// Continue after a failure.
         #[arg(long)]
@@ -146,9 +146,9 @@ enum Command {
 }
 
 /// The maximum number of fresh seeds in one sweep.
-const FRESH_SEEDS: u64 = 100_000;
+const FRESH_SEEDS_MAX: u64 = 100_000;
 
-fn span(text: &str) -> Result<Duration, String> {
+fn parse_duration_arg(text: &str) -> Result<Duration, String> {
     let span = scenario::Span::parse(text).ok_or("expected a duration such as 90s or 10min")?;
     Ok(Duration::from_millis(span.0))
 }
@@ -158,7 +158,7 @@ fn span(text: &str) -> Result<Duration, String> {
 fn fresh_seeds() -> (u64, u64) {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     let first = since.map_or(1, |since| since.as_millis() as u64);
-    (first, first + FRESH_SEEDS - 1)
+    (first, first + FRESH_SEEDS_MAX - 1)
 }
 
 /// Parses `20`, `100..200` or `fresh` into the first and last seed.
@@ -204,7 +204,7 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
             timeline,
             inject,
         } => inject
-            .map_or(Ok(()), |name| mutant_runner::inject(&name))
+            .map_or(Ok(()), |name| mutant_runner::inject_by_name(&name))
             .and_then(|()| run(&scenario, seed, verbose, timeline.as_deref(), json)),
         Command::Shrink {
             scenario,
@@ -221,19 +221,19 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
             markdown,
         } => {
             if quick {
-                only.extend(mutants::QUICK.map(str::to_owned));
+                only.extend(mutants::QUICK_MUTANTS.map(str::to_owned));
             }
             let shape = match (json, markdown) {
                 (true, _) => mutant_runner::MutantsFormat::Json,
                 (false, true) => mutant_runner::MutantsFormat::Markdown,
                 (false, false) => mutant_runner::MutantsFormat::Text,
             };
-            mutant_runner::mutants(&only, seed, seeds, jobs, shape)
+            mutant_runner::run_mutants(&only, seed, seeds, jobs, shape)
         }
         Command::Contests { runs, seed, only } => {
-            contests(seed..seed.saturating_add(runs), only, json)
+            run_contests(seed..seed.saturating_add(runs), only, json)
         }
-        Command::Failover { trials, seed } => failover::failover(trials, seed, json),
+        Command::Failover { trials, seed } => failover::measure_failover(trials, seed, json),
         Command::Sweep {
             scenario,
             seeds,
@@ -243,7 +243,7 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
             jobs,
         } => {
             let machine = available_parallelism().map_or(1, usize::from);
-            let plan = scenario::named(&scenario).map(|scenarios| Sweep {
+            let plan = scenario::load_by_name(&scenario).map(|scenarios| Sweep {
                 scenarios,
                 seeds,
                 within,
@@ -258,7 +258,7 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
 }
 
 fn list(json: bool) -> anyhow::Result<bool> {
-    let scenarios = scenario::all()?;
+    let scenarios = scenario::load_built_in()?;
     if json {
         let list: Vec<_> = scenarios
             .iter()
@@ -275,7 +275,7 @@ fn list(json: bool) -> anyhow::Result<bool> {
 
 /// Loads exactly one scenario. `all` is valid only for sweeps.
 fn one_scenario(name: &str) -> anyhow::Result<Scenario> {
-    let mut scenarios = scenario::named(name)?;
+    let mut scenarios = scenario::load_by_name(name)?;
     anyhow::ensure!(
         scenarios.len() == 1,
         "specify one scenario, or use `sweep` to run them all"
@@ -327,7 +327,7 @@ fn run(
     };
     let report = simulate(scenario, seed, options)?;
     if let Some(path) = timeline {
-        picture::write(path, scenario, &report)?;
+        picture::write_page(path, scenario, &report)?;
         eprintln!("wrote the timeline to {}", path.display());
     }
     let shows_all = verbose || !report.ok;
@@ -376,10 +376,10 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
     let seeds = plan.seeds;
     eprintln!("starting at seed {}", seeds.0);
     let begun = Instant::now();
-    let mut sum = SweepRow::all();
+    let mut sum = SweepRow::new_total();
     let mut shown = Instant::now();
     let summary = sweep(plan, |report| {
-        sum.add(report);
+        sum.add_report(report);
         if !report.ok {
             print_failure(report);
         }
@@ -396,22 +396,7 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
         println!("{}", serde_json::to_string(&summary)?);
         return Ok(summary.ok);
     }
-    println!(
-        "{:<14} {:>6} {:>8} {:>8} {:>9} {:>6} {:>8} {:>10} {:>5} {:>7} {:>9} {:>9} {:>9}",
-        "scenario",
-        "seeds",
-        "hours",
-        "sales",
-        "commands",
-        "kills",
-        "max ms",
-        "settled ms",
-        "lost",
-        "dupes",
-        "overpaid",
-        "worst run",
-        "failures"
-    );
+    print_sweep_header();
     for row in summary.rows.iter().chain([&sum]) {
         print_row(row);
     }
@@ -441,6 +426,25 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
         println!("stopped before all seeds were run");
     }
     Ok(summary.ok)
+}
+
+fn print_sweep_header() {
+    println!(
+        "{:<14} {:>6} {:>8} {:>8} {:>9} {:>6} {:>8} {:>10} {:>5} {:>7} {:>9} {:>9} {:>9}",
+        "scenario",
+        "seeds",
+        "hours",
+        "sales",
+        "commands",
+        "kills",
+        "max ms",
+        "settled ms",
+        "lost",
+        "dupes",
+        "overpaid",
+        "worst run",
+        "failures"
+    );
 }
 
 /// Prints a progress line to standard error.
@@ -494,7 +498,7 @@ fn print_failure(report: &RunReport) {
     eprintln!("  replay: {}", report.replay);
 }
 
-fn contests(
+fn run_contests(
     seeds: std::ops::Range<u64>,
     only: Option<Contest>,
     json: bool,
@@ -505,14 +509,14 @@ fn contests(
         .filter(|contest| only.is_none_or(|only| only == *contest))
     {
         let (start, begun, mut shown) = (
-            contest.start(contest.lanes()),
+            contest.create_store(contest.lane_count()),
             Instant::now(),
             Instant::now(),
         );
         for seed in seeds.clone() {
             start
                 .clone()
-                .run(seed)
+                .run_contest(seed)
                 .map_err(|message| anyhow::anyhow!("{contest:?} with --seed {seed}: {message}"))?;
             if shown.elapsed() > PROGRESS_INTERVAL {
                 shown = Instant::now();
@@ -521,7 +525,7 @@ fn contests(
         }
         let (runs, lanes, seconds) = (
             seeds.end - seeds.start,
-            contest.lanes(),
+            contest.lane_count(),
             begun.elapsed().as_secs(),
         );
         rows.push(

@@ -17,9 +17,10 @@ pub enum MutantsFormat {
     Json,
 }
 
-/// Tests the selected mutants and returns whether all were caught. A single mutant runs in this process.
-/// Several mutants each run in a child process, because only one bug can be injected per process.
-pub fn mutants(
+/// Tests the selected mutants and returns whether all were caught. If only one mutant is selected, it runs in
+/// this process. Otherwise each runs in its own child process, because only one bug can be injected per
+/// process.
+pub fn run_mutants(
     only: &[String],
     seed: u64,
     seeds: Option<u64>,
@@ -67,7 +68,7 @@ pub fn mutants(
 }
 
 /// Injects the named bug for the rest of this process.
-pub fn inject(name: &str) -> anyhow::Result<()> {
+pub fn inject_by_name(name: &str) -> anyhow::Result<()> {
     let mutant = MUTANTS.iter().find(|mutant| mutant.name == name);
     let mutant = mutant.with_context(|| unknown_mutant(name))?;
     mutant.inject()
@@ -89,7 +90,7 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// Returns the first check that caught the bug, and the others that did.
+/// Returns the first check that caught the bug, and a list of the other checks that also caught it.
 fn catching_checks(caught: &Value) -> (&str, Vec<&str>) {
     match caught["by"].as_array().map(Vec::as_slice) {
         Some([first, rest @ ..]) => (text(first), rest.iter().map(text).collect()),
@@ -178,7 +179,7 @@ fn run_in_child(mutant: &Mutant, seed: u64, seeds: Option<u64>) -> anyhow::Resul
     let mut command = Command::new(std::env::current_exe()?);
     command.args(["mutants", "--json", "--only", mutant.name]);
     command.args(["--seed", &seed.to_string()]);
-    if let Some(file) = baskets::file() {
+    if let Some(file) = baskets::loaded_file_path() {
         command.args(["--baskets", file]);
     }
     if let Some(seeds) = seeds {

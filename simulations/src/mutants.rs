@@ -2,7 +2,7 @@
 //! checks catch them.
 //!
 //! Each bug is injected at the failpoint with the same name, and only in builds that enable failpoints. Each
-//! mutant names a scenario that exposes it and the number of seeds within which it must be caught.
+//! mutant names a scenario that exposes it, and sets a limit on how many seeds it may take to catch it.
 
 use serde::Serialize;
 
@@ -49,7 +49,6 @@ const fn with_lanes(lanes: u64, mutant: Mutant) -> Mutant {
     }
 }
 
-/// All injectable bugs.
 pub const MUTANTS: &[Mutant] = &[
     // Durability.
     mutant(
@@ -188,7 +187,8 @@ pub const MUTANTS: &[Mutant] = &[
         12,
         "sales made on a cloned disk are dropped instead of salvaged",
     ),
-    // Keep the run short, because a lane that joins later would also complete the change.
+    // Keep the run short. Otherwise a lane that joins later would complete the interrupted change and hide
+    // the bug.
     with_lanes(
         2,
         mutant(
@@ -717,8 +717,8 @@ pub const MUTANTS: &[Mutant] = &[
     ),
 ];
 
-/// One quickly caught mutant of each kind.
-pub const QUICK: [&str; 10] = [
+/// The mutants that CI runs: one from each category, chosen because it is caught quickly.
+pub const QUICK_MUTANTS: [&str; 10] = [
     "journal-acknowledged-unwritten",
     "vote-not-persisted",
     "clock-in-apply",
@@ -754,12 +754,12 @@ pub struct MutantDetection {
 }
 
 impl Mutant {
-    /// Returns the scenario that exposes the bug, shortened to the length it needs.
+    /// Returns the scenario that exposes the bug, shortened to the duration that this mutant needs.
     fn scenario(&self) -> anyhow::Result<Scenario> {
-        let mut scenario = scenario::named(self.scenario)?.remove(0);
-        scenario.shorten(self.duration_s * 1000);
+        let mut scenario = scenario::load_by_name(self.scenario)?.remove(0);
+        scenario.limit_duration_ms(self.duration_s * 1000);
         if let Some(lanes) = self.lanes {
-            scenario.set_lanes(lanes);
+            scenario.set_lane_count_range(lanes);
         }
         Ok(scenario)
     }
@@ -795,7 +795,7 @@ impl Mutant {
                         self.name
                     );
                 }
-                caught = Some(MutantDetection::of(&report, seed + 1 - first_seed));
+                caught = Some(MutantDetection::from_report(&report, seed + 1 - first_seed));
                 break;
             }
         }
@@ -811,7 +811,7 @@ impl Mutant {
 }
 
 impl MutantDetection {
-    fn of(report: &RunReport, seeds: u64) -> MutantDetection {
+    fn from_report(report: &RunReport, seeds: u64) -> MutantDetection {
         let mut by: Vec<Check> = Vec::new();
         for violation in &report.violations {
             if !by.contains(&violation.check) {
@@ -840,7 +840,7 @@ mod tests {
     fn every_mutant_has_a_unique_name_and_a_scenario() {
         let names: BTreeSet<&str> = MUTANTS.iter().map(|mutant| mutant.name).collect();
         assert_eq!(names.len(), MUTANTS.len());
-        for name in QUICK {
+        for name in QUICK_MUTANTS {
             assert!(names.contains(name), "{name}");
         }
         for mutant in MUTANTS {
@@ -852,8 +852,8 @@ mod tests {
     fn the_mutant_list_matches_the_failpoints_in_the_source() {
         let root = std::path::Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."));
         let mut found = BTreeSet::new();
-        for folder in ["crates", "consensus", "node"] {
-            collect(&root.join(folder), &mut found);
+        for dir in ["crates", "consensus", "node"] {
+            collect(&root.join(dir), &mut found);
         }
         let listed: BTreeSet<String> = MUTANTS
             .iter()
@@ -865,8 +865,8 @@ mod tests {
     }
 
     /// Collects the failpoint names used in the source files under a directory.
-    fn collect(folder: &std::path::Path, found: &mut BTreeSet<String>) {
-        for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+    fn collect(dir: &std::path::Path, found: &mut BTreeSet<String>) {
+        for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {
             let path = entry.path();
             if path.is_dir() {
                 collect(&path, found);

@@ -46,7 +46,7 @@ impl SimPeripherals {
         SimPeripherals {
             name: name.to_owned(),
             timeline,
-            key: SoftwareSigner::new(&[7; SoftwareSigner::SECRET_BYTES]),
+            key: SoftwareSigner::new(&[7; SoftwareSigner::SECRET_KEY_LEN]),
             inner: Mutex::new(inner),
         }
     }
@@ -83,12 +83,12 @@ impl ReceiptPrinter for SimPeripherals {
                 progress,
             })
         };
-        if inner.rng.chance(NO_PAPER_PERMILLE) {
+        if inner.rng.chance_permille(NO_PAPER_PERMILLE) {
             return Box::pin(ready(failed("no paper", PrintProgress::Nothing)));
         }
         let text = devices::render_text(&document);
         if !text.contains("REPRINT") && inner.printed.contains(&text) {
-            self.timeline.violation(
+            self.timeline.record_violation(
                 Check::Devices,
                 &self.name,
                 format!("printed twice without a reprint mark:\n{text}"),
@@ -96,14 +96,14 @@ impl ReceiptPrinter for SimPeripherals {
         }
         inner.printed.insert(text);
         let takes = Duration::from_millis(inner.rng.between(PRINT_MS.0, PRINT_MS.1));
-        let answer = if inner.rng.chance(LOST_RESPONSE_PERMILLE) {
+        let response = if inner.rng.chance_permille(LOST_RESPONSE_PERMILLE) {
             failed("no response", PrintProgress::Unknown)
         } else {
             Ok(None)
         };
         Box::pin(async move {
             sleep(takes).await;
-            answer
+            response
         })
     }
 
@@ -131,21 +131,21 @@ impl Signer for SimPeripherals {
             .insert(number, text.clone())
             .is_some_and(|before| before != text)
         {
-            self.timeline.violation(
+            self.timeline.record_violation(
                 Check::Devices,
                 &self.name,
                 format!("signature {number} covers two sales"),
             );
         }
         let takes = Duration::from_millis(inner.rng.between(SIGN_MS.0, SIGN_MS.1));
-        let answer = if inner.rng.chance(LOST_RESPONSE_PERMILLE) {
+        let response = if inner.rng.chance_permille(LOST_RESPONSE_PERMILLE) {
             Err("no response".to_owned())
         } else {
             Ok(self.key.sign(&text))
         };
         Box::pin(async move {
             sleep(takes).await;
-            answer
+            response
         })
     }
 }

@@ -14,8 +14,8 @@ use crate::scenario;
 use crate::store::{CrashKind, LaneSlot, SimProcess, Store};
 use crate::timeline::Timeline;
 
-/// Long enough for three lanes to become voters.
-const SETTLING: Duration = Duration::from_secs(12);
+/// A wait that is long enough for three lanes to become voters.
+const SETTLE_TIME: Duration = Duration::from_secs(12);
 
 fn with_three_lanes<F>(seed: u64, test: impl FnOnce(Arc<Store>) -> F + Send + 'static)
 where
@@ -28,16 +28,19 @@ where
         .unwrap();
     let rng = SimRng::new(seed);
     let executor = Executor::new(&rng);
-    let scenario = scenario::named("calm").unwrap().remove(0);
+    let scenario = scenario::load_by_name("calm").unwrap().remove(0);
     executor.clone().run(&runtime, async move {
-        let timeline = Arc::new(Timeline::begin());
+        let timeline = Arc::new(Timeline::start());
         let store = Store::new(&scenario, rng, executor, timeline.clone()).unwrap();
-        let first = store.create().await.unwrap();
+        let first = store.create_first_lane().await.unwrap();
         for _ in 1..3 {
             let process = first.process().unwrap();
-            store.join(&(first.clone(), process)).await.unwrap();
+            store
+                .join_new_lane(&(first.clone(), process))
+                .await
+                .unwrap();
         }
-        sleep(SETTLING).await;
+        sleep(SETTLE_TIME).await;
         test(store).await;
         let violations = timeline.violations();
         assert!(violations.is_empty(), "seed {seed}: {violations:?}");
@@ -53,7 +56,7 @@ fn term(process: &SimProcess) -> u64 {
 }
 
 async fn change_prices(process: &SimProcess) -> Outcome {
-    let (records, _) = fixtures::new_prices(&mut SimRng::new(5), 1);
+    let (records, _) = fixtures::random_prices(&mut SimRng::new(5), 1);
     let author = "manager".to_owned();
     let change = Proposal::Reference {
         at_ms: 0,
@@ -72,7 +75,7 @@ fn a_frozen_leader_is_replaced_and_follows_when_it_wakes_up() {
         with_three_lanes(seed, async |store| {
             let (old, old_process) = leader(&store);
             let old_term = term(&old_process);
-            store.freeze(&old);
+            store.freeze_lane(&old);
             sleep(Duration::from_secs(3)).await;
             let view = old_process.lane.view();
             assert!(
@@ -83,7 +86,7 @@ fn a_frozen_leader_is_replaced_and_follows_when_it_wakes_up() {
             assert_ne!(new.name, old.name);
             assert!(term(&new_process) > old_term);
             change_prices(&new_process).await;
-            store.thaw(&old);
+            store.thaw_lane(&old);
             sleep(Duration::from_secs(3)).await;
             assert!(!view.borrow().status.is_leader);
             assert_eq!(view.borrow().status.leader.as_ref(), Some(&new.name));
@@ -101,16 +104,16 @@ fn a_process_dies_at_any_await_or_operation_and_starts_again() {
                 let (slot, process) = leader(&store);
                 match (seed + round) % 2 {
                     0 => store.kill_after_polls(&slot, 1 + 37 * seed + 11 * round),
-                    _ => slot.die_after_operations(1 + seed + round),
+                    _ => slot.kill_after_disk_ops(1 + seed + round),
                 }
                 drop(process);
-                let (_, any) = store.running().pop().expect("a lane is running");
+                let (_, any) = store.running_lanes().pop().expect("a lane is running");
                 // This may be the lane that crashes, in which case there is no response.
                 let change = async {
                     any.propose(Proposal::Reference {
                         at_ms: 0,
                         author: "manager".to_owned(),
-                        records: fixtures::new_prices(&mut SimRng::new(seed), 1).0,
+                        records: fixtures::random_prices(&mut SimRng::new(seed), 1).0,
                     })
                     .await
                     .is_ok()
@@ -122,11 +125,11 @@ fn a_process_dies_at_any_await_or_operation_and_starts_again() {
                     "seed {seed}: the process is still running"
                 );
                 if round % 2 == 1 {
-                    store.kill(&slot, CrashKind::PowerCut);
+                    store.kill_lane(&slot, CrashKind::PowerCut);
                 }
-                store.start(&slot).await;
+                store.start_lane(&slot).await;
                 sleep(Duration::from_secs(2)).await;
-                assert_eq!(store.running().len(), 3, "seed {seed}");
+                assert_eq!(store.running_lanes().len(), 3, "seed {seed}");
             }
             change_prices(&leader(&store).1).await;
         });
@@ -140,14 +143,14 @@ fn a_response_waits_for_a_slow_disk() {
         let requested_at = Instant::now();
         change_prices(&process).await;
         let quick = requested_at.elapsed();
-        // Longer than a lane normally takes to show a change.
-        let takes = Duration::from_millis(150);
+        // This sync latency is longer than a lane normally takes to show a change.
+        let latency = Duration::from_millis(150);
         for slot in store.slots() {
-            slot.device.set_sync_latency(Some((takes, takes)));
+            slot.device.set_sync_latency(Some((latency, latency)));
         }
         let requested_at = Instant::now();
         change_prices(&process).await;
         let slow = requested_at.elapsed();
-        assert!(quick < takes && takes <= slow, "{quick:?} and {slow:?}");
+        assert!(quick < latency && latency <= slow, "{quick:?} and {slow:?}");
     });
 }

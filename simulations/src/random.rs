@@ -7,8 +7,10 @@ use std::sync::{Mutex, PoisonError};
 
 use providers::Random;
 
-/// A seeded generator: xoshiro256** (Blackman and Vigna, "Scrambled linear pseudorandom number
-/// generators", 2018), its state filled by SplitMix64 (Steele, Lea and Flood, 2014). Not for secrets.
+/// A seeded random number generator. It is not suitable for generating secrets.
+///
+/// The algorithm is xoshiro256** (Blackman and Vigna, "Scrambled linear pseudorandom number generators",
+/// 2018). Its state is initialized with SplitMix64 (Steele, Lea and Flood, 2014).
 #[derive(Clone, Debug)]
 pub struct SimRng {
     seed: u64,
@@ -40,7 +42,7 @@ impl SimRng {
         SimRng::new(self.seed ^ name.rotate_left(17))
     }
 
-    pub fn next(&mut self) -> u64 {
+    pub fn next_u64(&mut self) -> u64 {
         let [a, b, c, d] = &mut self.state;
         let drawn = b.wrapping_mul(5).rotate_left(7).wrapping_mul(9);
         let shifted = *b << 17;
@@ -57,28 +59,28 @@ impl SimRng {
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         assert!(low <= high, "invalid range: {low} to {high}");
         match (high - low).checked_add(1) {
-            Some(width) => low + self.next() % width,
-            None => self.next(),
+            Some(width) => low + self.next_u64() % width,
+            None => self.next_u64(),
         }
     }
 
     /// Returns a random index below `len`, which must not be 0.
-    pub fn index(&mut self, len: usize) -> usize {
+    pub fn pick_index(&mut self, len: usize) -> usize {
         assert!(len > 0, "nothing to choose from");
-        (self.next() % len as u64) as usize
+        (self.next_u64() % len as u64) as usize
     }
 
-    pub fn chance(&mut self, permille: u64) -> bool {
+    pub fn chance_permille(&mut self, permille: u64) -> bool {
         self.between(1, 1000) <= permille
     }
 
     pub fn pick<'a, T>(&mut self, from: &'a [T]) -> &'a T {
-        &from[self.index(from.len())]
+        &from[self.pick_index(from.len())]
     }
 
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for last in (1..items.len()).rev() {
-            items.swap(last, self.index(last + 1));
+            items.swap(last, self.pick_index(last + 1));
         }
     }
 }
@@ -96,7 +98,7 @@ impl Random for SimRandom {
     fn fill(&self, bytes: &mut [u8]) {
         let mut rng = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for chunk in bytes.chunks_mut(8) {
-            chunk.copy_from_slice(&rng.next().to_le_bytes()[..chunk.len()]);
+            chunk.copy_from_slice(&rng.next_u64().to_le_bytes()[..chunk.len()]);
         }
     }
 }
@@ -112,16 +114,16 @@ mod tests {
             seed: 0,
             state: [1, 2, 3, 4],
         };
-        let drawn: Vec<u64> = (0..4).map(|_| rng.next()).collect();
+        let drawn: Vec<u64> = (0..4).map(|_| rng.next_u64()).collect();
         assert_eq!(drawn, [11520, 0, 1_509_978_240, 1_215_971_899_390_074_240]);
     }
 
     #[test]
     fn a_fork_does_not_depend_on_earlier_draws() {
         let mut rng = SimRng::new(7);
-        let before = rng.fork("net").next();
-        rng.next();
-        assert_eq!(rng.fork("net").next(), before);
-        assert_ne!(rng.fork("disk").next(), before);
+        let before = rng.fork("net").next_u64();
+        rng.next_u64();
+        assert_eq!(rng.fork("net").next_u64(), before);
+        assert_ne!(rng.fork("disk").next_u64(), before);
     }
 }

@@ -8,8 +8,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use catalog::CustomerId;
 use model::Receipt;
 
-use crate::customers::{Customers, JournalEnds, JournalPosition, ReturnSource};
-use crate::fixtures::{LIMITS, Limit};
+use crate::customers::{Customers, JournalPosition, ReturnSource, SimJournalHeads};
+use crate::fixtures::{LIMITED_OFFERS, LimitedOffer};
 
 /// The redemptions of one promotion on one receipt.
 struct Redemption {
@@ -17,12 +17,16 @@ struct Redemption {
     place: JournalPosition,
     customer: Option<CustomerId>,
     times: i64,
-    /// The lines that the promotion applied to, with their quantities in thousandths.
+    /// The lines that the promotion applied to, with their quantities in thousandths of a unit.
     lines: Vec<(ReturnSource, i64)>,
 }
 
 impl Redemption {
-    fn of(limit: &Limit, receipt: &Receipt, place: JournalPosition) -> Option<Redemption> {
+    fn from_receipt(
+        limit: &LimitedOffer,
+        receipt: &Receipt,
+        place: JournalPosition,
+    ) -> Option<Redemption> {
         let promotion = limit.promotion;
         let parts = receipt.totals.promotions.iter();
         let parts = parts.filter(|part| part.promotion == promotion);
@@ -32,7 +36,7 @@ impl Redemption {
             let mut parts = total.promotions.iter();
             line.detail.returned.is_none() && parts.any(|part| part.promotion == promotion)
         });
-        let goods = lines.map(|(line, _)| {
+        let quantities = lines.map(|(line, _)| {
             let of = (receipt.id.to_string(), line.number);
             (of, line.quantity.milli())
         });
@@ -41,22 +45,24 @@ impl Redemption {
             place,
             customer: receipt.customer.clone(),
             times,
-            lines: goods.collect(),
+            lines: quantities.collect(),
         })
     }
 
-    /// Returns the minimum number of redemptions that still count, given an upper bound on each line's
-    /// returned quantity. Returns release a proportional share, rounded down.
-    fn remaining_count(&self, back_milli: impl Fn(&ReturnSource) -> i64) -> i64 {
-        let goods = self.lines.iter();
-        let back = goods.map(|(of, sold)| back_milli(of).clamp(0, *sold));
+    /// Returns a lower bound on the number of redemptions that still count toward the limit.
+    ///
+    /// Returning items frees a proportional number of redemptions, rounded down. `returned_milli` gives an
+    /// upper bound on the quantity returned from each line.
+    fn remaining_count(&self, returned_milli: impl Fn(&ReturnSource) -> i64) -> i64 {
+        let quantities = self.lines.iter();
+        let back = quantities.map(|(of, sold)| returned_milli(of).clamp(0, *sold));
         let back: i64 = back.sum();
         let sold: i64 = self.lines.iter().map(|(_, sold)| sold).sum();
         self.times - self.times * back / sold.max(1)
     }
 
     /// Returns whether both redemptions count toward the same limit.
-    fn shares_limit_with(&self, other: &Redemption, limit: &Limit) -> bool {
+    fn shares_limit_with(&self, other: &Redemption, limit: &LimitedOffer) -> bool {
         let same_customer = self.customer.is_some() && self.customer == other.customer;
         self.promotion == other.promotion && (limit.is_store_wide || same_customer)
     }
@@ -70,24 +76,25 @@ impl RedemptionLog {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records the redemptions on a receipt. `held` is the lane's journal heads when payment began, and
-    /// `customers` supplies the returns. Returns an error message if the lane knowingly exceeded a limit.
-    pub fn add(
+    /// Records the redemptions on a receipt. Returns an error message if the lane knowingly exceeded a limit.
+    ///
+    /// `held` contains the lane's journal heads from when payment began, and `customers` tracks the returns.
+    pub fn record_receipt(
         &self,
         receipt: &Receipt,
         place: JournalPosition,
-        held: &JournalEnds,
+        held: &SimJournalHeads,
         customers: &Customers,
     ) -> Option<String> {
         let mut all = self.lock();
         let mut wrong = None;
-        for limit in &LIMITS {
-            let Some(redemption) = Redemption::of(limit, receipt, place) else {
+        for limit in &LIMITED_OFFERS {
+            let Some(redemption) = Redemption::from_receipt(limit, receipt, place) else {
                 continue;
             };
             let known = all.iter().filter(|before| {
                 let counts = before.shares_limit_with(&redemption, limit);
-                counts && before.place.is_in(held)
+                counts && before.place.is_covered_by(held)
             });
             let known =
                 known.map(|before| before.remaining_count(|of| customers.claimed_milli(of)));
@@ -112,7 +119,7 @@ mod tests {
 
     fn redemption(customer: Option<&str>, times: i64) -> Redemption {
         Redemption {
-            promotion: LIMITS[0].promotion,
+            promotion: LIMITED_OFFERS[0].promotion,
             place: JournalPosition {
                 lane: LaneId([1; 16]),
                 seq: 1,
@@ -133,7 +140,7 @@ mod tests {
         check([1000, 0], 2);
         check([1000, 1000], 1);
         check([2000, 1000], 0);
-        // Two lanes refunded the same line.
+        // Two lanes refunded the same line. The duplicate refund releases nothing more.
         check([4000, 0], 1);
     }
 
@@ -141,7 +148,9 @@ mod tests {
     fn limits_apply_per_store_or_per_customer() {
         let check = |one: Option<&str>, other: Option<&str>, expected: [bool; 2]| {
             let both = [true, false].map(|in_store| {
-                let limit = LIMITS.iter().find(|limit| limit.is_store_wide == in_store);
+                let limit = LIMITED_OFFERS
+                    .iter()
+                    .find(|limit| limit.is_store_wide == in_store);
                 redemption(one, 1).shares_limit_with(&redemption(other, 1), limit.unwrap())
             });
             assert_eq!(both, expected, "{one:?} {other:?}");

@@ -1,9 +1,10 @@
 //! A reduced store for fast random runs and model checking. It uses the real `sale::decide`, `ledger::apply`
 //! and `ledger::Wallet`, but replaces Raft with a single log and everything else with an adversary.
 //!
-//! The adversary chooses every [`Move`]. Requests and responses may be delayed, lost or duplicated, journals
-//! reach the store at any time, processes crash, clocks jump, and lanes may act on a view of the store from
-//! the start of the contest.
+//! A [`Contest`] makes several lanes compete for one limited resource, and the adversary chooses every
+//! [`Move`]. Requests and responses may be delayed, lost or duplicated. Journals reach the store at any time,
+//! processes crash, and clocks jump. Lanes may also act on a stale view of the store from the start of the
+//! contest.
 
 mod chain;
 
@@ -28,8 +29,8 @@ use crate::{fixtures, scenario};
 
 const STORE: StoreId = StoreId([1; 16]);
 const IN_MEMORY: &str = "in-memory tables cannot fail";
-/// Longer than a lane keeps an unused share.
-const LONG_MS: u64 = 60_000;
+/// A time that is long enough for a lane to release an unused share of a resource.
+const SHARE_EXPIRY_MS: u64 = 60_000;
 
 /// The limited resource that the lanes compete for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum, VariantArray)]
@@ -62,7 +63,8 @@ pub enum Move {
     Respond(usize),
     /// The given number of entries from a lane's journal reach the store.
     Ingest(usize, usize),
-    /// The lane's clock advances by the given milliseconds, and the lane reviews its shares.
+    /// The lane's clock advances by the given milliseconds. The lane then releases unused shares of the
+    /// resource and tops up shares that are low.
     Review(usize, u64),
     Crash(usize),
 }
@@ -74,7 +76,7 @@ struct ReducedLane {
     unreplicated: Vec<Entry>,
     wallet: Wallet,
     now_ms: u64,
-    /// The index of the lane's next command in the contest.
+    /// The index of the lane's next command in the contest's command list.
     step: usize,
 }
 
@@ -118,12 +120,13 @@ fn id(lane: usize) -> LaneId {
 impl Contest {
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
-    pub fn lanes(self) -> usize {
+    pub fn lane_count(self) -> usize {
         if self == Contest::Doorbuster { 20 } else { 5 }
     }
 
-    /// The total available amount, in cents, points, refunds, receipts or units depending on the contest.
-    pub fn supply(self) -> i64 {
+    /// The total amount of the resource that the lanes compete for. The unit depends on the contest: cents,
+    /// points, refunds, receipts or items.
+    pub fn total_supply(self) -> i64 {
         match self {
             Contest::GiftCard => 2_000,
             Contest::Points | Contest::TwoStores => 20,
@@ -145,7 +148,7 @@ impl Contest {
             // The sale is too small to earn a point.
             Contest::Points | Contest::TwoStores => vec![
                 Command::Customer(CustomerCommand::SetCustomer {
-                    customer: fixtures::CUSTOMERS[0].into(),
+                    customer: fixtures::CUSTOMER_IDS[0].into(),
                 }),
                 Command::Item(ItemCommand::Scan {
                     code: "BANANAS".to_owned(),
@@ -154,7 +157,7 @@ impl Contest {
                 tender(PaymentMethod::Points),
                 cash(None),
             ],
-            Contest::Refund => vec![fixtures::whole_return("1-000001"), cash(None)],
+            Contest::Refund => vec![fixtures::return_first_line("1-000001"), cash(None)],
             Contest::TakeOver => vec![
                 Command::Cart(CartCommand::TakeOver {
                     lane: 1,
@@ -184,9 +187,9 @@ impl Contest {
         }
     }
 
-    /// Creates a store with `lanes` competing lanes, indexed from 1. Lane 0 has sold the contested resource
-    /// and then crashed partway through its next sale.
-    pub fn start(self, lanes: usize) -> ReducedStore {
+    /// Creates a store in which `lanes` lanes, indexed from 1, compete for the resource. Lane 0 only sets up
+    /// the contest: it has sold the resource and then crashed partway through its next sale.
+    pub fn create_store(self, lanes: usize) -> ReducedStore {
         let mut store = ReducedStore {
             contest: self,
             book: Arc::new(CompiledBook::empty()),
@@ -206,7 +209,7 @@ impl Contest {
             supports: CLUSTER_VERSION,
         });
         let records = fixtures::initial_records(
-            &scenario::named("doorbusters").expect("the scenario is built in")[0],
+            &scenario::load_by_name("doorbusters").expect("the scenario is built in")[0],
         );
         store.commit(&Proposal::Reference {
             author: name(),
@@ -225,7 +228,7 @@ impl Contest {
             store.admit(lane);
         }
         let customer = Command::Customer(CustomerCommand::SetCustomer {
-            customer: fixtures::CUSTOMERS[0].into(),
+            customer: fixtures::CUSTOMER_IDS[0].into(),
         });
         for command in [
             scan("EGGS", 5),
@@ -274,7 +277,7 @@ impl ReducedStore {
             step: 0,
         }));
         let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: fixtures::MANAGER.into(),
+            employee: fixtures::MANAGER_ID.into(),
             pin: Pin(fixtures::PIN.to_owned()),
         });
         self.command(lane, &sign_in, false, None)
@@ -285,17 +288,17 @@ impl ReducedStore {
         apply(Arc::<MemoryTables>::make_mut(&mut self.store), 0, proposal).expect(IN_MEMORY)
     }
 
-    fn till(&mut self, lane: usize) -> &mut ReducedLane {
+    fn lane_mut(&mut self, lane: usize) -> &mut ReducedLane {
         Arc::make_mut(&mut self.tills[lane])
     }
 
     fn journal(&mut self, lane: usize, fact: Fact) {
-        let till = self.till(lane);
+        let till = self.lane_mut(lane);
         let Head {
             next_seq: seq,
             hash: prev,
         } = till.head;
-        let entry = Entry::seal(&EntryBody {
+        let entry = Entry::from_body(&EntryBody {
             v: CLUSTER_VERSION,
             store: STORE,
             lane: id(lane),
@@ -323,14 +326,16 @@ impl ReducedStore {
         } else {
             self.store.as_ref()
         });
-        let shares = self.tills[lane].wallet.shares(self.tills[lane].now_ms);
+        let shares = self.tills[lane]
+            .wallet
+            .spendable_shares(self.tills[lane].now_ms);
         let context = Context {
             reference: &view,
             book: &self.book,
             latest_book: &self.book,
             in_training: false,
             now: LocalTime {
-                unix_ms: crate::clock::START_MS,
+                unix_ms: crate::clock::START_UNIX_MS,
                 offset_minutes: 0,
             },
             store: STORE,
@@ -339,13 +344,13 @@ impl ReducedStore {
             lane_name: "",
             queries: &view,
             lookups,
-            reservations: Reservations::of(&shares, false),
+            reservations: Reservations::from_shares(&shares, false),
             terminal: None,
             keyed_hash: &|_| 0,
             pin_matches: &|_, _| true,
         };
         for event in decide(&self.tills[lane].register, command, &context)? {
-            let till = self.till(lane);
+            let till = self.lane_mut(lane);
             evolve(&mut till.register, &event);
             match &event {
                 Event::Cart(CartEvent::ReservationsHeld { drawn, .. }) => {
@@ -375,9 +380,11 @@ impl ReducedStore {
                 Err(DecideError::Refused(_)) => return,
                 Err(DecideError::Needs(needs)) => needs,
             };
-            let ReducedLane { wallet, now_ms, .. } = self.till(lane);
+            let ReducedLane { wallet, now_ms, .. } = self.lane_mut(lane);
             let wants = Vec::from_iter(needs.iter().filter_map(|need| match need {
-                Need::Reservation(right) => Some(wallet.start_request(right.clone(), *now_ms)),
+                Need::Reservation(resource) => {
+                    Some(wallet.start_request(resource.clone(), *now_ms))
+                }
                 _ => None,
             }));
             if !wants.is_empty() {
@@ -387,9 +394,9 @@ impl ReducedStore {
                     answer: Vec::new(),
                 });
             }
-            lookups.get_or_insert_default().fetched(needs, None);
+            lookups.get_or_insert_default().record_fetched(needs, None);
         }
-        let till = self.till(lane);
+        let till = self.lane_mut(lane);
         till.step = if till.register.cart.is_some() {
             till.step + 1
         } else {
@@ -398,7 +405,7 @@ impl ReducedStore {
     }
 
     /// Returns the number of requests sent. Each can be committed and answered at any time.
-    pub fn requests(&self) -> usize {
+    pub fn request_count(&self) -> usize {
         self.requests.len()
     }
 
@@ -408,7 +415,7 @@ impl ReducedStore {
                 self.next_command(lane, is_stale, Some(Lookups::default()))
             }
             Move::StopWaiting(lane) => self.next_command(lane, false, None),
-            // A sale that was taken over must be finished in order to be counted.
+            // A sale that was taken over counts only once it is finished, so its customer never leaves.
             Move::Leave(_) if self.contest == Contest::TakeOver => {}
             Move::Leave(lane) if self.tills[lane].step == 0 => {}
             Move::Leave(lane) => {
@@ -418,10 +425,10 @@ impl ReducedStore {
                         reason: "left".to_owned(),
                     }),
                 ] {
-                    // Payment may not have begun.
+                    // Ignore refusals, because there may be no payment to cancel.
                     drop(self.command(lane, &command, false, None));
                 }
-                self.till(lane).step = 0;
+                self.lane_mut(lane).step = 0;
             }
             Move::Commit(index) => {
                 let Request {
@@ -443,7 +450,7 @@ impl ReducedStore {
                     wants: requests,
                     answer,
                 } = self.requests[index].clone();
-                let till = self.till(lane);
+                let till = self.lane_mut(lane);
                 for (place, want) in requests.iter().enumerate() {
                     till.wallet
                         .finish_request(want, answer.get(place), till.now_ms);
@@ -451,7 +458,7 @@ impl ReducedStore {
             }
             Move::Ingest(lane, _) if self.tills[lane].unreplicated.is_empty() => {}
             Move::Ingest(lane, count) => {
-                let unreplicated = &mut self.till(lane).unreplicated;
+                let unreplicated = &mut self.lane_mut(lane).unreplicated;
                 let entries = unreplicated
                     .drain(..count.min(unreplicated.len()))
                     .collect();
@@ -459,7 +466,7 @@ impl ReducedStore {
             }
             Move::Review(lane, passed_ms) => self.review(lane, passed_ms),
             Move::Crash(lane) => {
-                let till = self.till(lane);
+                let till = self.lane_mut(lane);
                 till.wallet = Wallet::new(till.head.next_seq);
                 self.journal(
                     lane,
@@ -475,7 +482,7 @@ impl ReducedStore {
 
     fn review(&mut self, lane: usize, passed_ms: u64) {
         let store = self.store.clone();
-        let (view, till) = (StoreView::new(store.as_ref()), self.till(lane));
+        let (view, till) = (StoreView::new(store.as_ref()), self.lane_mut(lane));
         till.now_ms += passed_ms;
         if till.unreplicated.is_empty() {
             till.wallet.forget_returned();
@@ -484,8 +491,11 @@ impl ReducedStore {
             .wallet
             .shares_to_return(&view, id(lane), till.now_ms)
             .expect(IN_MEMORY);
-        till.wallet.set_returned(&shares);
-        let wants = till.wallet.top_ups(&view, till.now_ms).expect(IN_MEMORY);
+        till.wallet.mark_returned(&shares);
+        let wants = till
+            .wallet
+            .start_top_ups(&view, till.now_ms)
+            .expect(IN_MEMORY);
         self.requests.extend((!wants.is_empty()).then_some(Request {
             lane,
             wants,
@@ -502,9 +512,9 @@ impl ReducedStore {
 
     /// Runs a lane's next command with no network faults.
     fn run_without_faults(&mut self, lane: usize, is_stale: bool) {
-        let index = self.requests();
+        let index = self.request_count();
         self.apply_move(Move::Try { lane, is_stale });
-        if self.requests() > index {
+        if self.request_count() > index {
             [Move::Commit(index), Move::Respond(index)]
                 .into_iter()
                 .for_each(|next| self.apply_move(next));
@@ -513,32 +523,35 @@ impl ReducedStore {
     }
 
     /// Makes random moves, then heals the network and checks that exactly the supply gets paid out.
-    pub fn run(mut self, seed: u64) -> Result<(), String> {
+    pub fn run_contest(mut self, seed: u64) -> Result<(), String> {
         let mut rng = SimRng::new(seed);
         if self.contest == Contest::TwoStores {
-            return chain::run(self, rng);
+            return chain::run_two_stores(self, rng);
         }
-        for _ in 0..rng.between(1, 8 * self.lanes() as u64) {
+        for _ in 0..rng.between(1, 8 * self.lane_count() as u64) {
             self.random_move(&mut rng);
         }
         self.heal();
-        let supply = self.contest.supply();
+        let supply = self.contest.total_supply();
         self.drain_and_check(supply)
     }
 
-    fn lanes(&self) -> usize {
+    fn lane_count(&self) -> usize {
         self.tills.len() - 1
     }
 
     fn random_move(&mut self, rng: &mut SimRng) {
-        let (lane, is_stale) = (1 + rng.index(self.lanes()), rng.chance(500));
-        let index = rng.index(self.requests().max(1));
+        let (lane, is_stale) = (
+            1 + rng.pick_index(self.lane_count()),
+            rng.chance_permille(500),
+        );
+        let index = rng.pick_index(self.request_count().max(1));
         match rng.between(1, 16) {
             1..=3 => self.apply_move(Move::Try { lane, is_stale }),
-            4 | 5 if self.requests() > 0 => self.apply_move(Move::Commit(index)),
-            6 if self.requests() > 0 => self.apply_move(Move::Respond(index)),
-            7 | 8 => self.apply_move(Move::Ingest(lane, 1 + rng.index(8))),
-            9 => self.apply_move(Move::Review(lane, *rng.pick(&[0, 300, LONG_MS]))),
+            4 | 5 if self.request_count() > 0 => self.apply_move(Move::Commit(index)),
+            6 if self.request_count() > 0 => self.apply_move(Move::Respond(index)),
+            7 | 8 => self.apply_move(Move::Ingest(lane, 1 + rng.pick_index(8))),
+            9 => self.apply_move(Move::Review(lane, *rng.pick(&[0, 300, SHARE_EXPIRY_MS]))),
             10 => self.apply_move(*rng.pick(&[
                 Move::Crash(lane),
                 Move::Leave(lane),
@@ -553,7 +566,7 @@ impl ReducedStore {
         let mut idle_rounds = 0;
         while idle_rounds < 2 * self.contest.commands(1).len() && self.paid_out <= supply {
             let before = self.paid_out;
-            self.run_without_faults(self.lanes().min(5), false);
+            self.run_without_faults(self.lane_count().min(5), false);
             self.ingest_all();
             idle_rounds = if self.paid_out == before {
                 idle_rounds + 1
@@ -578,8 +591,8 @@ impl ReducedStore {
     }
 
     fn heal(&mut self) {
-        let lanes = self.lanes();
-        (0..self.requests()).for_each(|index| self.apply_move(Move::Respond(index)));
+        let lanes = self.lane_count();
+        (0..self.request_count()).for_each(|index| self.apply_move(Move::Respond(index)));
         for lane in 1..=lanes {
             // Let each lane finish its sale if its existing reservations allow it.
             for _ in 0..3 {
@@ -590,7 +603,7 @@ impl ReducedStore {
             for next in [
                 Move::Leave(lane),
                 Move::Ingest(lane, usize::MAX),
-                Move::Review(lane, LONG_MS),
+                Move::Review(lane, SHARE_EXPIRY_MS),
             ] {
                 self.apply_move(next);
             }
@@ -599,8 +612,7 @@ impl ReducedStore {
     }
 }
 
-/// Two stores are in the same state if their journals, wallets, requests and escrow are equal. Everything
-/// else is derived from those.
+/// Hashes only the journals, wallets, requests and escrow. The rest of a store's state is derived from them.
 impl Hash for ReducedStore {
     fn hash<H: Hasher>(&self, state: &mut H) {
         for till in &self.tills {

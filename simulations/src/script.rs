@@ -21,11 +21,12 @@ const QUEUE_AHEAD: Duration = Duration::from_secs(12);
 #[derive(Debug)]
 pub struct ScriptedRequest {
     pub action: ScriptedAction,
-    /// The resource's name, or its number once it has been bought.
+    /// The resource's name in the scenario. Once the resource is bought, this holds its card, receipt or
+    /// ticket number instead.
     pub resource: String,
     /// When to present the resource, or `None` to buy it.
     pub at: Option<Instant>,
-    /// Receives the resource's number if the action succeeded.
+    /// Receives the resource's card, receipt or ticket number if the action succeeded.
     pub done: oneshot::Sender<String>,
 }
 
@@ -36,8 +37,8 @@ async fn send(
     resource: &str,
     at: Option<Instant>,
 ) -> Option<String> {
-    let (done, answer) = oneshot::channel();
-    let counter = store.customers.queue(&format!("lane-{lane}"))?;
+    let (done, response) = oneshot::channel();
+    let counter = store.customers.queue_sender(&format!("lane-{lane}"))?;
     counter
         .send(Visit::Scripted(ScriptedRequest {
             action,
@@ -47,15 +48,15 @@ async fn send(
         }))
         .await
         .ok()?;
-    answer.await.ok()
+    response.await.ok()
 }
 
-pub async fn play(store: Arc<Store>, mut rng: SimRng) {
+pub async fn run_script(store: Arc<Store>, mut rng: SimRng) {
     let (opened, store, scenario) = (Instant::now(), store.as_ref(), &store.scenario);
-    let parts = || scenario.customers.iter().map(toml::Spanned::get_ref);
-    let homes: BTreeMap<_, _> = parts()
+    let specs = || scenario.customers.iter().map(toml::Spanned::get_ref);
+    let homes: BTreeMap<_, _> = specs()
         .rev()
-        .map(|part| ((part.action, &part.resource), part.lanes[0]))
+        .map(|spec| ((spec.action, &spec.resource), spec.lanes[0]))
         .collect();
     let bought = homes
         .iter()
@@ -65,28 +66,30 @@ pub async fn play(store: Arc<Store>, mut rng: SimRng) {
         .zip(join_all(Vec::from_iter(bought)).await)
         .collect();
     let mut customers = Vec::new();
-    for part in parts() {
+    for spec in specs() {
         let mut draw = |(low, high)| Duration::from_millis(rng.between(low, high));
-        let after = draw(scenario.start_ms(part.at));
-        let number = resources[&(part.action, &part.resource)]
+        let after = draw(scenario.start_range_ms(spec.at));
+        let number = resources[&(spec.action, &spec.resource)]
             .as_deref()
             .unwrap_or_default();
         let (mut at, mut visits) = (opened + after, Vec::new());
-        for lane in &part.lanes {
-            visits.push(send(store, *lane, part.action, number, Some(at)));
-            at += draw(part.interval_ms);
+        for lane in &spec.lanes {
+            visits.push(send(store, *lane, spec.action, number, Some(at)));
+            at += draw(spec.interval_ms);
         }
         customers.push(async move {
             sleep_until(opened + after.saturating_sub(QUEUE_AHEAD)).await;
             let got = join_all(visits).await.into_iter().flatten().count();
             let label = format!(
                 "{} succeeded at {got} of lanes {:?}",
-                part.resource, part.lanes
+                spec.resource, spec.lanes
             );
-            if part.successes.is_none_or(|gets| gets == got) {
-                store.timeline.note("customer", label)
+            if spec.successes.is_none_or(|gets| gets == got) {
+                store.timeline.record_event("customer", label)
             } else {
-                store.timeline.violation(Check::Expected, "customer", label)
+                store
+                    .timeline
+                    .record_violation(Check::Expected, "customer", label)
             }
         });
     }

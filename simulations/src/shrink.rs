@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use crate::checks::Check;
 use crate::scenario::{FaultKind, FaultSpec, FaultTarget, Link, Scenario, SpanRange, StartTime};
 use crate::simulation::{Options, RunReport, simulate};
-use crate::timeline::{InjectedFault, TimelineMarks};
+use crate::timeline::{InjectedFault, TimelineData};
 
 /// The maximum number of faults taken from a run.
 const FAULTS_MAX: usize = 200;
@@ -35,8 +35,8 @@ struct Shrinker<'a> {
     progress: &'a mut dyn FnMut(&str),
 }
 
-/// Shrinks the failure of a scenario and seed, using at most `runs_max` additional runs. Returns `None` if
-/// the scenario does not fail.
+/// Shrinks the failing run for a scenario and seed, using at most `runs_max` additional runs. Returns `None`
+/// if the scenario does not fail.
 pub fn shrink(
     scenario: &Scenario,
     seed: u64,
@@ -47,8 +47,8 @@ pub fn shrink(
     let Some(check) = first.violations.first().map(|violation| violation.check) else {
         return Ok(None);
     };
-    let mut parts = to_fault_specs(&first.marks, &scenario.faults);
-    let faults_before = parts.len();
+    let mut specs = to_fault_specs(&first.marks, &scenario.faults);
+    let faults_before = specs.len();
     progress(&format!("{check} fails with {faults_before} faults"));
     let mut shrinker = Shrinker {
         seed,
@@ -57,24 +57,24 @@ pub fn shrink(
         runs_max,
         progress,
     };
-    let fixed = scenario.with_faults(first.marks.lanes_at_opening, parts.clone());
+    let fixed = scenario.with_faults(first.marks.lanes_at_opening, specs.clone());
     let Some(mut report) = shrinker.reproduce(&fixed)? else {
         anyhow::bail!(
             "cannot shrink: {check} no longer fails when the faults are listed explicitly"
         );
     };
-    let mut chunk = parts.len().div_ceil(2).max(1);
-    while !parts.is_empty() && shrinker.has_runs_left() {
+    let mut chunk = specs.len().div_ceil(2).max(1);
+    while !specs.is_empty() && shrinker.has_runs_left() {
         let mut start = 0;
         let mut dropped_any = false;
-        while start < parts.len() && shrinker.has_runs_left() {
-            let mut fewer = parts.clone();
-            fewer.drain(start..(start + chunk).min(parts.len()));
-            let candidate = fixed.with_faults(fixed.lanes().0, fewer.clone());
+        while start < specs.len() && shrinker.has_runs_left() {
+            let mut fewer = specs.clone();
+            fewer.drain(start..(start + chunk).min(specs.len()));
+            let candidate = fixed.with_faults(fixed.lane_count_range().0, fewer.clone());
             match shrinker.reproduce(&candidate)? {
                 Some(failed) => {
-                    (parts, report, dropped_any) = (fewer, failed, true);
-                    let left = parts.len();
+                    (specs, report, dropped_any) = (fewer, failed, true);
+                    let left = specs.len();
                     (shrinker.progress)(&format!("{left} faults remain"));
                 }
                 None => start += chunk,
@@ -87,7 +87,7 @@ pub fn shrink(
     }
     let runs = shrinker.runs;
     Ok(Some(ShrinkResult {
-        scenario: fixed.with_faults(fixed.lanes().0, parts),
+        scenario: fixed.with_faults(fixed.lane_count_range().0, specs),
         report,
         check,
         faults_before,
@@ -110,36 +110,36 @@ impl Shrinker<'_> {
 }
 
 /// Converts each fault injected in a run into a non-repeating fault spec.
-fn to_fault_specs(marks: &TimelineMarks, faults: &[FaultSpec]) -> Vec<FaultSpec> {
+fn to_fault_specs(marks: &TimelineData, faults: &[FaultSpec]) -> Vec<FaultSpec> {
     let words: BTreeMap<String, FaultKind> = FaultKind::ALL
         .iter()
         .map(|kind| (kind.name(), *kind))
         .collect();
-    let strikes = marks.faults.iter().take(FAULTS_MAX);
-    strikes
-        .filter_map(|strike| {
-            let kind = *words.get(&strike.kind)?;
-            let source = faults.get(strike.spec_index);
-            part(kind, strike, marks.opened_ms, source)
+    let injected = marks.faults.iter().take(FAULTS_MAX);
+    injected
+        .filter_map(|fault| {
+            let kind = *words.get(&fault.kind)?;
+            let source = faults.get(fault.spec_index);
+            to_fault_spec(kind, fault, marks.opened_ms, source)
         })
         .collect()
 }
 
 /// Converts one injected fault into a spec, keeping the settings of the original spec `source`.
-fn part(
+fn to_fault_spec(
     kind: FaultKind,
-    strike: &InjectedFault,
+    fault: &InjectedFault,
     opened_ms: u64,
     source: Option<&FaultSpec>,
 ) -> Option<FaultSpec> {
-    let at_ms = strike.from_ms.checked_sub(opened_ms)?;
-    let lasts_ms = strike.to_ms.map_or(0, |to_ms| to_ms - strike.from_ms);
+    let at_ms = fault.from_ms.checked_sub(opened_ms)?;
+    let lasts_ms = fault.to_ms.map_or(0, |to_ms| to_ms - fault.from_ms);
     let kind = match kind {
         FaultKind::RollingRestart => FaultKind::Restart,
         kind => kind,
     };
-    let lane = match strike.lanes[..] {
-        [lane] if kind.targets_one_lane() && strike.links.is_empty() => FaultTarget::Lane(lane),
+    let lane = match fault.lanes[..] {
+        [lane] if kind.targets_one_lane() && fault.links.is_empty() => FaultTarget::Lane(lane),
         _ => FaultTarget::Any,
     };
     Some(FaultSpec {
@@ -149,7 +149,7 @@ fn part(
         duration: SpanRange(lasts_ms, lasts_ms),
         repeat_after: None,
         lane,
-        links: strike
+        links: fault
             .links
             .iter()
             .map(|(from, to)| Link {
@@ -157,7 +157,7 @@ fn part(
                 to: *to,
             })
             .collect(),
-        by_ms: strike.by_ms,
+        by_ms: fault.by_ms,
         ppm: source.and_then(|part| part.ppm),
         io_errors_permille: source.and_then(|part| part.io_errors_permille),
         sync_errors_permille: source.and_then(|part| part.sync_errors_permille),
@@ -174,7 +174,7 @@ mod tests {
 
     #[test]
     fn injected_faults_round_trip_through_a_scenario_file() {
-        let strike = |kind: &str, lanes: &[usize], links: &[(usize, usize)]| InjectedFault {
+        let fault = |kind: &str, lanes: &[usize], links: &[(usize, usize)]| InjectedFault {
             kind: kind.to_owned(),
             from_ms: 7_250,
             to_ms: Some(9_000),
@@ -182,23 +182,23 @@ mod tests {
             links: links.to_vec(),
             ..InjectedFault::default()
         };
-        let marks = TimelineMarks {
+        let marks = TimelineData {
             opened_ms: 4_000,
             lanes_at_opening: 3,
             faults: vec![
-                strike("crash", &[2], &[]),
-                strike("rolling-restart", &[1], &[]),
-                strike("split", &[], &[(1, 2), (2, 1)]),
-                strike("wan-down", &[], &[]),
+                fault("crash", &[2], &[]),
+                fault("rolling-restart", &[1], &[]),
+                fault("split", &[], &[(1, 2), (2, 1)]),
+                fault("wan-down", &[], &[]),
             ],
-            ..TimelineMarks::default()
+            ..TimelineData::default()
         };
-        let scenario = scenario::named("split-in-two").unwrap().remove(0);
+        let scenario = scenario::load_by_name("split-in-two").unwrap().remove(0);
         let text = scenario
             .with_faults(3, to_fault_specs(&marks, &[]))
             .to_string();
         let back = scenario::parse("shrunk.toml", &text).unwrap();
-        assert_eq!(back.lanes(), (3, 3));
+        assert_eq!(back.lane_count_range(), (3, 3));
         assert_eq!(back.to_string(), text);
         let expected = [
             "kind = \"crash\"\nat = \"3250ms\"\nduration = \"1750ms\"\nlane = 2\n",

@@ -17,7 +17,7 @@ use crate::accounts::Overpayment;
 use crate::baskets;
 use crate::cashier::SimCashier;
 use crate::chain::TwoStores;
-use crate::checks::{Check, Discrepancies, Monitor, check, unsettled, voter_mismatch};
+use crate::checks::{Check, Discrepancies, Monitor, check, unsettled_reason, voter_mismatch};
 use crate::executor::Executor;
 use crate::faults::FaultDriver;
 use crate::log;
@@ -25,13 +25,13 @@ use crate::random::SimRng;
 use crate::scenario::{Cents, Scenario};
 use crate::script;
 use crate::store::{LaneSlot, RunCounters, Store};
-use crate::timeline::{Timeline, TimelineEvent, TimelineMarks, Violation};
+use crate::timeline::{Timeline, TimelineData, TimelineEvent, Violation};
 use crate::trace::{self, Trace, TraceDetail};
 
 /// How often the monitor polls the lanes.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// How long cashiers may take to finish their open sales once all lanes are up, at a rate of [`FINISH_RATE`].
-/// The limit is scaled up for lower rates.
+/// How long cashiers may take to finish their open sales once all lanes are up. This applies at the workload
+/// rate [`FINISH_RATE`], and is scaled up for lower rates.
 const FINISH_MAX: Duration = Duration::from_secs(60);
 const FINISH_RATE: f64 = 12.0;
 /// How long a new store may take to start.
@@ -74,7 +74,8 @@ pub struct RunReport {
     pub rejected_commands: u64,
     /// The number of sales on clones that later joined as new lanes.
     pub clone_sales: u64,
-    /// The time from each loss of a leader to the next committed fact, if the scenario measures it.
+    /// For each loss of a leader, the time until the next fact was committed, in milliseconds. Recorded only
+    /// if the scenario measures failovers.
     pub failovers_ms: Vec<u64>,
     pub lost: u64,
     pub duplicated: u64,
@@ -86,14 +87,14 @@ pub struct RunReport {
     /// A hash of all events in the run. Identical runs have identical hashes.
     pub trace_hash: u64,
     pub trace_events: u64,
-    /// The entries of [`crate::COVERAGE_MARKS`] that the run reached.
+    /// The rare branches from [`crate::COVERAGE_MARKS`] that the run reached.
     pub reached: BTreeSet<&'static str>,
     #[serde(skip)]
     pub trace: Trace,
     #[serde(skip)]
     pub timeline: Vec<TimelineEvent>,
     #[serde(skip)]
-    pub marks: TimelineMarks,
+    pub marks: TimelineData,
 }
 
 /// Returns the command that reproduces a run. `scenario` is a name or a file path.
@@ -119,8 +120,10 @@ pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Res
     failpoints::take_reached();
     let report = executor.clone().run(&runtime, async move {
         trace::begin(options.trace_detail);
-        let timeline = Arc::new(Timeline::begin());
-        let _log = options.with_log.then(|| log::forward_to(timeline.clone()));
+        let timeline = Arc::new(Timeline::start());
+        let _log = options
+            .with_log
+            .then(|| log::forward_to_timeline(timeline.clone()));
         let store = Store::new(&scenario, rng.clone(), executor, timeline.clone())?;
         let run = Run {
             scenario,
@@ -183,30 +186,32 @@ impl Run {
             }
             Ok(Err(error)) => {
                 let message = format!("{error:#}");
-                self.timeline.violation(Check::Starts, "store", message);
+                self.timeline
+                    .record_violation(Check::Starts, "store", message);
             }
             Err(_) => {
                 let message = format!("the store did not start within {CREATE_MAX:?}");
-                self.timeline.violation(Check::Starts, "store", message);
+                self.timeline
+                    .record_violation(Check::Starts, "store", message);
             }
         }
         stop_monitor.send_replace(true);
         monitor_task.await?;
         let lanes = self.store.slots().len();
         for slot in self.store.slots().iter().chain(&self.store.clones()) {
-            self.store.close(slot).await;
+            self.store.close_lane(slot).await;
         }
         Ok(self.report(lanes, settled_after_ms, tally))
     }
 
     /// Creates the store with a random number of lanes.
     async fn create(&self) -> anyhow::Result<()> {
-        let first = self.store.create().await?;
-        let (low, high) = self.scenario.lanes();
+        let first = self.store.create_first_lane().await?;
+        let (low, high) = self.scenario.lane_count_range();
         let lanes = self.rng.fork("lanes").between(low, high);
         for _ in 1..lanes {
             let process = first.process().context("the first lane is not running")?;
-            let joined = self.store.join(&(first.clone(), process)).await;
+            let joined = self.store.join_new_lane(&(first.clone(), process)).await;
             joined.context("a lane could not join a healthy store")?;
         }
         Ok(())
@@ -214,9 +219,9 @@ impl Run {
 
     /// Runs the selling period, with cashiers and faults. All faults are undone by the end.
     async fn sell(&self) {
-        self.timeline.note("store", "opens");
+        self.timeline.record_event("store", "opens");
         self.timeline.record_opening(self.store.slots().len());
-        let selling_ms = self.scenario.virtual_ms(self.scenario.duration);
+        let selling_ms = self.scenario.to_virtual_ms(self.scenario.duration);
         let until = Instant::now() + Duration::from_millis(selling_ms);
         let (close, closing) = watch::channel(false);
         let (joined, mut joining) = mpsc::unbounded_channel();
@@ -229,15 +234,15 @@ impl Run {
                     biased;
                     () = slot.wait_fenced() => {}
                     () = slot.wait_gone() => {}
-                    () = cashier.work() => {}
+                    () = cashier.run_shift() => {}
                 }
             }));
         };
         for slot in self.store.slots() {
             spawn_cashier(&mut cashiers, slot);
         }
-        let mut faults = self.faults(until, joined);
-        faults.push(providers::spawn(script::play(
+        let mut faults = self.spawn_faults(until, joined);
+        faults.push(providers::spawn(script::run_script(
             self.store.clone(),
             self.rng.fork("script"),
         )));
@@ -247,7 +252,7 @@ impl Run {
         join_all(faults).await;
         tokio::time::sleep_until(until).await;
         self.timeline.record_faults_ended();
-        self.timeline.note(
+        self.timeline.record_event(
             "store",
             "faults have ended; cashiers are finishing their sales",
         );
@@ -256,25 +261,26 @@ impl Run {
         if timeout(finish_max, join_all(cashiers)).await.is_err() {
             let message = format!("a cashier could not finish a sale within {finish_max:?}");
             self.timeline
-                .violation(Check::NeverBlocked, "store", message);
+                .record_violation(Check::NeverBlocked, "store", message);
         }
     }
 
-    /// Starts the scenario's faults.
-    fn faults(
+    fn spawn_faults(
         &self,
         until: Instant,
         joined: mpsc::UnboundedSender<Arc<LaneSlot>>,
     ) -> Vec<JoinHandle<()>> {
         let mut faults = Vec::new();
-        for (number, part) in self.scenario.faults.iter().enumerate() {
+        for (number, spec) in self.scenario.faults.iter().enumerate() {
             let driver = FaultDriver {
                 store: self.store.clone(),
                 number,
-                first_ms: self.scenario.start_ms(part.at),
-                duration_ms: self.scenario.range_ms(part.duration),
-                repeat_after_ms: part.repeat_after.map(|again| self.scenario.range_ms(again)),
-                spec: part.clone(),
+                first_ms: self.scenario.start_range_ms(spec.at),
+                duration_ms: self.scenario.to_virtual_range_ms(spec.duration),
+                repeat_after_ms: spec
+                    .repeat_after
+                    .map(|again| self.scenario.to_virtual_range_ms(again)),
+                spec: spec.clone(),
                 rng: self.rng.fork(&format!("fault {number}")),
                 until,
                 joined: joined.clone(),
@@ -284,30 +290,31 @@ impl Run {
         faults
     }
 
-    /// Like [`Run::sell`], but with the customers of [`TwoStores`]. Faults affect the first store and head
-    /// office.
+    /// Like [`Run::sell`], but with customers supplied by [`TwoStores`]. Faults affect the first store and
+    /// head office.
     async fn sell_in_chain(&self) {
-        let selling = Duration::from_millis(self.scenario.virtual_ms(self.scenario.duration));
+        let selling = Duration::from_millis(self.scenario.to_virtual_ms(self.scenario.duration));
         let limit =
             CREATE_MAX + selling + Duration::from_millis(self.scenario.expect.settles_within.0);
         let run = async {
             let chain = TwoStores::open(self.store.clone()).await?;
             self.timeline.record_opening(self.store.slots().len());
             let until = Instant::now() + selling;
-            let faults = self.faults(until, mpsc::unbounded_channel().0);
-            chain.sell(&self.rng, until).await;
+            let faults = self.spawn_faults(until, mpsc::unbounded_channel().0);
+            chain.sell_until(&self.rng, until).await;
             join_all(faults).await;
             self.timeline.record_faults_ended();
-            chain.finish().await;
+            chain.drain_and_check().await;
             chain.close().await;
             anyhow::Ok(())
         };
         match timeout(limit, run).await {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => self
-                .timeline
-                .violation(Check::Starts, "chain", format!("{error:#}")),
-            Err(_) => self.timeline.violation(
+            Ok(Err(error)) => {
+                self.timeline
+                    .record_violation(Check::Starts, "chain", format!("{error:#}"))
+            }
+            Err(_) => self.timeline.record_violation(
                 Check::Settles,
                 "chain",
                 format!("the run did not finish within {limit:?}"),
@@ -321,7 +328,7 @@ impl Run {
         let limit = Duration::from_millis(self.scenario.expect.settles_within.0);
         let mut settled_after_ms = None;
         loop {
-            let waits = match unsettled(&self.store) {
+            let waits = match unsettled_reason(&self.store) {
                 Some(reason) => {
                     settled_after_ms = None;
                     Some((Check::Settles, reason))
@@ -333,12 +340,12 @@ impl Run {
                 }
             };
             let Some((check, reason)) = waits else {
-                self.timeline.note("store", "has settled");
+                self.timeline.record_event("store", "has settled");
                 return settled_after_ms;
             };
             if begun.elapsed() > limit {
                 let message = format!("the store did not settle within {limit:?}: {reason}");
-                self.timeline.violation(check, "store", message);
+                self.timeline.record_violation(check, "store", message);
                 return None;
             }
             sleep(POLL_INTERVAL).await;
@@ -346,22 +353,23 @@ impl Run {
     }
 
     async fn check(&self) -> Discrepancies {
-        match check(&self.store, &self.store.acknowledged()) {
+        match check(&self.store, &self.store.acknowledged_sales()) {
             Ok(tally) => tally,
             Err(error) => {
                 let message = format!("cannot read the final state: {error:#}");
                 self.timeline
-                    .violation(Check::HashMatchesRows, "store", message);
+                    .record_violation(Check::HashMatchesRows, "store", message);
                 Discrepancies::default()
             }
         }
     }
 
-    /// Checks the card charges, and that overpayments do not exceed what the scenario allows.
+    /// Checks that card charges match the receipts, and that overpayments do not exceed what the scenario
+    /// allows.
     fn check_overpayments(&self) {
         for message in self.store.accounts.charge_mismatches() {
             self.timeline
-                .violation(Check::ChargedOnce, "store", message);
+                .record_violation(Check::ChargedOnce, "store", message);
         }
         let overpaid = self.store.accounts.overpayments();
         let sum = Cents(overpaid.iter().map(|overpaid| overpaid.minor).sum());
@@ -369,45 +377,46 @@ impl Run {
         for overpaid in overpaid {
             let message = format!("{overpaid}");
             if sum > accepted {
-                (self.timeline).violation(Check::NeverOverspent, "store", message)
+                (self.timeline).record_violation(Check::NeverOverspent, "store", message)
             } else {
-                self.timeline.note("store", message)
+                self.timeline.record_event("store", message)
             }
         }
     }
 
-    /// Checks the scenario's own expectations.
     fn check_expectations(&self) {
         self.check_overpayments();
         let left = self.store.accounts.balances();
-        for limit in crate::fixtures::LIMITS
+        for limit in crate::fixtures::LIMITED_OFFERS
             .iter()
             .filter(|limit| limit.is_store_wide && self.scenario.expect.sells_out)
         {
             let offer = crate::accounts::TrackedResource::Offer(limit.promotion, None);
             if left.get(&offer).is_none_or(|left| *left > 0) {
-                self.timeline.violation(
+                self.timeline.record_violation(
                     Check::Expected,
                     "store",
                     format!("{offer} is not sold out"),
                 );
             }
         }
-        let sales = self.store.acknowledged().len() as u64;
+        let sales = self.store.acknowledged_sales().len() as u64;
         let sales_min = self.scenario.expect.sales_min;
         if sales < sales_min {
             let message =
                 format!("{sales} sales were made, but at least {sales_min} were expected");
-            self.timeline.violation(Check::Expected, "store", message);
+            self.timeline
+                .record_violation(Check::Expected, "store", message);
         }
-        let at_copies = self.store.counts().clone_sales;
-        let at_copies_min = self.scenario.expect.clone_sales_min;
-        if at_copies < at_copies_min {
+        let clone_sales = self.store.counters().clone_sales;
+        let clone_sales_min = self.scenario.expect.clone_sales_min;
+        if clone_sales < clone_sales_min {
             let message = format!(
-                "{at_copies} sales were made on clones, but at least {at_copies_min} were \
+                "{clone_sales} sales were made on clones, but at least {clone_sales_min} were \
                  expected"
             );
-            self.timeline.violation(Check::Expected, "store", message);
+            self.timeline
+                .record_violation(Check::Expected, "store", message);
         }
     }
 
@@ -418,8 +427,11 @@ impl Run {
         tally: Discrepancies,
     ) -> RunReport {
         for panic in PANICS.with_borrow_mut(std::mem::take) {
-            self.timeline
-                .violation(Check::NoPanic, "lane", format!("a task panicked: {panic}"));
+            self.timeline.record_violation(
+                Check::NoPanic,
+                "lane",
+                format!("a task panicked: {panic}"),
+            );
         }
         let violations = self.timeline.violations();
         let overpaid = self.store.accounts.overpayments();
@@ -433,17 +445,17 @@ impl Run {
             sales_in_chain,
             failovers_ms,
             ..
-        } = self.store.counts();
+        } = self.store.counters();
         RunReport {
             scenario: self.scenario.name.clone(),
             seed: self.seed,
-            baskets: baskets::file(),
+            baskets: baskets::loaded_file_path(),
             replay: replay(self.scenario.cli_name(), self.seed),
             ok: violations.is_empty(),
             violations,
             virtual_ms: self.timeline.elapsed_ms(),
             lanes,
-            sales: self.store.acknowledged().len() as u64 + sales_in_chain,
+            sales: self.store.acknowledged_sales().len() as u64 + sales_in_chain,
             commands,
             latency_ms_max,
             stalled_ms_max,
@@ -462,7 +474,7 @@ impl Run {
             reached: BTreeSet::new(),
             trace: Trace::default(),
             timeline: self.timeline.events(),
-            marks: self.timeline.marks(),
+            marks: self.timeline.page_data(),
         }
     }
 }
@@ -473,7 +485,7 @@ async fn run_monitor(store: Arc<Store>, mut stop: watch::Receiver<bool>) {
     loop {
         tokio::select! {
             biased;
-            _ = stop.changed() => return monitor.finish(&store),
+            _ = stop.changed() => return monitor.check_final_state(&store),
             () = sleep(POLL_INTERVAL) => {}
         }
         monitor.poll(&store);
@@ -485,7 +497,7 @@ async fn run_monitor(store: Arc<Store>, mut stop: watch::Receiver<bool>) {
             if let Some((name, term)) = &leads {
                 store
                     .timeline
-                    .note(name, format!("is the leader in term {term}"));
+                    .record_event(name, format!("is the leader in term {term}"));
             }
             leader = leads;
         }

@@ -1,10 +1,12 @@
-//! A simulated store: its lane processes, network and head office, and the responses that its cashiers
-//! received.
+//! A simulated store: its lane processes, network and head office. It also records the responses that its
+//! cashiers received.
 //!
 //! Each lane runs the real `lane::Lane` on simulated providers, as a process of the [`Executor`]. A process
 //! can be killed immediately or after a number of polls or disk operations, with or without a power cut. It
-//! can also be frozen, and its disk can fail as described in [`SimDevice`]. Any call that may spawn tasks
-//! must run inside the lane's process, for example through [`SimProcess::propose`].
+//! can also be frozen, and its disk can fail as described in [`SimDevice`].
+//!
+//! Any call that may spawn tasks must run inside the lane's process, for example through
+//! [`SimProcess::propose`].
 
 mod recovery;
 mod sales;
@@ -31,7 +33,7 @@ use crate::checks::{Admission, Check, CloneStatus, History, LostLane};
 use crate::clock::SimClock;
 use crate::customers::Customers;
 use crate::discovery::Announcements;
-use crate::disk::{SimDevice, SimDisk, Workers};
+use crate::disk::{SimDevice, SimDisk, WorkerMode};
 use crate::executor::{Executor, ProcessId};
 use crate::fixtures;
 use crate::head_office::{SimHeadOffice, SimHqLink};
@@ -74,19 +76,21 @@ pub struct RunCounters {
     pub commands: u64,
     /// The highest latency of a command, in virtual milliseconds.
     pub latency_ms_max: u64,
-    /// The longest that an entry waited to be committed while a majority was healthy, in virtual
-    /// milliseconds.
+    /// The longest time that an entry waited to be committed while a majority of lanes was healthy, in
+    /// virtual milliseconds.
     pub stalled_ms_max: u64,
-    /// The number of sales in a two-store run, which are tracked separately from the first store's.
+    /// The number of additional sales made in a two-store run. They are tracked separately from the first
+    /// store's acknowledged sales.
     pub sales_in_chain: u64,
     pub kills: u64,
     /// The number of commands rejected because the lane's disk was faulty.
     pub rejected_commands: u64,
     pub restarts: u64,
     pub joined: u64,
-    /// The number of sales on clones that later joined as new lanes.
+    /// The number of sales made on cloned machines that later joined the store as new lanes.
     pub clone_sales: u64,
-    /// The time from each loss of a leader to the next committed fact, if the scenario measures it.
+    /// How long each failover took, from losing the leader to committing the next fact. Only some scenarios
+    /// measure this.
     pub failovers_ms: Vec<u64>,
 }
 
@@ -157,7 +161,7 @@ pub struct Store {
 #[derive(Default)]
 struct Observations {
     receipts: Vec<AcknowledgedSale>,
-    /// Sales made on clones. They only have to exist on the clone's own disk.
+    /// Sales made on clones. These sales are only required to exist on the clone's own disk.
     clone_receipts: Vec<AcknowledgedSale>,
     history: History,
     counts: RunCounters,
@@ -184,7 +188,7 @@ impl Store {
     }
 
     /// Creates a second store with the same head office and no lanes. Its lanes are numbered from `lane-101`.
-    pub fn second(&self) -> Arc<Store> {
+    pub fn create_second_store(&self) -> Arc<Store> {
         let world = (self.executor.clone(), self.timeline.clone());
         Store::with_office(
             self.office.clone(),
@@ -246,7 +250,7 @@ impl Store {
         self.slots_lock().clone()
     }
 
-    /// Returns the lane with this number, starting from 1, unless it was lost.
+    /// Returns the lane with this number, or `None` if that lane was lost. Numbers start from 1.
     pub fn slot(&self, number: usize) -> Option<Arc<LaneSlot>> {
         let slots = self.slots_lock();
         slots.iter().find(|slot| slot.number() == number).cloned()
@@ -263,16 +267,16 @@ impl Store {
         self.lost_lanes_lock().clone()
     }
 
-    /// Permanently destroys a lane and its disk. Returns false and does nothing if the lane's journal cannot
-    /// be read, because the loss could not be checked afterward.
+    /// Permanently destroys a lane and its disk, and returns whether it did so. Does nothing if the lane's
+    /// journal cannot be read, because the final checks need a copy of that journal.
     pub fn destroy_lane(&self, slot: &Arc<LaneSlot>) -> bool {
-        let Some(gone) = LostLane::of(self, slot) else {
+        let Some(gone) = LostLane::capture(self, slot) else {
             return false;
         };
-        self.kill(slot, CrashKind::Killed);
+        self.kill_lane(slot, CrashKind::Killed);
         slot.device.wipe();
         slot.gone.send_replace(true);
-        self.timeline.note(&slot.name, gone.describe());
+        self.timeline.record_event(&slot.name, gone.describe_loss());
         self.slots_lock().retain(|other| !Arc::ptr_eq(other, slot));
         let mut all = self.lost_lanes_lock();
         all.iter_mut()
@@ -282,7 +286,7 @@ impl Store {
     }
 
     /// Returns each running lane with its process.
-    pub fn running(&self) -> Vec<(Arc<LaneSlot>, SimProcess)> {
+    pub fn running_lanes(&self) -> Vec<(Arc<LaneSlot>, SimProcess)> {
         let slots = self.slots().into_iter();
         slots
             .filter_map(|slot| slot.process().map(|process| (slot, process)))
@@ -296,7 +300,7 @@ impl Store {
             let status = &view.borrow().status;
             status.is_leader.then_some(status.term)
         };
-        let awake = self.running().into_iter();
+        let awake = self.running_lanes().into_iter();
         awake
             .filter(|(slot, process)| !slot.is_frozen() && term(process).is_some())
             .max_by_key(|(_, process)| term(process))
@@ -314,8 +318,10 @@ impl Store {
     /// Returns the status of every clone that has run alongside its original.
     pub fn clone_statuses(&self) -> Vec<CloneStatus> {
         let clones = self.clones();
-        let mut copied: Vec<CloneStatus> =
-            clones.iter().filter_map(|c| CloneStatus::of(c)).collect();
+        let mut copied: Vec<CloneStatus> = clones
+            .iter()
+            .filter_map(|c| CloneStatus::from_slot(c))
+            .collect();
         copied.extend(self.adopted_lock().iter().copied());
         copied
     }
@@ -325,7 +331,7 @@ impl Store {
     }
 
     /// Returns the lanes that were absent when the store was recovered.
-    pub fn missing(&self) -> BTreeSet<LaneId> {
+    pub fn missing_lanes(&self) -> BTreeSet<LaneId> {
         let missing = self.missing.lock();
         missing.unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -333,7 +339,7 @@ impl Store {
     /// Clones a lane's disk in its current state and starts a new machine on it.
     pub async fn start_clone(self: &Arc<Self>, original: &LaneSlot) -> Arc<LaneSlot> {
         let copy = self.create_clone(original);
-        self.start(&copy).await;
+        self.start_lane(&copy).await;
         copy
     }
 
@@ -356,36 +362,36 @@ impl Store {
         copy.device.clone_from_device(&original.device);
         self.clones_lock().push(copy.clone());
         let message = format!("starts with a clone of {}'s disk", original.name);
-        self.timeline.note(&copy.name, message);
+        self.timeline.record_event(&copy.name, message);
         copy
     }
 
-    /// Returns the history of managers' changes and reads so far.
+    /// Returns the history of the changes and reads that managers have made so far.
     pub fn history(&self) -> History {
         self.observations().history.clone()
     }
 
-    pub fn record<T>(&self, record: impl FnOnce(&mut History) -> T) -> T {
+    pub fn update_history<T>(&self, record: impl FnOnce(&mut History) -> T) -> T {
         record(&mut self.observations().history)
     }
 
-    pub fn count(&self, count: impl FnOnce(&mut RunCounters)) {
+    pub fn update_counters(&self, count: impl FnOnce(&mut RunCounters)) {
         count(&mut self.observations().counts);
     }
 
-    pub fn counts(&self) -> RunCounters {
+    pub fn counters(&self) -> RunCounters {
         self.observations().counts.clone()
     }
 
     /// Creates the store on its first lane and loads the initial reference data.
-    pub async fn create(self: &Arc<Self>) -> anyhow::Result<Arc<LaneSlot>> {
+    pub async fn create_first_lane(self: &Arc<Self>) -> anyhow::Result<Arc<LaneSlot>> {
         let slot = self.new_slot();
         let random = SimRandom::new(self.rng.fork("first lane"));
         let identity = Identity {
             format: 1,
             store: self.id,
             store_name: "Simulated store".to_owned(),
-            lane: LaneId(providers::Random::id(&random)),
+            lane: LaneId(providers::Random::next_id(&random)),
             lane_name: slot.name.clone(),
             number: 1,
             node: 1,
@@ -394,11 +400,11 @@ impl Store {
             epoch: ledger::Epoch::FIRST,
             recovering: None,
         };
-        let maker = self.executor.new_process(|| {});
-        let workers = Workers::Process(self.executor.clone(), maker);
+        let setup_process = self.executor.new_process(|| {});
+        let workers = WorkerMode::Process(self.executor.clone(), setup_process);
         let disk: SharedDisk = Arc::new(SimDisk::new("maker", &slot.device, workers, || {}));
         identity.write(&disk)?;
-        self.start(&slot).await;
+        self.start_lane(&slot).await;
         let process = slot
             .process()
             .ok_or_else(|| anyhow!("the first lane did not start"))?;
@@ -472,7 +478,7 @@ impl Store {
         let disk = Arc::new(SimDisk::new(
             &format!("{}-{run}", slot.name),
             &slot.device,
-            Workers::Process(executor.clone(), id),
+            WorkerMode::Process(executor.clone(), id),
             move || executor.kill_from_within(id),
         ));
         slot.state().handles = Some(ProcessHandles {
@@ -499,8 +505,8 @@ impl Store {
     }
 
     /// Starts a lane's next process, retrying for as long as its disk is faulty.
-    pub async fn start(self: &Arc<Self>, slot: &Arc<LaneSlot>) {
-        // Overlapping faults may both try to restart the lane, or one of them may have destroyed it.
+    pub async fn start_lane(self: &Arc<Self>, slot: &Arc<LaneSlot>) {
+        // Another fault may already have restarted or destroyed the lane.
         while slot.state().handles.is_none() && !*slot.gone.borrow() {
             let world = self.prepare_process(slot);
             match self.start_in(slot, world).await {
@@ -518,8 +524,8 @@ impl Store {
             network,
             discovery,
         } = world;
-        let link = SimHqLink::new(self.office.clone(), network.end().clone());
-        let parts = LaneDeps {
+        let link = SimHqLink::new(self.office.clone(), network.endpoint().clone());
+        let deps = LaneDeps {
             providers,
             discovery,
             hq: Some(Arc::new(link) as Arc<dyn HqLink>),
@@ -536,20 +542,21 @@ impl Store {
             mailer: None,
         };
         let started_at = Instant::now();
-        let Some(started) = self.executor.call(id, Lane::start(parts)).await else {
+        let Some(started) = self.executor.run_in_process(id, Lane::start(deps)).await else {
             return StartOutcome::Done;
         };
         let took = started_at.elapsed();
         let excused = slot.was_stalled_since(started_at) || slot.device.was_faulty_within(took);
         if took > START_MAX && !excused {
             let message = format!("P2: it took {took:?} to start");
-            self.timeline.violation(Check::Starts, &slot.name, message);
+            self.timeline
+                .record_violation(Check::Starts, &slot.name, message);
         }
         match started {
             Ok(lane) => {
                 slot.state().lane = Some(lane.identity().lane);
                 self.timeline
-                    .note(&slot.name, format!("is running as process {run}"));
+                    .record_event(&slot.name, format!("is running as process {run}"));
                 let executor = self.executor.clone();
                 slot.process.send_replace(Some(SimProcess {
                     lane,
@@ -564,7 +571,7 @@ impl Store {
             }
             Err(error) => {
                 self.terminate(slot, "gives up");
-                self.timeline.violation(
+                self.timeline.record_violation(
                     Check::Starts,
                     &slot.name,
                     format!("did not start: {error}"),
@@ -591,7 +598,8 @@ impl Store {
             .then(|| all.entry(slot.name.clone()).or_insert_with(new).clone())
     }
 
-    /// Describes a receipt that has yet to be printed or signed, if lanes have peripherals.
+    /// Describes a receipt that is still waiting to be printed or signed, if there is one. Always returns
+    /// `None` if the lanes have no peripherals.
     pub fn unfinished_receipt(&self) -> Option<String> {
         let all = self
             .peripherals
@@ -628,8 +636,8 @@ impl Store {
         Some(terminal.clone())
     }
 
-    /// Returns the cluster version that the lane's next process supports. Version 0 is fictional, and stands
-    /// for lanes installed before the first release.
+    /// Returns the cluster version that the lane's next process supports. To simulate an older release, this
+    /// may return version 0, which no real release used.
     fn supported_version(&self, slot: &LaneSlot) -> u16 {
         let was_started = std::mem::replace(&mut slot.state().was_started, true);
         if self.scenario.starts_on_old_release && !was_started {
@@ -640,42 +648,42 @@ impl Store {
     }
 
     /// Immediately kills a lane's process, whether it is running or still starting.
-    pub fn kill(&self, slot: &Arc<LaneSlot>, death: CrashKind) {
-        let message = match death {
+    pub fn kill_lane(&self, slot: &Arc<LaneSlot>, crash_kind: CrashKind) {
+        let message = match crash_kind {
             CrashKind::Killed => "is killed",
             CrashKind::PowerCut => "loses power",
             CrashKind::TornPowerCut => "loses power while writing",
         };
         if self.terminate(slot, message) {
-            self.count(|counts| counts.kills += 1);
+            self.update_counters(|counts| counts.kills += 1);
         }
-        slot.device.apply_crash(death);
+        slot.device.apply_crash(crash_kind);
     }
 
     /// Kills a lane's process after `polls` more polls, at an arbitrary await point.
     pub fn kill_after_polls(&self, slot: &LaneSlot, polls: u64) {
-        if let Some(begun) = &slot.state().handles {
-            self.executor.kill_after_polls(begun.id, polls);
+        if let Some(handles) = &slot.state().handles {
+            self.executor.kill_after_polls(handles.id, polls);
         }
     }
 
     /// Pauses a lane's process, so that it does nothing until it is thawed.
-    pub fn freeze(&self, slot: &LaneSlot) {
+    pub fn freeze_lane(&self, slot: &LaneSlot) {
         let mut state = slot.state();
-        if let Some(begun) = &state.handles {
-            self.executor.freeze(begun.id);
+        if let Some(handles) = &state.handles {
+            self.executor.freeze(handles.id);
             state.frozen_at.get_or_insert_with(Instant::now);
-            self.timeline.note(&slot.name, "is frozen");
+            self.timeline.record_event(&slot.name, "is frozen");
         }
     }
 
     /// Resumes a frozen process.
-    pub fn thaw(&self, slot: &LaneSlot) {
+    pub fn thaw_lane(&self, slot: &LaneSlot) {
         let mut state = slot.state();
         if state.thaw() {
-            self.timeline.note(&slot.name, "is thawed");
-            if let Some(begun) = &state.handles {
-                self.executor.thaw(begun.id);
+            self.timeline.record_event(&slot.name, "is thawed");
+            if let Some(handles) = &state.handles {
+                self.executor.thaw(handles.id);
             }
         }
     }
@@ -683,34 +691,35 @@ impl Store {
     /// Terminates a process and disconnects it from its disk and the network. Returns whether there was a
     /// process.
     fn terminate(&self, slot: &LaneSlot, message: &str) -> bool {
-        let begun = {
+        let handles = {
             let mut state = slot.state();
             state.thaw();
             state.handles.take()
         };
-        let Some(begun) = begun else {
+        let Some(handles) = handles else {
             return false;
         };
-        begun.disk.die();
-        self.executor.kill(begun.id);
+        handles.disk.mark_dead();
+        self.executor.kill(handles.id);
         self.disconnect(slot);
-        self.timeline.note(&slot.name, message);
+        self.timeline.record_event(&slot.name, message);
         slot.process.send_replace(None);
         true
     }
 
     /// Shuts a lane down cleanly.
-    pub async fn close(&self, slot: &Arc<LaneSlot>) {
+    pub async fn close_lane(&self, slot: &Arc<LaneSlot>) {
         let Some(process) = slot.process.send_replace(None) else {
             return;
         };
-        self.timeline.note(&slot.name, "closes");
-        self.count(|counts| counts.restarts += 1);
+        self.timeline.record_event(&slot.name, "closes");
+        self.update_counters(|counts| counts.restarts += 1);
         let closing = process.run_in_process(async |lane: Lane| lane.close().await);
         let closed = timeout(CLOSE_MAX, closing).await;
         if closed.is_err() && !slot.is_frozen() {
             let message = format!("did not close within {CLOSE_MAX:?}");
-            self.timeline.violation(Check::Starts, &slot.name, message);
+            self.timeline
+                .record_violation(Check::Starts, &slot.name, message);
         }
         // The process flushes its remaining writes when its last handle is dropped.
         drop(process);
@@ -723,18 +732,18 @@ impl Store {
         self.announcements.leave(&slot.location);
     }
 
-    /// Adds a new lane, invited by `inviter`. Failing to join is not a violation, since the store may have no
-    /// quorum.
-    pub async fn join(
+    /// Adds a new lane, invited by `inviter`. A failed join does not count as a violation, since the store
+    /// may have no quorum.
+    pub async fn join_new_lane(
         self: &Arc<Self>,
         inviter: &(Arc<LaneSlot>, SimProcess),
     ) -> Option<Arc<LaneSlot>> {
         let (host, process) = inviter;
-        let code = match process.invite().await {
+        let code = match process.create_invitation().await {
             Ok(code) => code,
             Err(failure) => {
                 self.timeline
-                    .note(&host.name, format!("cannot invite: {failure}"));
+                    .record_event(&host.name, format!("cannot invite: {failure}"));
                 return None;
             }
         };
@@ -751,13 +760,13 @@ impl Store {
     ) -> Option<Arc<LaneSlot>> {
         let (host, process) = inviter;
         self.timeline
-            .note(&slot.name, format!("joins, invited by {}", host.name));
+            .record_event(&slot.name, format!("joins, invited by {}", host.name));
         let world = self.prepare_process(&slot);
         let contact = LaneContact {
             peer: host.peer.0.clone(),
             addresses: process.lane.providers().network.local_addresses(),
         };
-        let parts = JoinDeps {
+        let deps = JoinDeps {
             providers: world.providers.clone(),
             discovery: world.discovery.clone(),
             code,
@@ -769,12 +778,12 @@ impl Store {
         let requested_us = self.timeline.elapsed_us();
         let joined = async move {
             reset_for_rejoin(&disk).map_err(|error| error.to_string())?;
-            join(parts).await.map_err(|error| error.to_string())
+            join(deps).await.map_err(|error| error.to_string())
         };
-        match self.executor.call(world.id, joined).await {
+        match self.executor.run_in_process(world.id, joined).await {
             Some(Ok(joined)) => {
                 let identity = joined.identity;
-                self.record(|history| {
+                self.update_history(|history| {
                     history.record_admission(Admission {
                         requested_us,
                         responded_us: self.timeline.elapsed_us(),
@@ -783,15 +792,15 @@ impl Store {
                         node: identity.node,
                     });
                 });
-                self.count(|counts| counts.joined += 1);
+                self.update_counters(|counts| counts.joined += 1);
                 self.start_in(&slot, world).await;
                 Some(slot)
             }
             failed => {
-                let why = failed.and_then(Result::err);
-                let why = why.unwrap_or_else(|| "it was killed".to_owned());
+                let reason = failed.and_then(Result::err);
+                let reason = reason.unwrap_or_else(|| "it was killed".to_owned());
                 self.timeline
-                    .note(&slot.name, format!("did not join: {why}"));
+                    .record_event(&slot.name, format!("did not join: {reason}"));
                 self.terminate(&slot, "gives up");
                 self.slots_lock().retain(|other| !Arc::ptr_eq(other, &slot));
                 None
@@ -800,7 +809,7 @@ impl Store {
     }
 
     /// Repeats all discovery announcements, as happens when a network recovers.
-    pub fn announce_again(&self) {
-        self.announcements.repeat();
+    pub fn repeat_announcements(&self) {
+        self.announcements.repeat_all();
     }
 }

@@ -20,7 +20,7 @@ const SIMULATION_TIMEOUT: Duration = Duration::from_secs(300);
 /// The number of failures after which a sweep stops, even with `keep_going`.
 const FAILURES_MAX: usize = 100;
 
-/// The rare branches that the product marks with `sometimes!`.
+/// The labels of the rarely taken branches that are marked with `sometimes!` in production code.
 pub const COVERAGE_MARKS: &[&str] = &[
     "a command stops waiting for a reservation",
     "a lane is away with a sale or reservations",
@@ -71,14 +71,14 @@ pub struct SweepRow {
 
 impl SweepRow {
     /// Creates the row that aggregates all scenarios.
-    pub fn all() -> SweepRow {
+    pub fn new_total() -> SweepRow {
         SweepRow {
             scenario: "all".to_owned(),
             ..SweepRow::default()
         }
     }
 
-    pub fn add(&mut self, report: &RunReport) {
+    pub fn add_report(&mut self, report: &RunReport) {
         self.seeds += 1;
         self.virtual_hours += report.virtual_ms as f64 / 3_600_000.0;
         self.sales += report.sales;
@@ -109,14 +109,14 @@ pub struct SweepReport {
     pub real_seconds: f64,
     pub rows: Vec<SweepRow>,
     pub failures: Vec<RunReport>,
-    /// The [`COVERAGE_MARKS`] that no simulation reached.
+    /// The rare branches from [`COVERAGE_MARKS`] that no simulation reached.
     pub unreached: Vec<&'static str>,
 }
 
 /// The state shared by a sweep's threads.
 struct SweepState {
     sweep: Sweep,
-    /// The number of simulations started. They are ordered by seed, then by scenario.
+    /// The number of simulations started so far. Simulations start in order of seed, then scenario.
     started: AtomicU64,
     stop: AtomicBool,
     began_at: Instant,
@@ -148,7 +148,8 @@ impl SweepState {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs one simulation. Errors, including panics in the simulator itself, contain the replay command.
+    /// Runs one simulation. A panic in the simulator itself is returned as an error. Every error includes the
+    /// command that replays the simulation.
     fn simulate(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<RunReport> {
         let replay = replay(scenario.cli_name(), seed);
         self.running().push(replay.clone());
@@ -176,9 +177,9 @@ impl SweepState {
     }
 }
 
-/// Runs every seed of every scenario and calls `each` with each report. After a failure or the time limit, it
-/// finishes the running simulations and stops.
-pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<SweepReport> {
+/// Runs every scenario with every seed, passing each report to `on_report`. If a simulation fails or the time
+/// limit is reached, the sweep lets the running simulations finish and then stops.
+pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Result<SweepReport> {
     let work = Arc::new(SweepState {
         sweep: sweep.clone(),
         started: AtomicU64::new(0),
@@ -210,12 +211,12 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<
     }
     drop(done);
     while let Some(report) = next_report(&reports, &work)? {
-        each(&report);
+        on_report(&report);
         unreached.retain(|mark| !report.reached.contains(mark));
         last_seed = last_seed.max(report.seed);
         let row = rows.iter_mut().find(|row| row.scenario == report.scenario);
         row.ok_or_else(|| anyhow!("received a report for an unknown scenario"))?
-            .add(&report);
+            .add_report(&report);
         if !report.ok {
             let go_on = sweep.keep_going && failures.len() < FAILURES_MAX;
             work.stop.store(!go_on, Ordering::Relaxed);
@@ -258,9 +259,9 @@ mod tests {
 
     #[test]
     fn a_simulator_that_panics_ends_the_sweep_and_names_the_seed() {
-        let mut scenarios = scenario::named("calm").unwrap();
+        let mut scenarios = scenario::load_by_name("calm").unwrap();
         // An invalid lane range makes the simulator panic.
-        scenarios[0].set_lanes((5, 2));
+        scenarios[0].set_lane_count_range((5, 2));
         let plan = Sweep {
             scenarios,
             seeds: (7, 7),

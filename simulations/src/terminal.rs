@@ -56,24 +56,28 @@ impl SimTerminal {
         }
     }
 
-    fn respond(&self, ask: &CardRequest, reach: DeliveryState) -> BoxFuture<'static, CardResponse> {
+    fn respond(
+        &self,
+        request: &CardRequest,
+        delivery: DeliveryState,
+    ) -> BoxFuture<'static, CardResponse> {
         let mut responses = self
             .responses
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
-        if let Some(answer) = responses.get(&ask.number) {
-            return Box::pin(ready(answer.clone()));
+        if let Some(response) = responses.get(&request.number) {
+            return Box::pin(ready(response.clone()));
         }
-        let mut rng = self.rng.fork(&ask.number.to_string());
-        let answer = match reach {
-            DeliveryState::NotSent => self.execute(ask, &mut rng),
+        let mut rng = self.rng.fork(&request.number.to_string());
+        let response = match delivery {
+            DeliveryState::NotSent => self.execute(request, &mut rng),
             DeliveryState::MaybeSent => CardResponse::Declined {
                 reason: "the terminal never received the request".to_owned(),
             },
         };
-        responses.insert(ask.number, answer.clone());
+        responses.insert(request.number, response.clone());
         let takes = Duration::from_millis(rng.between(RESPONSE_MS.0, RESPONSE_MS.1));
-        let is_lost = rng.chance(LOST_PERMILLE);
+        let is_lost = rng.chance_permille(LOST_PERMILLE);
         Box::pin(async move {
             sleep(takes).await;
             if is_lost {
@@ -81,19 +85,19 @@ impl SimTerminal {
                     reason: "the connection to the terminal was lost".to_owned(),
                 }
             } else {
-                answer
+                response
             }
         })
     }
 
     /// Executes a request that has not been seen before.
-    fn execute(&self, ask: &CardRequest, rng: &mut SimRng) -> CardResponse {
+    fn execute(&self, request: &CardRequest, rng: &mut SimRng) -> CardResponse {
         let transaction = CardTransaction {
-            id: format!("{}/{}", self.name, ask.number),
+            id: format!("{}/{}", self.name, request.number),
             time: self.timeline.elapsed_ms().to_string(),
         };
-        match &ask.operation {
-            CardOperation::Pay { .. } if rng.chance(DECLINED_PERMILLE) => {
+        match &request.operation {
+            CardOperation::Pay { .. } if rng.chance_permille(DECLINED_PERMILLE) => {
                 return CardResponse::Declined {
                     reason: "insufficient funds".to_owned(),
                 };
@@ -105,7 +109,7 @@ impl SimTerminal {
             CardOperation::Reverse { original, .. }
                 if !original
                     .id
-                    .starts_with(ask.route.as_ref().unwrap_or(&self.name)) =>
+                    .starts_with(request.route.as_ref().unwrap_or(&self.name)) =>
             {
                 return CardResponse::Declined {
                     reason: "another terminal made this charge".to_owned(),
@@ -115,7 +119,7 @@ impl SimTerminal {
         }
         CardResponse::Approved {
             approval: Box::new(CardApproval {
-                amount: ask.operation.amount(),
+                amount: request.operation.amount(),
                 tip: None,
                 transaction,
                 brand: Some("visa".to_owned()),
@@ -143,38 +147,38 @@ impl CardTerminal for SimTerminal {
 
     fn send_request(
         &self,
-        ask: &CardRequest,
-        reach: DeliveryState,
+        request: &CardRequest,
+        delivery: DeliveryState,
         _style: TerminalPreferences,
     ) -> BoxFuture<'static, CardResponse> {
-        if let Some((first, all)) = ask.inherited.as_ref().zip(self.all.upgrade()) {
+        if let Some((first, all)) = request.inherited.as_ref().zip(self.all.upgrade()) {
             let all = all.lock().unwrap_or_else(PoisonError::into_inner);
             let there = all
                 .values()
-                .find(|other| Some(&other.name) == ask.route.as_ref())
+                .find(|other| Some(&other.name) == request.route.as_ref())
                 .expect("the route names a known terminal");
             return there.respond(
                 &CardRequest {
                     number: first.number,
-                    ..ask.clone()
+                    ..request.clone()
                 },
-                reach,
+                delivery,
             );
         }
-        self.respond(ask, reach)
+        self.respond(request, delivery)
     }
 
-    fn show(&self, _rows: Vec<String>) -> BoxFuture<'static, bool> {
+    fn show_text(&self, _rows: Vec<String>) -> BoxFuture<'static, bool> {
         Box::pin(ready(false))
     }
 
     /// Always declines. The simulated terminal is never offline, so it has no stored payments to charge.
-    fn charge(&self, _stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
+    fn charge_offline(&self, _stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
         Box::pin(ready(CardResponse::Declined {
             reason: "the terminal has no such stored payment".to_owned(),
         }))
     }
 
-    /// Does nothing, because simulated customers never take long enough to need canceling.
-    fn abort(&self, _number: u64) {}
+    /// Does nothing. Simulated customers respond quickly, so a request never needs to be canceled.
+    fn abort_request(&self, _number: u64) {}
 }

@@ -8,9 +8,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::Serialize;
 use tokio::time::Instant;
 
-use crate::accounts::resources_touched;
+use crate::accounts::affected_resources;
 use crate::checks::Check;
-use crate::customers::{JournalEnds, JournalPosition};
+use crate::customers::{JournalPosition, SimJournalHeads};
 use crate::log;
 use crate::trace::{self, TraceKind};
 
@@ -42,7 +42,7 @@ impl fmt::Display for TimelineEvent {
     }
 }
 
-/// Milliseconds that are displayed as seconds.
+/// A duration in milliseconds that is displayed in seconds.
 struct Seconds(u64);
 
 impl fmt::Display for Seconds {
@@ -83,7 +83,7 @@ pub struct InjectedFault {
     /// The index of the fault's spec in the scenario.
     pub spec_index: usize,
     pub from_ms: u64,
-    /// `None` while the fault is active, and for instantaneous faults.
+    /// When the fault ended. `None` if it is still active or was instantaneous.
     pub to_ms: Option<u64>,
     pub lanes: Vec<usize>,
     pub links: Vec<(usize, usize)>,
@@ -93,8 +93,8 @@ pub struct InjectedFault {
 
 /// A lane's status at one moment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Sample {
-    /// The mode shown to the cashier, or `down`.
+pub struct LaneSample {
+    /// The mode shown to the cashier, or `down` if the lane is not running.
     pub mode: &'static str,
     pub is_leader: bool,
     pub term: u64,
@@ -106,7 +106,7 @@ pub struct Sample {
 
 /// A completed sale on the timeline.
 #[derive(Clone, Debug, Serialize)]
-pub struct SaleMark {
+pub struct TimelineSale {
     pub at_ms: u64,
     pub lane: String,
     pub receipt: String,
@@ -122,7 +122,7 @@ pub struct SaleMark {
 
 /// The data that the timeline page is drawn from.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct TimelineMarks {
+pub struct TimelineData {
     /// When the cashiers started selling.
     pub opened_ms: u64,
     /// The number of lanes when the store opened.
@@ -130,9 +130,9 @@ pub struct TimelineMarks {
     /// When the last fault ended.
     pub faults_ended_ms: Option<u64>,
     pub faults: Vec<InjectedFault>,
-    pub sales: Vec<SaleMark>,
+    pub sales: Vec<TimelineSale>,
     /// Each lane's status changes, with their times.
-    pub samples: BTreeMap<String, Vec<(u64, Sample)>>,
+    pub samples: BTreeMap<String, Vec<(u64, LaneSample)>>,
 }
 
 /// The event log of one simulation.
@@ -145,15 +145,16 @@ pub struct Timeline {
 struct Inner {
     events: Vec<TimelineEvent>,
     dropped: usize,
-    /// For each lane, the number of sales checked so far and the indexes of those it does not have yet.
+    /// Tracks replication for each lane: how many sales have been checked so far, and the indexes of the
+    /// sales that have not reached the lane yet.
     awaited: BTreeMap<String, (usize, Vec<usize>)>,
     violations: Vec<Violation>,
-    marks: TimelineMarks,
+    marks: TimelineData,
 }
 
 impl Timeline {
     /// Starts a timeline at the current virtual time.
-    pub fn begin() -> Timeline {
+    pub fn start() -> Timeline {
         Timeline {
             started_at: Instant::now(),
             inner: Mutex::default(),
@@ -177,11 +178,11 @@ impl Timeline {
         u64::try_from(self.started_at.elapsed().as_micros()).unwrap_or(u64::MAX)
     }
 
-    pub fn note(&self, source: &str, message: impl Into<String>) {
+    pub fn record_event(&self, source: &str, message: impl Into<String>) {
         let at_ms = self.elapsed_ms();
         let message = message.into();
         // Logging is optional, so it must not affect the trace.
-        if source != log::SOURCE {
+        if source != log::SOURCE_NAME {
             trace::record_text(TraceKind::Note, &format!("{source} {message}"));
         }
         let mut inner = self.lock();
@@ -197,9 +198,9 @@ impl Timeline {
     }
 
     /// Records a violation detected by `check`.
-    pub fn violation(&self, check: Check, source: &str, message: impl Into<String>) {
+    pub fn record_violation(&self, check: Check, source: &str, message: impl Into<String>) {
         let message = message.into();
-        self.note(source, format!("VIOLATION of {check}: {message}"));
+        self.record_event(source, format!("VIOLATION of {check}: {message}"));
         let at_ms = self.elapsed_ms();
         let mut inner = self.lock();
         if inner.violations.len() < VIOLATIONS_MAX {
@@ -237,16 +238,16 @@ impl Timeline {
         faults.len() - 1
     }
 
-    /// Returns whether a fault is active or ended within the last `ms` milliseconds. Price changes do not
-    /// count as faults.
-    pub fn had_fault_within(&self, ms: u64) -> bool {
+    /// Returns whether any fault is still active or has ended within the last `ms` milliseconds. Price
+    /// changes do not count as faults.
+    pub fn had_fault_within_ms(&self, ms: u64) -> bool {
         let faults = self.faults_within(std::time::Duration::from_millis(ms));
         faults.iter().any(|fault| fault.kind != "new-prices")
     }
 
-    /// Returns the faults that are active or ended within the last `last`.
-    pub fn faults_within(&self, last: std::time::Duration) -> Vec<InjectedFault> {
-        let since = self.elapsed_ms().saturating_sub(last.as_millis() as u64);
+    /// Returns the faults that are still active or that ended within the past `window`.
+    pub fn faults_within(&self, window: std::time::Duration) -> Vec<InjectedFault> {
+        let since = self.elapsed_ms().saturating_sub(window.as_millis() as u64);
         let faults = &self.lock().marks.faults;
         faults
             .iter()
@@ -256,20 +257,20 @@ impl Timeline {
     }
 
     /// Returns whether the selling period is in progress.
-    pub fn is_open(&self) -> bool {
+    pub fn is_store_open(&self) -> bool {
         let marks = &self.lock().marks;
         marks.lanes_at_opening > 0 && marks.faults_ended_ms.is_none()
     }
 
     /// Records which sales a lane has replicated so far.
-    pub fn record_replicas(&self, lane: &str, held: &JournalEnds) {
+    pub fn record_replicas(&self, lane: &str, held: &SimJournalHeads) {
         let at_ms = self.elapsed_ms();
         let inner = &mut *self.lock();
         let (listed, awaited) = inner.awaited.entry(lane.to_owned()).or_default();
         awaited.extend(std::mem::replace(listed, inner.marks.sales.len())..inner.marks.sales.len());
         awaited.retain(|number| {
             let sale = &mut inner.marks.sales[*number];
-            let is_here = sale.place.is_in(held);
+            let is_here = sale.place.is_covered_by(held);
             if is_here {
                 sale.known_ms.insert(lane.to_owned(), at_ms);
             }
@@ -286,13 +287,13 @@ impl Timeline {
 
     pub fn record_sale(&self, lane: &str, receipt: &model::Receipt, place: JournalPosition) {
         let at_ms = self.elapsed_ms();
-        let mark = SaleMark {
+        let mark = TimelineSale {
             at_ms,
             lane: lane.to_owned(),
             receipt: receipt.id.to_string(),
             lines: receipt.lines.len(),
             total: receipt.totals.total.to_string(),
-            resources: resources_touched(receipt),
+            resources: affected_resources(receipt),
             known_ms: BTreeMap::new(),
             place,
         };
@@ -300,7 +301,7 @@ impl Timeline {
     }
 
     /// Records a lane's status if it has changed.
-    pub fn sample(&self, lane: &str, sample: Sample) {
+    pub fn record_sample(&self, lane: &str, sample: LaneSample) {
         let at_ms = self.elapsed_ms();
         let samples = &mut self.lock().marks.samples;
         let of_lane = samples.entry(lane.to_owned()).or_default();
@@ -309,11 +310,10 @@ impl Timeline {
         }
     }
 
-    pub fn marks(&self) -> TimelineMarks {
+    pub fn page_data(&self) -> TimelineData {
         self.lock().marks.clone()
     }
 
-    /// Returns all recorded events.
     pub fn events(&self) -> Vec<TimelineEvent> {
         let inner = self.lock();
         let mut events = inner.events.clone();

@@ -1,7 +1,8 @@
-//! The trace of a simulation: a running hash of every event in order, and optionally their text.
+//! The trace of a simulation: a running hash of all events in order. The text of each event can optionally be
+//! kept too.
 //!
-//! Invariant: a given seed and commit always produce the same trace, byte for byte. Recorded data must not
-//! depend on anything outside the simulation, such as memory addresses, real time or hash map order.
+//! Invariant: a given seed and Git commit always produce the same trace, byte for byte. Recorded data must
+//! not depend on anything outside the simulation, such as memory addresses, real time or hash map order.
 //!
 //! A simulation runs on one thread, so the trace is thread-local. Nothing is recorded unless a trace has been
 //! started.
@@ -26,8 +27,8 @@ pub enum TraceKind {
 pub enum TraceDetail {
     #[default]
     HashOnly,
-    /// Also keeps every event as a line of text. Lines are around a hundred bytes, and a virtual hour
-    /// produces millions.
+    /// Keeps every event as a line of text, in addition to the hash. Each line is about 100 bytes, and one
+    /// virtual hour produces millions of lines.
     Text,
 }
 
@@ -102,12 +103,12 @@ pub fn record(kind: TraceKind, fields: &[u64], text: impl FnOnce() -> String) {
 
 /// Records an event that consists only of text.
 pub fn record_text(kind: TraceKind, text: &str) {
-    record(kind, &[hash_of(text.as_bytes())], || text.to_owned());
+    record(kind, &[hash_bytes(text.as_bytes())], || text.to_owned());
 }
 
-/// Hashes bytes for use in `fields`. Every frame is hashed, so this favors speed and only needs to tell
-/// different contents apart.
-pub fn hash_of(bytes: &[u8]) -> u64 {
+/// Hashes bytes for use as an event field. The hash only needs to tell different contents apart. It is
+/// optimized for speed, because it runs on every frame.
+pub fn hash_bytes(bytes: &[u8]) -> u64 {
     const ODD: u64 = 0xf135_7aea_2e62_a9c5;
     let words = bytes.chunks(8).map(|chunk| {
         let mut word = [0; 8];

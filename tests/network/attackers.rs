@@ -1,6 +1,9 @@
-//! Tests an attacker on the network that is not a member of the store. It sends garbage, leaves connections
-//! half open, drips bytes, announces itself as a lane, and violates the join protocol while an invitation is
-//! open. It must be rejected at little cost, and must not keep any lane from selling or reconnecting.
+//! Tests an attack by a host that is on the network but is not a member of the store. The attacker sends
+//! garbage, leaves connections half open, sends handshakes one byte at a time, announces itself as a lane,
+//! and violates the join protocol while an invitation is open.
+//!
+//! The lanes must reject the attacker without using many resources, and must still be able to sell and
+//! reconnect.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -17,24 +20,24 @@ use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::{sleep, timeout};
 use wire::{Frame, LaneResponse};
 
-use crate::lan::{FIRST_NETWORK, Host};
+use crate::lan::{Host, INITIAL_NETWORK};
 use crate::rng::Xorshift;
 use crate::robots::Robots;
 use crate::store::{Lane, POLL_INTERVAL, Store, TIMEOUT, runtime};
 
-const SALES: usize = 5;
-/// The number of concurrent silent connections per lane. It exceeds the number of handshakes that a lane
-/// allows from one address.
+const SALE_COUNT: usize = 5;
+/// The number of silent connections that the attacker keeps open to each lane. This exceeds the number of
+/// handshakes that a lane allows from one address.
 const SILENT_CONNECTIONS: usize = 60;
-/// The number of concurrent garbage connections per lane.
+/// The number of concurrent connections that send garbage to each lane.
 const GARBAGE_CONNECTIONS: usize = 5;
 const GARBAGE_BYTES: usize = 64 * 1024;
 /// The number of garbage datagrams sent to each lane and to the multicast group.
-const DATAGRAMS: usize = 1_000;
+const DATAGRAM_COUNT: usize = 1_000;
 const DATAGRAM_BYTES: usize = 1_200;
 /// The delay before reconnecting after the lane has closed the connection.
 const RECONNECT_DELAY: Duration = Duration::from_millis(250);
-const DRIP_EVERY: Duration = Duration::from_millis(200);
+const DRIP_INTERVAL: Duration = Duration::from_millis(200);
 /// The maximum growth in a lane's memory during the attack, in bytes.
 const MEMORY_GROWTH_MAX: u64 = 64 * 1024 * 1024;
 /// The time to wait for a lane to reject a request before concluding that it will not respond.
@@ -43,10 +46,10 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(20);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 const MULTICAST: SocketAddr =
     SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::new(224, 0, 0, 251)), 5353);
-const JOIN: &str = "/lanemesh/join/1";
+const JOIN_PROTOCOL: &str = "/lanemesh/join/1";
 /// The marker that replaces the length prefix when a stream is closed cleanly.
 const CLOSE_MARKER: [u8; 4] = [0xff; 4];
-const PING: &str = "/ipfs/ping/1.0.0";
+const PING_PROTOCOL: &str = "/ipfs/ping/1.0.0";
 const MEMBER_PROTOCOLS: [&str; 4] = [
     "/lanemesh/control/1",
     "/lanemesh/append/1",
@@ -62,9 +65,9 @@ struct Target {
 }
 
 impl Target {
-    async fn of(lane: &Lane) -> Target {
+    async fn from_lane(lane: &Lane) -> Target {
         let port = std::fs::read_to_string(lane.dir.join("port")).expect("the port file exists");
-        let address = format!("{}:{}", lane.host.address_in(FIRST_NETWORK), port.trim());
+        let address = format!("{}:{}", lane.host.address_in(INITIAL_NETWORK), port.trim());
         let key = std::fs::read(lane.dir.join("lane.key")).expect("a key");
         let peer = LaneKey::from_bytes(&key).expect("a key").peer_id();
         Target {
@@ -88,27 +91,30 @@ fn attackers_are_rejected_at_little_cost() {
         let Some(mut store) = Store::start(3).await else {
             return;
         };
-        let attacker = store.lan.plug_in();
-        // Use a second host, because the lanes stop accepting handshakes from the one that floods them.
-        let visitor = store.lan.plug_in();
+        let attacker = store.lan.add_host();
+        // Use a second host for the protocol checks, because the lanes stop accepting handshakes from the
+        // host that floods them.
+        let visitor = store.lan.add_host();
         let robots = Robots::start(&store);
-        robots.wait_sold(&[0, 1, 2], SALES).await;
+        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
         let before: Vec<u64> = memory(&store);
         let mut targets = Vec::new();
         for lane in &store.lanes {
-            targets.push(Target::of(lane).await);
+            targets.push(Target::from_lane(lane).await);
         }
 
         let answered = start_flood(&attacker, &targets, seed);
         let impostor = pose_as_a_lane(&attacker, &store).await;
         assert_api_is_local(&attacker, &store).await;
-        robots.wait_sold(&[0, 1, 2], SALES).await;
+        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
         // A disconnected lane reconnects while the attacker competes for every handshake slot.
         store.lanes[2].host.unplug();
-        store.leader_among(&[0, 1]).await;
+        store.wait_for_leader_among(&[0, 1]).await;
         let gone = |status: &api::LaneStatus| !status.lanes[2].reachable;
-        store.lanes[0].wait("lane 3 is unreachable", gone).await;
-        store.lanes[2].host.plug_in_again();
+        store.lanes[0]
+            .wait_for_status("lane 3 is unreachable", gone)
+            .await;
+        store.lanes[2].host.replug();
         store.wait_connected().await;
 
         for target in &targets {
@@ -118,7 +124,7 @@ fn attackers_are_rejected_at_little_cost() {
         store.invite().await;
         let target = targets[0].clone();
         visitor.run(assert_join_rules(target)).await;
-        robots.wait_sold(&[0, 1, 2], SALES).await;
+        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
 
         for (lane, before) in store.lanes.iter().zip(before) {
             let grown = lane.resident_bytes().saturating_sub(before);
@@ -148,8 +154,8 @@ fn memory(store: &Store) -> Vec<u64> {
     all.map(|lane| lane.resident_bytes()).collect()
 }
 
-/// Starts all attacks that do not need libp2p. They run until the host is dropped. Returns a counter of the
-/// bytes that the lanes send in response.
+/// Starts all attacks that do not need libp2p. The attacks run until the `attacker` host is dropped. Returns
+/// a counter that tracks how many bytes the lanes send in response.
 fn start_flood(attacker: &Host, targets: &[Target], seed: u64) -> Arc<AtomicU64> {
     let answered = Arc::<AtomicU64>::default();
     let mut seeds = seed..;
@@ -160,7 +166,7 @@ fn start_flood(attacker: &Host, targets: &[Target], seed: u64) -> Arc<AtomicU64>
             attacker.spawn(connect_repeatedly(to, Vec::new(), answered.clone()));
         }
         for _ in 0..GARBAGE_CONNECTIONS {
-            let garbage = rng().bytes(GARBAGE_BYTES);
+            let garbage = rng().next_bytes(GARBAGE_BYTES);
             attacker.spawn(connect_repeatedly(to, garbage, answered.clone()));
         }
         attacker.spawn(drip(to));
@@ -192,18 +198,18 @@ async fn drip(to: SocketAddr) {
                 if stream.write_all(&[*byte]).await.is_err() {
                     break;
                 }
-                sleep(DRIP_EVERY).await;
+                sleep(DRIP_INTERVAL).await;
             }
         }
         sleep(POLL_INTERVAL).await;
     }
 }
 
-/// Sends datagrams that are either random or resemble a QUIC initial packet.
+/// Sends a mix of random datagrams and datagrams that resemble a QUIC initial packet.
 async fn send_datagrams(to: SocketAddr, mut rng: Xorshift) {
     let socket = UdpSocket::bind("0.0.0.0:0").await.expect("a socket");
-    for n in 0..DATAGRAMS {
-        let mut datagram = rng.bytes(DATAGRAM_BYTES);
+    for n in 0..DATAGRAM_COUNT {
+        let mut datagram = rng.next_bytes(DATAGRAM_BYTES);
         if n % 2 == 0 {
             datagram[..6].copy_from_slice(&[0xc3, 0, 0, 0, 1, 8]);
         }
@@ -221,15 +227,16 @@ impl Random for Seed {
     }
 }
 
-/// Announces a fake lane of this store, and listens for lanes that connect to it.
+/// Announces a fake lane that claims to belong to this store, and listens for connections from the real
+/// lanes.
 async fn pose_as_a_lane(attacker: &Host, store: &Store) -> Arc<Mesh> {
     let short = store.announced_name().await;
     attacker
         .run(async move {
             let key = LaneKey::generate(&Seed(9));
-            let config = MeshConfig::new(ListenOn::every_interface(0));
+            let config = MeshConfig::new(ListenOn::all_interfaces(0));
             let mesh = Mesh::start(key.clone(), config).await.expect("a mesh");
-            mesh.set_joining(true);
+            mesh.set_joining_allowed(true);
             let discovery = MdnsDiscovery::start(key.peer_id());
             discovery.announce(Announcement {
                 store: short,
@@ -238,7 +245,7 @@ async fn pose_as_a_lane(attacker: &Host, store: &Store) -> Arc<Mesh> {
                 addresses: mesh.local_addresses(),
             });
             // Keep announcing until the host is dropped.
-            tokio::spawn(async move { while discovery.next().await.is_some() {} });
+            tokio::spawn(async move { while discovery.next_lane().await.is_some() {} });
             mesh
         })
         .await
@@ -251,7 +258,7 @@ async fn assert_api_is_local(attacker: &Host, store: &Store) {
         let api: serde_json::Value = serde_json::from_slice(&file).expect("JSON");
         let url = api["url"].as_str().expect("a URL");
         let port = url.rsplit(':').next().expect("a port");
-        let address = format!("{}:{port}", lane.host.address_in(FIRST_NETWORK));
+        let address = format!("{}:{port}", lane.host.address_in(INITIAL_NETWORK));
         let connected = attacker.run(async move { TcpStream::connect(address).await.is_ok() });
         assert!(
             !connected.await,
@@ -288,7 +295,7 @@ impl Peer {
     }
 
     /// Opens a stream. Returns `None` if the lane refuses it.
-    async fn stream(&mut self, target: &Target, protocol: &'static str) -> Option<Stream> {
+    async fn open_stream(&mut self, target: &Target, protocol: &'static str) -> Option<Stream> {
         let mut control = self.control.clone();
         let opening = control.open_stream(target.peer, StreamProtocol::new(protocol));
         let mut opening = std::pin::pin!(opening);
@@ -324,28 +331,31 @@ impl Peer {
 
 /// Asserts that a non-member cannot open any stream while no invitation is open.
 async fn assert_no_protocols_offered(target: Target) {
-    for protocol in MEMBER_PROTOCOLS.into_iter().chain([JOIN, PING]) {
+    for protocol in MEMBER_PROTOCOLS
+        .into_iter()
+        .chain([JOIN_PROTOCOL, PING_PROTOCOL])
+    {
         let mut peer = Peer::dial(&target);
-        let stream = peer.stream(&target, protocol).await;
+        let stream = peer.open_stream(&target, protocol).await;
         assert!(stream.is_none(), "{protocol}");
     }
 }
 
-/// Asserts that, while an invitation is open, a non-member can only open the join protocol, and that a
+/// Asserts that a non-member can open only the join protocol while an invitation is open. Also asserts that a
 /// malformed frame is refused or closes the stream.
 async fn assert_join_rules(target: Target) {
     let started = Instant::now();
     let (mut peer, first) = loop {
         // The lane starts accepting joins shortly after the invitation is created.
         let mut peer = Peer::dial(&target);
-        if let Some(stream) = peer.stream(&target, JOIN).await {
+        if let Some(stream) = peer.open_stream(&target, JOIN_PROTOCOL).await {
             break (peer, stream);
         }
         assert!(started.elapsed() < TIMEOUT, "joining is not open");
         sleep(POLL_INTERVAL).await;
     };
     for protocol in MEMBER_PROTOCOLS {
-        let stream = peer.stream(&target, protocol).await;
+        let stream = peer.open_stream(&target, protocol).await;
         assert!(stream.is_none(), "{protocol}");
     }
     peer.run();
@@ -353,8 +363,14 @@ async fn assert_join_rules(target: Target) {
     assert_refused_or_ignored(first, &oversize).await;
 
     let mut peer = Peer::dial(&target);
-    let garbage = peer.stream(&target, JOIN).await.expect("joining is open");
-    let slow = peer.stream(&target, JOIN).await.expect("joining is open");
+    let garbage = peer
+        .open_stream(&target, JOIN_PROTOCOL)
+        .await
+        .expect("joining is open");
+    let slow = peer
+        .open_stream(&target, JOIN_PROTOCOL)
+        .await
+        .expect("joining is open");
     peer.run();
     assert_refused_or_ignored(garbage, b"\0\0\0\x07garbage").await;
     // Announce a frame of the maximum size, but send only its first bytes.

@@ -5,13 +5,13 @@ use api::{LaneStatus, Mode};
 use crate::robots::Robots;
 use crate::store::{Lane, Store, runtime};
 
-const SALES: usize = 5;
-/// The /24 prefix that a new router assigns.
+const SALE_COUNT: usize = 5;
+/// The /24 network prefix that the lanes move to, as if the router had been replaced.
 const NEXT_NETWORK: &str = "10.78.0";
 
 async fn wait_offline(lane: &Lane) {
     let is_offline = |status: &LaneStatus| matches!(status.mode, Mode::Offline { .. });
-    lane.wait("the lane detects that it is offline", is_offline)
+    lane.wait_for_status("the lane detects that it is offline", is_offline)
         .await;
 }
 
@@ -22,15 +22,17 @@ fn an_interface_goes_down_and_comes_back() {
             return;
         };
         let robots = Robots::start(&store);
-        let leader_index = store.leader().await;
+        let leader_index = store.leader_index().await;
         // Take down the leader's interface first, and then a follower's.
-        for disconnected in [leader_index, store.others(&[leader_index])[0]] {
+        for disconnected in [leader_index, store.other_indexes(&[leader_index])[0]] {
             let lane = &store.lanes[disconnected];
-            lane.host.interface_down();
-            store.leader_among(&store.others(&[disconnected])).await;
+            lane.host.disable_interface();
+            store
+                .wait_for_leader_among(&store.other_indexes(&[disconnected]))
+                .await;
             wait_offline(lane).await;
-            robots.wait_sold(&[0, 1, 2], SALES).await;
-            lane.host.interface_up();
+            robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
+            lane.host.enable_interface();
             store.wait_connected().await;
         }
         store.assert_all_counted(robots).await;
@@ -51,9 +53,9 @@ fn lanes_keep_selling_with_every_cable_unplugged() {
         for lane in &store.lanes {
             wait_offline(lane).await;
         }
-        robots.wait_sold(&[0, 1, 2], SALES).await;
+        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
         for lane in &store.lanes {
-            lane.host.plug_in_again();
+            lane.host.replug();
         }
         store.assert_all_counted(robots).await;
     });
@@ -69,20 +71,20 @@ fn lanes_reconnect_after_all_addresses_change() {
         };
         let robots = Robots::start(&store);
         for lane in &store.lanes {
-            lane.host.interface_down();
+            lane.host.disable_interface();
         }
         for lane in &store.lanes {
             wait_offline(lane).await;
         }
         for lane in &store.lanes {
             lane.host.set_network(NEXT_NETWORK);
-            lane.host.interface_up();
+            lane.host.enable_interface();
             // Head office keeps its address.
-            lane.host.route_to(&store.hq_host);
+            lane.host.add_route_to(&store.hq_host);
         }
         store.hq_host.add_network(NEXT_NETWORK);
         store.wait_connected().await;
-        robots.wait_sold(&[0, 1, 2], SALES).await;
+        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
         store.assert_all_counted(robots).await;
     });
 }

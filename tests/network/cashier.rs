@@ -8,7 +8,7 @@ use model::{Event, Receipt, Refusal, Register, SaleEvent};
 use serde_json::Value;
 use testkit::syntax::command;
 
-use crate::store::{Lane, POLL_INTERVAL, Store, TIMEOUT, lanemesh, path_str};
+use crate::store::{Lane, POLL_INTERVAL, Store, TIMEOUT, path_str, run_lanemesh};
 
 /// The command that signs in one of the sample store's managers.
 const SIGN_IN: &str = "in 101 4071";
@@ -27,7 +27,7 @@ impl Lane {
             );
             match self
                 .host
-                .run(async move { client.command(&request).await })
+                .run(async move { client.execute(&request).await })
                 .await
                 .expect("the lane answers")
             {
@@ -77,30 +77,31 @@ impl Lane {
         receipt.expect("a receipt")
     }
 
-    pub async fn json(&self, path: &str) -> Value {
+    pub async fn get_json(&self, path: &str) -> Value {
         let (client, path) = (self.client.clone(), path.to_owned());
         self.host
-            .run(async move { client.json(&path).await })
+            .run(async move { client.get_json(&path).await })
             .await
             .expect("the lane answers")
     }
 
-    pub async fn register(&self) -> Register {
-        serde_json::from_value(self.json("/v1/view").await["register"].take()).expect("a register")
+    pub async fn fetch_register(&self) -> Register {
+        serde_json::from_value(self.get_json("/v1/view").await["register"].take())
+            .expect("a register")
     }
 
-    pub async fn wait_register(
+    pub async fn wait_for_register(
         &self,
-        what: &str,
+        description: &str,
         condition: impl Fn(&Register) -> bool,
     ) -> Register {
         let started = Instant::now();
         loop {
-            let register = self.register().await;
+            let register = self.fetch_register().await;
             if condition(&register) {
                 return register;
             }
-            assert!(started.elapsed() < TIMEOUT, "{what}: {register:#?}");
+            assert!(started.elapsed() < TIMEOUT, "{description}: {register:#?}");
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
@@ -117,12 +118,12 @@ impl Lane {
         assert_eq!(report["problem_count"], 0, "{report}");
     }
 
-    /// Returns the output of `lanemesh exceptions` at this lane.
+    /// Returns the output of running `lanemesh exceptions` on this lane.
     pub async fn open_exceptions(&self) -> String {
         let dir = self.dir.clone();
         let printed = self
             .host
-            .run(async move { lanemesh(&["exceptions", path_str(&dir)]) })
+            .run(async move { run_lanemesh(&["exceptions", path_str(&dir)]) })
             .await;
         String::from_utf8_lossy(&printed.stdout).trim().to_owned()
     }
@@ -145,30 +146,31 @@ impl Lane {
 }
 
 impl Store {
-    /// Starts three lanes, each with a manager signed in, and a kettle that costs 9.60 with no tax.
-    pub async fn with_kettles() -> Option<Store> {
+    /// Starts a store with three lanes, each with a manager signed in. The catalog includes a kettle that
+    /// costs 9.60 with no tax.
+    pub async fn start_with_kettles() -> Option<Store> {
         let store = Store::start(3).await?;
         let items = "item_id,description,department,price,tax\nkettle,Kettle,Household,9.60,none\n";
         store.lanes[0].import("items", items).await;
         for lane in &store.lanes {
             lane.run_commands(SIGN_IN).await;
         }
-        store.settle().await;
+        store.wait_replicated().await;
         Some(store)
     }
 
     /// Waits until every lane has applied every other lane's entries.
-    pub async fn settle(&self) {
+    pub async fn wait_replicated(&self) {
         self.wait_connected().await;
         for lane in &self.lanes {
-            lane.wait("the lane has replicated everything", |status| {
+            lane.wait_for_status("the lane has replicated everything", |status| {
                 status.unreplicated_entries == 0
             })
             .await;
             let index = lane.status().await.applied_index;
             for other in &self.lanes {
                 other
-                    .wait("the peer has applied those entries", |status| {
+                    .wait_for_status("the peer has applied those entries", |status| {
                         status.applied_index >= index
                     })
                     .await;
@@ -176,32 +178,33 @@ impl Store {
         }
     }
 
-    /// Partitions a lane from its peers.
-    pub fn partition(&self, index: usize) {
+    pub fn partition_lane(&self, index: usize) {
         let others = self
-            .others(&[index])
+            .other_indexes(&[index])
             .into_iter()
             .map(|other| &self.lanes[other].host);
         self.lan
-            .split(&[&self.lanes[index].host], &Vec::from_iter(others));
+            .partition(&[&self.lanes[index].host], &Vec::from_iter(others));
     }
 
     /// Waits until both sides have detected the partition.
     pub async fn wait_partitioned(&self, index: usize) {
-        self.leader_among(&self.others(&[index])).await;
+        self.wait_for_leader_among(&self.other_indexes(&[index]))
+            .await;
         self.lanes[index]
-            .wait("the lane is offline", |status| {
+            .wait_for_status("the lane is offline", |status| {
                 matches!(status.mode, Mode::Offline { .. })
             })
             .await;
     }
 
-    /// The final check of a test: the lanes are connected, head office has everything, and `verify` passes.
+    /// Asserts that the lanes are connected, head office has received every entry, and `lanemesh verify`
+    /// passes. Call this at the end of a test.
     pub async fn assert_consistent(&self) {
-        self.settle().await;
-        let leader = &self.lanes[self.leader().await];
+        self.wait_replicated().await;
+        let leader = &self.lanes[self.leader_index().await];
         leader
-            .wait("head office has everything", |status| {
+            .wait_for_status("head office has everything", |status| {
                 status.hq.lag_entries == 0
             })
             .await;
@@ -211,7 +214,8 @@ impl Store {
 
 pub const NO_EXCEPTIONS: &str = "No open exceptions.";
 
-/// Counts the exceptions in a listing. Each starts with an unindented line.
+/// Counts the exceptions in the output of `lanemesh exceptions`. Each exception starts with an unindented
+/// line.
 pub fn count_exceptions(exceptions: &str) -> usize {
     exceptions
         .lines()

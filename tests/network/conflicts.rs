@@ -20,23 +20,23 @@ fn run(program: &str, arguments: &[&str]) {
 #[test]
 fn a_leader_that_cannot_write_steps_down() {
     runtime().block_on(async {
-        let Some(mut store) = Store::with_kettles().await else {
+        let Some(mut store) = Store::start_with_kettles().await else {
             return;
         };
         for index in 0..3 {
             store.lanes[index].close();
-            store.lanes[index].open().await;
-            store.settle().await;
+            store.lanes[index].restart().await;
+            store.wait_replicated().await;
         }
-        let full = store.leader().await;
+        let full = store.leader_index().await;
         let (pid, rest) = (
             store.lanes[full].process.pid().to_string(),
-            store.others(&[full]),
+            store.other_indexes(&[full]),
         );
         run("prlimit", &["--pid", &pid, "--fsize=1:"]);
         let other = &store.lanes[rest[0]];
         other.complete_sale("scan kettle / cash").await;
-        store.leader_among(&rest).await;
+        store.wait_for_leader_among(&rest).await;
         other.import("items", "item_id,price\nkettle,8.00\n").await;
         assert_eq!(
             other
@@ -66,17 +66,17 @@ fn a_lane_with_a_wrong_clock_uses_the_right_date_and_reports_it() {
         return eprintln!("skipped: the package libfaketime is missing");
     }
     runtime().block_on(async {
-        let Some(mut store) = Store::with_kettles().await else {
+        let Some(mut store) = Store::start_with_kettles().await else {
             return;
         };
-        for (index, off) in [(1, "FAKETIME=-2400d"), (2, "FAKETIME=+3600d")] {
+        for (index, time_shift) in [(1, "FAKETIME=-2400d"), (2, "FAKETIME=+3600d")] {
             store.lanes[index].close();
             let variables = [
                 &format!("LD_PRELOAD={library}"),
-                off,
+                time_shift,
                 "FAKETIME_DONT_FAKE_MONOTONIC=1",
             ];
-            store.lanes[index].open_with(&variables, &[]).await;
+            store.lanes[index].restart_with(&variables, &[]).await;
             store.lanes[0]
                 .wait_for_exception(&format!("The computer at register {} showed", index + 1))
                 .await;
@@ -99,19 +99,19 @@ fn a_lane_with_a_wrong_clock_uses_the_right_date_and_reports_it() {
 #[test]
 fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
     runtime().block_on(async {
-        let Some(store) = Store::with_kettles().await else {
+        let Some(store) = Store::start_with_kettles().await else {
             return;
         };
         let (one, other) = (&store.lanes[0], &store.lanes[2]);
-        store.lan.split(
+        store.lan.partition(
             &[&store.hq_host],
             &Vec::from_iter(store.lanes.iter().map(|lane| &lane.host)),
         );
         store.publish("prices.csv", "item_id,price\nkettle,12.00\n");
         one.import("items", "item_id,price,stock\nkettle,8.00,1\n")
             .await;
-        store.settle().await;
-        store.partition(2);
+        store.wait_replicated().await;
+        store.partition_lane(2);
         store.wait_partitioned(2).await;
         one.complete_sale(
             "edit customer 500002 phone=555-0001 name=Amir_King / scan kettle / cash",
@@ -145,7 +145,7 @@ fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
                 .minor(),
             800
         );
-        let customer = one.json("/v1/customers/500002").await.to_string();
+        let customer = one.get_json("/v1/customers/500002").await.to_string();
         assert!(
             ["555-0002", "Amir King", "amir@example.org"]
                 .iter()
@@ -158,7 +158,7 @@ fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
 #[test]
 fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
     runtime().block_on(async {
-        let Some(mut store) = Store::with_kettles().await else {
+        let Some(mut store) = Store::start_with_kettles().await else {
             return;
         };
         let mut receipts = vec![store.lanes[2].complete_sale("scan kettle / cash").await.id];
@@ -168,26 +168,27 @@ fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
             store.lanes[2].dir.with_file_name("copy"),
         );
         run("cp", &["-a", path_str(&original), path_str(&copy)]);
-        let host = store.lan.plug_in();
+        let host = store.lan.add_host();
         // Start the clone right after the original has made a sale.
-        store.lanes[2].open().await;
+        store.lanes[2].restart().await;
         receipts.push(store.lanes[2].complete_sale("scan kettle / cash").await.id);
         let clone_lane = Lane::start(host, 3, copy, &["--moved"], store.overrides).await;
         clone_lane
-            .wait("the clone is stopped", |status| {
+            .wait_for_status("the clone is stopped", |status| {
                 matches!(status.mode, Mode::Stopped { .. })
             })
             .await;
         receipts.push(store.lanes[2].complete_sale("scan kettle / cash").await.id);
         drop(clone_lane);
-        store.settle().await;
+        store.wait_replicated().await;
 
-        // The lane is permanently lost, and its replacement never had a replica of its journal.
+        // Lose lane 3 permanently, and replace it with a new lane that has never held a replica of lane 3's
+        // journal.
         store.lanes.pop();
-        store.leader().await;
-        store.join(4).await;
+        store.leader_index().await;
+        store.join_lane(4).await;
         let (new, started) = (&store.lanes[2], Instant::now());
-        while new.receipts_applied().await.get(&3) != Some(&3) {
+        while new.applied_receipt_counts().await.get(&3) != Some(&3) {
             assert!(
                 started.elapsed() < TIMEOUT,
                 "the new lane counts the receipts"

@@ -5,13 +5,13 @@ use std::time::Duration;
 use crate::robots::Robots;
 use crate::store::{Store, runtime};
 
-const SALES: usize = 5;
-/// Longer than any mesh or Raft timeout.
-const FROZEN_FOR: Duration = Duration::from_secs(6);
+const SALE_COUNT: usize = 5;
+/// How long the lane stays frozen. This is longer than any mesh or Raft timeout.
+const FREEZE_DURATION: Duration = Duration::from_secs(6);
 
 #[test]
 fn a_frozen_lane_wakes_up() {
-    check_freeze(|store, leader| store.others(&[leader])[0]);
+    check_freeze(|store, leader| store.other_indexes(&[leader])[0]);
 }
 
 #[test]
@@ -25,23 +25,25 @@ fn check_freeze(choose: impl Fn(&Store, usize) -> usize) {
             return;
         };
         let robots = Robots::start(&store);
-        robots.wait_sold(&[0, 1, 2], SALES).await;
-        let frozen_index = choose(&store, store.leader().await);
-        let rest = store.others(&[frozen_index]);
+        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
+        let frozen_index = choose(&store, store.leader_index().await);
+        let rest = store.other_indexes(&[frozen_index]);
         store.lanes[frozen_index].freeze();
-        store.leader_among(&rest).await;
-        robots.wait_sold(&rest, SALES).await;
-        tokio::time::sleep(FROZEN_FOR).await;
-        let leader_index = store.leader_among(&rest).await;
+        store.wait_for_leader_among(&rest).await;
+        robots.wait_for_sales(&rest, SALE_COUNT).await;
+        tokio::time::sleep(FREEZE_DURATION).await;
+        let leader_index = store.wait_for_leader_among(&rest).await;
 
         let term = store.lanes[leader_index].status().await.term;
         store.lanes[frozen_index].thaw();
         let woken = &store.lanes[frozen_index];
-        let what = "the resumed lane follows the new leader";
+        let description = "the resumed lane follows the new leader";
         woken
-            .wait(what, |status| status.term >= term && !status.is_leader)
+            .wait_for_status(description, |status| {
+                status.term >= term && !status.is_leader
+            })
             .await;
-        robots.wait_sold(&[0, 1, 2], SALES).await;
+        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
         store.assert_all_counted(robots).await;
     });
 }

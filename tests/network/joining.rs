@@ -3,12 +3,12 @@
 use crate::robots::Robots;
 use crate::store::{Store, runtime};
 
-const SALES: usize = 5;
+const SALE_COUNT: usize = 5;
 /// The files in which a lane stores its peers' addresses and its own port.
 const ADDRESS_FILES: [&str; 2] = ["contacts.json", "port"];
 
-/// A joining lane is given the code but no address, and lanes that have lost all addresses find each other
-/// again.
+/// A joining lane finds its store with only an invitation code. Lanes that have lost all stored addresses
+/// also find each other again.
 #[test]
 fn lanes_find_their_store_and_each_other() {
     runtime().block_on(async {
@@ -16,10 +16,10 @@ fn lanes_find_their_store_and_each_other() {
             return;
         };
         let robots = Robots::start(&store);
-        robots.wait_sold(&[0, 1], SALES).await;
-        store.join(3).await;
+        robots.wait_for_sales(&[0, 1], SALE_COUNT).await;
+        store.join_lane(3).await;
         store.wait_connected().await;
-        robots.wait_sold(&[0, 1], SALES).await;
+        robots.wait_for_sales(&[0, 1], SALE_COUNT).await;
         let mut receipts = robots.finish().await;
 
         for lane in &mut store.lanes {
@@ -29,11 +29,11 @@ fn lanes_find_their_store_and_each_other() {
             }
         }
         for lane in &mut store.lanes {
-            lane.open().await;
+            lane.restart().await;
         }
         store.wait_connected().await;
         let robots = Robots::start(&store);
-        robots.wait_sold(&[0, 1, 2], SALES).await;
+        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
         receipts.extend(robots.finish().await);
         store.assert_counted(receipts).await;
     });

@@ -13,9 +13,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use nix::sched::{CloneFlags, setns};
 use tokio::runtime::{Builder, Runtime};
 
-/// The prefix of every namespace in these tests. It is followed by the test's process id.
-const PREFIX: &str = "lanemesh";
-const NAMESPACES: &str = "/run/netns";
+/// The name prefix for every namespace that these tests create. The test's process id follows the prefix.
+const NAMESPACE_PREFIX: &str = "lanemesh";
+const NAMESPACE_DIR: &str = "/run/netns";
 /// The programs that the network requires, and the packages that provide them.
 const TOOLS: [(&str, &str); 3] = [
     ("ip", "iproute2"),
@@ -57,13 +57,13 @@ impl Namespace {
     fn add() -> Result<Namespace, String> {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        let name = format!("{PREFIX}-{}-{count}", std::process::id());
+        let name = format!("{NAMESPACE_PREFIX}-{}-{count}", std::process::id());
         run("ip", &["netns", "add", &name])?;
         Ok(Namespace { name })
     }
 
     fn path(&self) -> PathBuf {
-        Path::new(NAMESPACES).join(&self.name)
+        Path::new(NAMESPACE_DIR).join(&self.name)
     }
 }
 
@@ -84,16 +84,16 @@ fn remove(name: &str) {
     }
 }
 
-/// Deletes the namespaces of test processes that no longer exist.
+/// Deletes the namespaces left behind by test processes that have exited.
 fn remove_stale_namespaces() {
-    let names = std::fs::read_dir(NAMESPACES)
+    let names = std::fs::read_dir(NAMESPACE_DIR)
         .into_iter()
         .flatten()
         .flatten();
     for name in names.filter_map(|entry| entry.file_name().into_string().ok()) {
         let mut parts = name.split('-');
         let (prefix, pid) = (parts.next(), parts.next().map(str::to_owned));
-        let pid = pid.filter(|pid| prefix == Some(PREFIX) && pid.parse::<u32>().is_ok());
+        let pid = pid.filter(|pid| prefix == Some(NAMESPACE_PREFIX) && pid.parse::<u32>().is_ok());
         if pid.is_some_and(|pid| !Path::new("/proc").join(pid).exists()) {
             remove(&name);
         }
@@ -149,7 +149,7 @@ impl Lan {
     }
 
     /// Adds a host with its own address.
-    pub fn plug_in(&mut self) -> Host {
+    pub fn add_host(&mut self) -> Host {
         self.hosts += 1;
         let number = self.hosts;
         let namespace = Namespace::add().unwrap_or_else(|error| panic!("{error}"));
@@ -168,7 +168,7 @@ impl Lan {
             number,
             port,
         };
-        host.set_network(FIRST_NETWORK);
+        host.set_network(INITIAL_NETWORK);
         host
     }
 
@@ -180,26 +180,27 @@ impl Lan {
     }
 
     /// Blocks traffic between the two groups in both directions.
-    pub fn split(&self, one: &[&Host], other: &[&Host]) {
+    pub fn partition(&self, one: &[&Host], other: &[&Host]) {
         for (a, b) in one.iter().flat_map(|a| other.iter().map(move |b| (a, b))) {
             self.cut_one_way(a, b);
             self.cut_one_way(b, a);
         }
     }
 
-    /// Removes all blocks.
+    /// Restores all traffic that was blocked between hosts.
     pub fn heal(&self) {
         let flushed = self.nft("flush set bridge lan cuts");
         flushed.unwrap_or_else(|error| panic!("{error}"));
     }
 }
 
-/// The /24 prefix of all initial addresses.
-pub const FIRST_NETWORK: &str = "10.77.0";
+/// The /24 prefix of the network that all hosts start in.
+pub const INITIAL_NETWORK: &str = "10.77.0";
 
 /// A machine on the network.
 pub struct Host {
-    /// A runtime whose threads run in the namespace, so that their sockets do too.
+    /// A runtime whose threads run in the host's namespace, so that the sockets they open belong to this
+    /// host.
     runtime: Option<Runtime>,
     namespace: Namespace,
     switch: String,
@@ -244,7 +245,6 @@ impl Host {
         self.spawn(work).await.expect("no panic on the host")
     }
 
-    /// Spawns a task on this host.
     pub fn spawn<T: Send + 'static>(
         &self,
         work: impl Future<Output = T> + Send + 'static,
@@ -257,7 +257,10 @@ impl Host {
     }
 
     /// Spawns a thread on this host.
-    pub fn thread(&self, work: impl FnOnce() + Send + 'static) -> std::thread::JoinHandle<()> {
+    pub fn spawn_thread(
+        &self,
+        work: impl FnOnce() + Send + 'static,
+    ) -> std::thread::JoinHandle<()> {
         let namespace = self.namespace.path();
         std::thread::spawn(move || {
             enter(&namespace);
@@ -280,24 +283,23 @@ impl Host {
         ip(&format!("-n {name} address add {address}/24 dev eth0"));
     }
 
-    /// Adds a route to another host's initial address, so that it is reachable from any network.
-    pub fn route_to(&self, other: &Host) {
-        let (name, address) = (&self.namespace.name, other.address_in(FIRST_NETWORK));
+    /// Adds a route to the initial address of `other`, so that this host can reach it from any network.
+    pub fn add_route_to(&self, other: &Host) {
+        let (name, address) = (&self.namespace.name, other.address_in(INITIAL_NETWORK));
         ip(&format!("-n {name} route add {address}/32 dev eth0"));
     }
 
     /// Runs `iptables` on this host with the given arguments.
-    pub fn filter(&self, args: &str) {
+    pub fn run_iptables(&self, args: &str) {
         let exec = format!("netns exec {} iptables {args}", self.namespace.name);
         ip(&exec);
     }
 
-    /// Takes this host's interface down.
-    pub fn interface_down(&self) {
+    pub fn disable_interface(&self) {
         ip(&format!("-n {} link set eth0 down", self.namespace.name));
     }
 
-    pub fn interface_up(&self) {
+    pub fn enable_interface(&self) {
         ip(&format!("-n {} link set eth0 up", self.namespace.name));
     }
 
@@ -306,7 +308,7 @@ impl Host {
         ip(&format!("-n {} link set {} down", self.switch, self.port));
     }
 
-    pub fn plug_in_again(&self) {
+    pub fn replug(&self) {
         ip(&format!("-n {} link set {} up", self.switch, self.port));
     }
 }

@@ -21,10 +21,10 @@ use crate::store::{POLL_INTERVAL, Store, TIMEOUT, runtime};
 
 const LOSS_PERCENT: u64 = 20;
 const DELAY: Duration = Duration::from_millis(30);
-/// The interval at which the thread polls for packets. It must be well below the delay.
+/// How often the thread polls for packets. This must be much shorter than the packet delay.
 const PACKET_POLL_INTERVAL: Duration = Duration::from_millis(1);
-const QUEUE: u16 = 7;
-const SALES: usize = 10;
+const QUEUE_NUMBER: u16 = 7;
+const SALE_COUNT: usize = 10;
 
 /// Drops and delays a host's outgoing packets for as long as this value lives.
 struct LossyLink<'a> {
@@ -38,16 +38,16 @@ impl LossyLink<'_> {
         let stop = Arc::<AtomicBool>::default();
         let stopping = stop.clone();
         let (opened, open) = mpsc::channel();
-        let thread = host.thread(move || {
+        let thread = host.spawn_thread(move || {
             let mut queue = Queue::open().expect("root may open a queue");
-            queue.bind(QUEUE).expect("the kernel has queues");
+            queue.bind(QUEUE_NUMBER).expect("the kernel has queues");
             queue.set_nonblocking(true);
             opened.send(()).expect("the test is waiting for the queue");
             drop_or_delay(&mut queue, rng, &stopping);
         });
         open.recv().expect("the queue opens");
-        host.filter(&format!(
-            "-A OUTPUT -o eth0 -j NFQUEUE --queue-num {QUEUE} --queue-bypass"
+        host.run_iptables(&format!(
+            "-A OUTPUT -o eth0 -j NFQUEUE --queue-num {QUEUE_NUMBER} --queue-bypass"
         ));
         LossyLink {
             host,
@@ -59,7 +59,7 @@ impl LossyLink<'_> {
 
 impl Drop for LossyLink<'_> {
     fn drop(&mut self) {
-        self.host.filter("-F OUTPUT");
+        self.host.run_iptables("-F OUTPUT");
         self.stop.store(true, Ordering::Relaxed);
         let ended = self.thread.take().map(JoinHandle::join);
         if !std::thread::panicking() {
@@ -80,7 +80,7 @@ fn drop_or_delay(queue: &mut Queue, mut rng: Xorshift, stop: &AtomicBool) {
     };
     while !stop.load(Ordering::Relaxed) {
         match queue.recv() {
-            Ok(packet) if rng.below(100) < LOSS_PERCENT => pass(queue, packet, Verdict::Drop),
+            Ok(packet) if rng.next_below(100) < LOSS_PERCENT => pass(queue, packet, Verdict::Drop),
             Ok(packet) => held.push_back((Instant::now() + DELAY, packet)),
             Err(error) if error.kind() == ErrorKind::WouldBlock => {
                 std::thread::sleep(PACKET_POLL_INTERVAL);
@@ -113,12 +113,13 @@ fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
             .iter()
             .map(|lane| LossyLink::new(&lane.host, Xorshift::new(seed + lane.number)))
             .collect();
-        robots.wait_sold(&[0, 1, 2], SALES).await;
-        // The sales so far must be committed while the link is still lossy, whichever lane is the leader.
-        let sold = robots.sold();
+        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
+        // The sales made so far must be committed while the link is still lossy. It does not matter which
+        // lane is the leader.
+        let sold = robots.sale_counts();
         let started = Instant::now();
         loop {
-            let applied = store.lanes[0].receipts_applied().await;
+            let applied = store.lanes[0].applied_receipt_counts().await;
             let all = (1_u64..).zip(&sold);
             let counted = |number| applied.get(&number).copied().unwrap_or(0);
             if all.into_iter().all(|(n, sold)| counted(n) >= *sold as u64) {

@@ -1,8 +1,9 @@
-//! Tests with real processes on an isolated network. Every lane and head office runs in its own network
-//! namespace on one switch, so that cables can really be unplugged and links cut.
+//! Tests that run real processes on an isolated network. Head office and each lane run in separate network
+//! namespaces connected to one switch, so tests can unplug cables and cut links.
 //!
-//! Robots sell continuously on every lane. Each test ends by checking that the lanes have reconnected, that
-//! every receipt given to a robot is counted exactly once, and that `lanemesh verify` passes.
+//! Simulated cashiers ("robots") sell continuously on every lane. Each test ends by checking that the lanes
+//! have reconnected, that every receipt given to a robot is counted exactly once, and that `lanemesh verify`
+//! passes.
 //!
 //! Requires Linux, root, iproute2, nftables and iptables. If any of these is missing, a test prints the
 //! reason and passes, unless the `CI` environment variable is set.

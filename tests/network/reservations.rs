@@ -16,15 +16,15 @@ promotion = [
 const TV: &str = "item_id,description,department,price,tax\ntv,Television,Household,99.00,none\n";
 
 async fn store() -> Option<Store> {
-    let store = Store::with_kettles().await?;
+    let store = Store::start_with_kettles().await?;
     store.lanes[0].import("items", TV).await;
     store.lanes[0].import("promotions", PROMOTIONS).await;
     Some(store)
 }
 
-/// Creates one of each kind of limited resource. For each, returns the commands that prepare a sale and the
-/// command that spends the resource.
-async fn limited_resources(lane: &Lane) -> Vec<(String, String)> {
+/// Creates a limited resource of each kind. Returns a pair per resource: the commands that prepare a sale,
+/// and the command that spends the resource.
+async fn create_limited_resources(lane: &Lane) -> Vec<(String, String)> {
     lane.complete_sale("sell 20160 no GC-1 / cash").await;
     let receipt = lane.complete_sale("scan kettle / cash").await.id;
     lane.complete_sale("scan kettle x 11 / customer 500002 / cash")
@@ -48,13 +48,13 @@ async fn limited_resources(lane: &Lane) -> Vec<(String, String)> {
         .into()
 }
 
-/// Has the lanes spend a resource simultaneously and then finish their sales. Returns each lane's refusal, if
-/// any.
+/// Makes all `lanes` try to spend the same resource at once and then finish their sales. Returns each lane's
+/// refusal, if any.
 async fn race(lanes: &[&Lane], (ready, spend): &(String, String)) -> Vec<Option<Refusal>> {
     join_all(lanes.iter().map(|lane| lane.run_commands(ready))).await;
     let results = join_all(lanes.iter().map(|lane| lane.try_command(spend))).await;
     for (lane, result) in lanes.iter().zip(&results) {
-        if lane.register().await.cart.is_some() {
+        if lane.fetch_register().await.cart.is_some() {
             lane.run_commands(if result.is_ok() { "cash" } else { "void sale" })
                 .await;
         }
@@ -62,8 +62,9 @@ async fn race(lanes: &[&Lane], (ready, spend): &(String, String)) -> Vec<Option<
     results.into_iter().map(Result::err).collect()
 }
 
-/// Has all lanes scan the doorbuster simultaneously, and returns how many sold it at the offer price.
-async fn doorbusters_sold(lanes: &[&Lane]) -> usize {
+/// Scans the doorbuster (an item with a limited-quantity offer) on all lanes at once. Returns how many lanes
+/// sold it at the offer price.
+async fn race_for_doorbuster(lanes: &[&Lane]) -> usize {
     let receipts = join_all(
         lanes
             .iter()
@@ -82,8 +83,8 @@ fn only_one_connected_lane_gets_a_resource() {
         let Some(mut store) = store().await else {
             return;
         };
-        let resources = limited_resources(&store.lanes[0]).await;
-        store.settle().await;
+        let resources = create_limited_resources(&store.lanes[0]).await;
+        store.wait_replicated().await;
         let lanes = Vec::from_iter(&store.lanes);
         for resource in &resources {
             let refusals = race(&lanes, resource).await;
@@ -93,27 +94,27 @@ fn only_one_connected_lane_gets_a_resource() {
                 "{resource:?}: {refusals:?}"
             );
         }
-        // A lane whose grant arrives too late sells at the regular price, and the offer remains for the next
-        // customer.
-        let (mut sold, started) = (doorbusters_sold(&lanes).await, std::time::Instant::now());
+        // If a lane's reservation arrives too late, the lane sells at the regular price and the offer stays
+        // available. Retry until one lane sells at the offer price.
+        let (mut sold, started) = (race_for_doorbuster(&lanes).await, std::time::Instant::now());
         while sold == 0 && started.elapsed() < crate::store::TIMEOUT {
-            sold = doorbusters_sold(&lanes).await;
+            sold = race_for_doorbuster(&lanes).await;
         }
-        assert_eq!(sold + doorbusters_sold(&lanes).await, 1);
+        assert_eq!(sold + race_for_doorbuster(&lanes).await, 1);
 
-        // A gift card is spent while a lane is down, and is then presented at that lane as soon as it has
-        // restarted.
+        // Spend a gift card while one lane is down. Then try to use the same card at that lane as soon as it
+        // restarts.
         store.lanes[0]
             .complete_sale("sell 20160 no GC-2 / cash")
             .await;
         store.lanes[2].run_commands("scan kettle x 3").await;
-        store.settle().await;
+        store.wait_replicated().await;
         store.lanes[2].process.kill();
-        store.leader_among(&[0, 1]).await;
+        store.wait_for_leader_among(&[0, 1]).await;
         store.lanes[0]
             .complete_sale("scan kettle x 3 / with gift-card GC-2 / cash")
             .await;
-        store.lanes[2].open().await;
+        store.lanes[2].restart().await;
         assert!(
             store.lanes[2]
                 .try_command("with gift-card GC-2")
@@ -129,12 +130,15 @@ fn only_one_connected_lane_gets_a_resource() {
 fn only_the_majority_gets_a_resource_during_a_partition() {
     runtime().block_on(async {
         let Some(store) = store().await else { return };
-        let resources = limited_resources(&store.lanes[0]).await;
-        store.settle().await;
-        // Partition the leader, which does not yet know that it is offline.
-        let cut = store.leader().await;
-        let (offline, other) = (&store.lanes[cut], &store.lanes[store.others(&[cut])[0]]);
-        store.partition(cut);
+        let resources = create_limited_resources(&store.lanes[0]).await;
+        store.wait_replicated().await;
+        // Cut the leader off from the other lanes. At first, it does not know that it is offline.
+        let cut = store.leader_index().await;
+        let (offline, other) = (
+            &store.lanes[cut],
+            &store.lanes[store.other_indexes(&[cut])[0]],
+        );
+        store.partition_lane(cut);
         for resource in &resources {
             let refusals = race(&[offline], resource).await;
             assert!(
@@ -144,7 +148,7 @@ fn only_the_majority_gets_a_resource_during_a_partition() {
             store.wait_partitioned(cut).await;
             assert_eq!(race(&[other], resource).await, [None], "{resource:?}");
         }
-        assert_eq!(doorbusters_sold(&[offline]).await, 0);
+        assert_eq!(race_for_doorbuster(&[offline]).await, 0);
 
         // A gift card sold at the offline lane can be used elsewhere as soon as that lane reconnects, without
         // raising an exception.
@@ -152,7 +156,7 @@ fn only_the_majority_gets_a_resource_during_a_partition() {
         other.run_commands("scan kettle").await;
         store.lan.heal();
         let started = std::time::Instant::now();
-        while other.json("/v1/view").await["register"]["cart"].is_object() {
+        while other.get_json("/v1/view").await["register"]["cart"].is_object() {
             assert!(
                 started.elapsed() < crate::store::TIMEOUT,
                 "the card is never accepted"
@@ -183,21 +187,22 @@ fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
             .await;
         other.complete_sale("sell 20160 no GC-1 / cash").await;
         let receipt = other.complete_sale("scan kettle / cash").await.id;
-        store.settle().await;
-        store.partition(2);
+        store.wait_replicated().await;
+        store.partition_lane(2);
         store.wait_partitioned(2).await;
-        while doorbusters_sold(&[other]).await == 0 {}
+        while race_for_doorbuster(&[other]).await == 0 {}
         other
             .complete_sale("scan kettle x 3 / with gift-card GC-1 / cash")
             .await;
-        // A risk that is reversed does not count toward the daily limit.
+        // Once a payment that was accepted at risk is reversed, it no longer counts toward the daily risk
+        // limit.
         offline
             .run_commands("scan kettle x 3 / risk with gift-card GC-1 / take back")
             .await;
         offline
             .complete_sale("risk with gift-card GC-1 / cash")
             .await;
-        assert_eq!(doorbusters_sold(&[offline]).await, 1);
+        assert_eq!(race_for_doorbuster(&[offline]).await, 1);
         offline.run_commands(&format!("return {receipt} 1")).await;
         let refusal = offline
             .try_command("risk cash")
@@ -232,7 +237,7 @@ fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
                 .await
                 .expect("the exception is settled");
         }
-        store.settle().await;
+        store.wait_replicated().await;
         assert_eq!(offline.open_exceptions().await, NO_EXCEPTIONS);
     });
 }
@@ -251,11 +256,12 @@ fn ordered_and_serialized_items_are_sold_once() {
             panic!("no ticket");
         };
         one.import("items", "item_id,ask_serial\ntv,yes\n").await;
-        // By default, a serial number whose grant is late is sold at a recorded risk. A grant can be late on
-        // a busy machine, so refuse instead.
+        // By default, if the reservation for an item with a serial number arrives late, the lane sells the
+        // item at the store's own risk. That can happen on a busy machine, so configure the lanes to refuse
+        // the sale instead.
         one.import("settings", "[offline]\nrules = { serial = 'refuse' }")
             .await;
-        store.settle().await;
+        store.wait_replicated().await;
         other.complete_sale("scan kettle / cash").await;
         other.run_commands("scan kettle").await;
         let refusal = other

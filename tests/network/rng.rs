@@ -9,14 +9,14 @@ impl Xorshift {
         Xorshift(seed.max(1))
     }
 
-    pub fn below(&mut self, limit: u64) -> u64 {
+    pub fn next_below(&mut self, limit: u64) -> u64 {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;
         self.0 ^= self.0 >> 27;
         self.0.wrapping_mul(0x2545_F491_4F6C_DD1D) % limit
     }
 
-    pub fn bytes(&mut self, count: usize) -> Vec<u8> {
-        (0..count).map(|_| self.below(256) as u8).collect()
+    pub fn next_bytes(&mut self, count: usize) -> Vec<u8> {
+        (0..count).map(|_| self.next_below(256) as u8).collect()
     }
 }

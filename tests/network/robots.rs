@@ -15,12 +15,12 @@ use crate::store::{Lane, Store, TIMEOUT};
 
 /// The number of lines per sale.
 const SALE_LINES: usize = 3;
-/// The pause between commands. It is far shorter than a person needs, but leaves enough CPU time for the
-/// lanes.
+/// The pause between commands. It is much shorter than a human cashier's, but still leaves enough CPU time
+/// for the lanes.
 const PAUSE: Duration = Duration::from_millis(40);
-/// The pause between commands for a fast human cashier.
+/// The pause between commands when simulating a fast human cashier.
 pub const HUMAN_PAUSE: Duration = Duration::from_millis(400);
-const ITEMS: usize = 20;
+const ITEM_COUNT: usize = 20;
 
 /// The results that a robot has received from its lane.
 #[derive(Default)]
@@ -39,7 +39,7 @@ struct Robot {
 }
 
 impl Robot {
-    fn sold(&self) -> usize {
+    fn sale_count(&self) -> usize {
         lock(&self.log).receipts.len()
     }
 }
@@ -55,7 +55,6 @@ impl Robots {
         Robots::start_with_pause(store, PAUSE)
     }
 
-    /// Starts robots that pause for `pause` between commands.
     pub fn start_with_pause(store: &Store, pause: Duration) -> Robots {
         let (stop, stopping) = watch::channel(false);
         let start = |lane: &Lane| {
@@ -71,15 +70,15 @@ impl Robots {
 
     /// Waits until each of these lanes has completed `count` more sales, which shows that it can sell under
     /// the current conditions.
-    pub async fn wait_sold(&self, indexes: &[usize], count: usize) {
+    pub async fn wait_for_sales(&self, indexes: &[usize], count: usize) {
         let wanted: Vec<(usize, usize)> = indexes
             .iter()
-            .map(|index| (*index, self.robots[*index].sold() + count))
+            .map(|index| (*index, self.robots[*index].sale_count() + count))
             .collect();
         let started = Instant::now();
         for (index, wanted) in wanted {
             let robot = &self.robots[index];
-            while robot.sold() < wanted {
+            while robot.sale_count() < wanted {
                 assert!(
                     started.elapsed() < TIMEOUT && !robot.task.is_finished(),
                     "the robot on lane {} does not sell",
@@ -91,8 +90,8 @@ impl Robots {
     }
 
     /// Returns the number of sales completed by each lane's robot.
-    pub fn sold(&self) -> Vec<usize> {
-        self.robots.iter().map(Robot::sold).collect()
+    pub fn sale_counts(&self) -> Vec<usize> {
+        self.robots.iter().map(Robot::sale_count).collect()
     }
 
     /// Lets every robot finish its current sale, and returns all receipts.
@@ -149,7 +148,7 @@ struct RobotSession {
 
 impl RobotSession {
     async fn sign_in(&self) {
-        let people = sample::people();
+        let people = sample::employees();
         let person = people.iter().find(|p| p.role == Role::Supervisor);
         let person = person.expect("the sample store has a supervisor");
         let view = self.client.view().await.expect("the lane answers");
@@ -166,7 +165,7 @@ impl RobotSession {
         let description = format!("{command:?}");
         let request = CommandRequest { id: None, command };
         let started = Instant::now();
-        let response = self.client.command(&request).await;
+        let response = self.client.execute(&request).await;
         let waited = started.elapsed();
         let mut log = lock(&self.log);
         log.longest_wait = log.longest_wait.max(waited);
@@ -184,8 +183,8 @@ fn scan(code: &str) -> Command {
 
 /// Returns sample items that can be scanned without a prompt.
 fn plain_items() -> Vec<String> {
-    let items = sample::items(sample::text_of("items").as_bytes()).into_iter();
+    let items = sample::parse_items(sample::file_text("items").as_bytes()).into_iter();
     let by_the_piece = items.filter(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
     let plain = by_the_piece.filter(|item| item.selling.is_default());
-    plain.take(ITEMS).map(|item| item.id.0).collect()
+    plain.take(ITEM_COUNT).map(|item| item.id.0).collect()
 }

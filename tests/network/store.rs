@@ -1,4 +1,4 @@
-//! A test store in which each lane and head office runs on its own host. Lanes discover each other by
+//! A test store in which head office and each lane run on separate hosts. Lanes discover each other by
 //! multicast only.
 
 use std::collections::BTreeMap;
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
-use api::API_FILE;
+use api::API_ADDRESS_FILE;
 use api::{LaneStatus, Mode};
 use demo::processes::Process;
 use demo::sample;
@@ -17,7 +17,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 use testkit::overrides;
 
-use crate::lan::{FIRST_NETWORK, Host, Lan, lan};
+use crate::lan::{Host, INITIAL_NETWORK, Lan, lan};
 use crate::robots::Robots;
 
 /// The timeout for any single wait, generous enough for a busy machine.
@@ -25,7 +25,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(90);
 pub const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const HQ_PORT: u16 = 7800;
 const LANEMESH: &str = env!("CARGO_BIN_EXE_lanemesh");
-/// The number of lines from the end of a lane's log to show when a test fails.
+/// The number of log lines to show when a test fails. They are taken from the end of the lane's log.
 const LOG_LINES_SHOWN: usize = 30;
 
 pub fn path_str(path: &Path) -> &str {
@@ -46,7 +46,7 @@ fn run_checked(mut command: Command) -> Output {
 }
 
 /// Runs a `lanemesh` command that does not need the network.
-pub fn lanemesh(arguments: &[&str]) -> Output {
+pub fn run_lanemesh(arguments: &[&str]) -> Output {
     let mut command = Command::new(LANEMESH);
     command.args(arguments);
     run_checked(command)
@@ -55,12 +55,12 @@ pub fn lanemesh(arguments: &[&str]) -> Output {
 /// Starts `lanemesh` on a host. It exits automatically when this process does.
 fn start(host: &Host, dir: &Path, arguments: &[&str], overrides: &str) -> Process {
     let mut program = host.command(LANEMESH);
-    program.env(overrides::VARIABLE, overrides);
+    program.env(overrides::ENV_VAR, overrides);
     program.args(arguments).arg("--until-stdin-closes");
     Process::start(program, &dir.with_extension("out")).expect("the binary runs")
 }
 
-fn send(process: &Process, signal: Signal) {
+fn send_signal(process: &Process, signal: Signal) {
     // `ip netns exec` execs the program, so the child process is the lane itself.
     let pid = i32::try_from(process.pid()).expect("a process id");
     kill(Pid::from_raw(pid), signal).expect("a child can be sent signals");
@@ -71,10 +71,9 @@ pub struct Lane {
     // Declared before `host`, so that the process is dropped before its namespace.
     pub process: Process,
     pub host: Host,
-    /// The lane's number in the store.
     pub number: u64,
     pub dir: PathBuf,
-    /// Must be used on the lane's host, because the API listens on loopback.
+    /// The lane's API client. It must be used on the lane's host, because the API listens on loopback.
     pub client: LaneClient,
 }
 
@@ -108,7 +107,7 @@ impl Lane {
             if let Ok(client) = LaneClient::from_dir(dir) {
                 let probe = client.clone();
                 if host.run(async move { probe.status().await }).await.is_ok() {
-                    return client.authorized(sample::manager());
+                    return client.with_authorization(sample::manager_credentials());
                 }
             }
             let waited = started.elapsed();
@@ -119,7 +118,7 @@ impl Lane {
 
     /// Shuts the lane down cleanly and waits for it to exit.
     pub fn close(&mut self) {
-        send(&self.process, Signal::SIGTERM);
+        send_signal(&self.process, Signal::SIGTERM);
         let started = Instant::now();
         while self.process.exit_status().is_none() {
             let output = self.process.output();
@@ -133,11 +132,11 @@ impl Lane {
 
     /// Suspends the process, simulating a hung machine.
     pub fn freeze(&self) {
-        send(&self.process, Signal::SIGSTOP);
+        send_signal(&self.process, Signal::SIGSTOP);
     }
 
     pub fn thaw(&self) {
-        send(&self.process, Signal::SIGCONT);
+        send_signal(&self.process, Signal::SIGCONT);
     }
 
     /// Returns the lane's resident memory.
@@ -147,17 +146,17 @@ impl Lane {
     }
 
     /// Restarts the lane after it was closed.
-    pub async fn open(&mut self) {
-        self.open_with(&[], &[]).await;
+    pub async fn restart(&mut self) {
+        self.restart_with(&[], &[]).await;
     }
 
-    /// Like `open`, but with environment variables (`NAME=value`) and command-line options.
-    pub async fn open_with(&mut self, variables: &[&str], options: &[&str]) {
-        let _ = std::fs::remove_file(self.dir.join(API_FILE));
+    /// Like `restart`, but with environment variables (`NAME=value`) and command-line options.
+    pub async fn restart_with(&mut self, variables: &[&str], options: &[&str]) {
+        let _ = std::fs::remove_file(self.dir.join(API_ADDRESS_FILE));
         // Ignore SIGXFSZ, so that exceeding a file size limit makes the write fail instead of killing the
         // lane.
         let mut program = self.host.command("env");
-        program.env(overrides::VARIABLE, overrides::FAST);
+        program.env(overrides::ENV_VAR, overrides::FAST);
         program.arg("--ignore-signal=XFSZ").args(variables);
         program
             .args([
@@ -178,7 +177,7 @@ impl Lane {
         status.expect("the lane answers")
     }
 
-    pub async fn wait(&self, what: &str, settled: impl Fn(&LaneStatus) -> bool) {
+    pub async fn wait_for_status(&self, description: &str, settled: impl Fn(&LaneStatus) -> bool) {
         let started = Instant::now();
         loop {
             let status = self.status().await;
@@ -187,7 +186,7 @@ impl Lane {
             }
             assert!(
                 started.elapsed() < TIMEOUT,
-                "not within {TIMEOUT:?}: {what}\n{status:#?}\n{}",
+                "not within {TIMEOUT:?}: {description}\n{status:#?}\n{}",
                 self.log()
             );
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -206,8 +205,8 @@ impl Lane {
         lines[lines.len().saturating_sub(LOG_LINES_SHOWN)..].join("\n")
     }
 
-    /// Returns the number of receipts that this lane has applied from each lane.
-    pub async fn receipts_applied(&self) -> BTreeMap<u64, u64> {
+    /// Returns how many receipts this lane has applied, grouped by the lane that issued them.
+    pub async fn applied_receipt_counts(&self) -> BTreeMap<u64, u64> {
         let client = self.client.clone();
         let totals = self.host.run(async move { client.totals().await }).await;
         let totals = totals.expect("the lane answers");
@@ -227,7 +226,7 @@ pub struct Store {
     pub hq_host: Host,
     pub lan: Lan,
     dir: TempDir,
-    /// The overrides with which new lanes start.
+    /// The test overrides (such as shorter timeouts) with which new lanes start.
     pub overrides: &'static str,
 }
 
@@ -241,7 +240,7 @@ impl Store {
     pub async fn start_with_overrides(count: usize, overrides: &'static str) -> Option<Store> {
         let mut lan = lan()?;
         let dir = tempfile::tempdir().expect("a temporary folder");
-        let hq_host = lan.plug_in();
+        let hq_host = lan.add_host();
         let hq = start_hq(&hq_host, &dir.path().join("hq"));
         let mut store = Store {
             lanes: Vec::new(),
@@ -253,7 +252,7 @@ impl Store {
         };
         store.create().await;
         for number in 2..=count as u64 {
-            store.join(number).await;
+            store.join_lane(number).await;
         }
         store.wait_connected().await;
         Some(store)
@@ -266,14 +265,14 @@ impl Store {
     /// Creates the first lane and imports the sample data.
     async fn create(&mut self) {
         let dir = self.lane_dir(1);
-        let address = self.hq_host.address_in(FIRST_NETWORK);
+        let address = self.hq_host.address_in(INITIAL_NETWORK);
         let url = format!("http://{address}:{HQ_PORT}");
         let token = self.dir.path().join("hq").join("hq-token");
         let create = ["store", "create", path_str(&dir), "--name", "Test store"];
         let hq = ["--hq", &url, "--hq-token-file", path_str(&token)];
-        lanemesh(&[&create[..], &hq].concat());
-        let lane = Lane::start(self.lan.plug_in(), 1, dir, &[], self.overrides).await;
-        for file in sample::FILES {
+        run_lanemesh(&[&create[..], &hq].concat());
+        let lane = Lane::start(self.lan.add_host(), 1, dir, &[], self.overrides).await;
+        for file in sample::SAMPLE_FILES {
             let client = lane.client.clone();
             let bytes = file.text.as_bytes().to_vec();
             let imported = lane.host.run(async move {
@@ -322,10 +321,10 @@ impl Store {
     }
 
     /// Adds a lane, giving it only the invitation code.
-    pub async fn join(&mut self, number: u64) {
+    pub async fn join_lane(&mut self, number: u64) {
         let dir = self.lane_dir(number);
         let code = self.invite().await;
-        let host = self.lan.plug_in();
+        let host = self.lan.add_host();
         let mut join = host.command(LANEMESH);
         join.args(["join", path_str(&dir), "--code", &code]);
         join.args(["--lane-name", &format!("Lane {number}")]);
@@ -343,7 +342,7 @@ impl Store {
             _ => 5,
         };
         for lane in &self.lanes {
-            lane.wait("the lanes are connected", |status| {
+            lane.wait_for_status("the lanes are connected", |status| {
                 status.mode == Mode::Connected
                     && status.lanes.len() == count
                     && status.lanes.iter().all(|lane| lane.reachable)
@@ -356,13 +355,13 @@ impl Store {
     }
 
     /// Returns the index of the leader.
-    pub async fn leader(&self) -> usize {
+    pub async fn leader_index(&self) -> usize {
         let all: Vec<usize> = (0..self.lanes.len()).collect();
-        self.leader_among(&all).await
+        self.wait_for_leader_among(&all).await
     }
 
     /// Waits until one of these lanes is a leader with a quorum, and returns its index.
-    pub async fn leader_among(&self, indexes: &[usize]) -> usize {
+    pub async fn wait_for_leader_among(&self, indexes: &[usize]) -> usize {
         let started = Instant::now();
         loop {
             for index in indexes {
@@ -380,14 +379,14 @@ impl Store {
     }
 
     /// Returns the indexes of all lanes except those in `excluded`.
-    pub fn others(&self, excluded: &[usize]) -> Vec<usize> {
+    pub fn other_indexes(&self, excluded: &[usize]) -> Vec<usize> {
         let all = 0..self.lanes.len();
         all.filter(|index| !excluded.contains(index)).collect()
     }
 
-    /// The final check of every test, after the faults have ended. Stops the robots, waits for the lanes to
-    /// reconnect, and asserts that each of the robots' receipts appears exactly once in the journal, in the
-    /// totals and at head office.
+    /// Stops the robots and waits for the lanes to reconnect. Then asserts that each receipt appears exactly
+    /// once in the journal, in the totals and at head office. Call this at the end of a test, after all
+    /// faults have ended.
     pub async fn assert_all_counted(&self, robots: Robots) {
         self.assert_counted(robots.finish().await).await;
     }
@@ -397,15 +396,17 @@ impl Store {
         receipts.sort();
         self.wait_connected().await;
         for lane in &self.lanes {
-            let what = "the store has all of this lane's entries";
-            lane.wait(what, |status| status.unreplicated_entries == 0)
+            let description = "the store has all of this lane's entries";
+            lane.wait_for_status(description, |status| status.unreplicated_entries == 0)
                 .await;
         }
-        let leader = &self.lanes[self.leader().await];
-        let what = "head office has everything";
-        leader.wait(what, |status| status.hq.lag_entries == 0).await;
+        let leader = &self.lanes[self.leader_index().await];
+        let description = "head office has everything";
+        leader
+            .wait_for_status(description, |status| status.hq.lag_entries == 0)
+            .await;
         self.assert_verified();
-        let counted: u64 = leader.receipts_applied().await.values().sum();
+        let counted: u64 = leader.applied_receipt_counts().await.values().sum();
         assert_eq!(counted, receipts.len() as u64, "receipts in the totals");
         for lane in &self.lanes {
             // Journal replicas are sent separately from the Raft log, and can lag behind it after a fault.
@@ -434,10 +435,10 @@ impl Store {
         assert!(output.status.success(), "{output:?}");
     }
 
-    /// Returns the sorted receipts of all lanes, as found in the journals that `lane` holds.
+    /// Returns the receipts from all lanes in sorted order. They are read from the journals stored on `lane`.
     pub fn journaled_receipts(&self, lane: &Lane) -> Vec<String> {
         let out = lane.dir.with_extension("jsonl");
-        lanemesh(&["export", path_str(&lane.dir), "--out", path_str(&out)]);
+        run_lanemesh(&["export", path_str(&lane.dir), "--out", path_str(&out)]);
         let journal = std::fs::read_to_string(out).expect("the export is text");
         let mut receipts: Vec<String> = journal
             .lines()

@@ -1,4 +1,4 @@
-//! Tests taking over a sale at another lane after its lane dies or is disconnected in mid-sale.
+//! Tests taking over an open sale at another lane after the original lane dies or is disconnected.
 
 use std::time::{Duration, Instant};
 
@@ -7,11 +7,11 @@ use model::{Refusal, Tender};
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::cashier::NO_EXCEPTIONS;
-use crate::lan::FIRST_NETWORK;
+use crate::lan::INITIAL_NETWORK;
 use crate::store::{POLL_INTERVAL, Store, TIMEOUT, runtime};
 
 /// Gives a lane its own simulated terminal, which runs on head office's host.
-async fn with_terminal(
+async fn attach_terminal(
     store: &mut Store,
     index: usize,
     behaviors: &'static [PaymentBehavior],
@@ -41,12 +41,12 @@ async fn with_terminal(
     let (simulator, port) = plugged.await;
     let terminal = format!(
         "POI-{index}@{}:{port}",
-        store.hq_host.address_in(FIRST_NETWORK)
+        store.hq_host.address_in(INITIAL_NETWORK)
     );
     let lane = &mut store.lanes[index];
     lane.close();
-    lane.open_with(&[], &["--terminal", &terminal]).await;
-    store.settle().await;
+    lane.restart_with(&[], &["--terminal", &terminal]).await;
+    store.wait_replicated().await;
     // Leak the simulator, because it can only be stopped from inside its namespace.
     Box::leak(Box::new(simulator))
 }
@@ -58,12 +58,12 @@ fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() {
         PaymentBehavior::Delay(Duration::from_secs(20)),
     ];
     runtime().block_on(async {
-        let Some(mut store) = Store::with_kettles().await else { return };
-        let dead = with_terminal(&mut store, 0, FIRST).await;
-        let living = with_terminal(&mut store, 1, &[]).await;
+        let Some(mut store) = Store::start_with_kettles().await else { return };
+        let dead = attach_terminal(&mut store, 0, FIRST).await;
+        let living = attach_terminal(&mut store, 1, &[]).await;
         store.lanes[0].run_commands("scan kettle / scan kettle x 2 / customer 500002 / with card 9.60").await;
-        store.lanes[0].wait_register("the first card has paid", |register| register.cards.in_flight.is_none()).await;
-        let totals = store.lanes[0].json("/v1/view").await["totals"].take();
+        store.lanes[0].wait_for_register("the first card has paid", |register| register.cards.in_flight.is_none()).await;
+        let totals = store.lanes[0].get_json("/v1/view").await["totals"].take();
         // The second card is charged, and the lane dies before it receives the response.
         store.lanes[0].run_commands("with card 9.60").await;
         let started = Instant::now();
@@ -73,17 +73,17 @@ fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() {
         }
         store.lanes[0].process.kill();
         let (killed, new_lane) = (Instant::now(), &store.lanes[1]);
-        assert_eq!(new_lane.json("/v1/open-sales").await[0]["open_at"]["lane"], 1);
+        assert_eq!(new_lane.get_json("/v1/open-sales").await[0]["open_at"]["lane"], 1);
         while new_lane.try_command("take over 1").await.is_err() {
             assert!(killed.elapsed() < TIMEOUT, "the sale is not taken over");
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         println!("from the kill to the cart on another lane: {:?}", killed.elapsed());
         assert!(store.lanes[2].try_command("take over 1").await.is_err());
-        new_lane.wait_register("the terminal has answered", |register| register.cards.in_flight.is_none()).await;
+        new_lane.wait_for_register("the terminal has answered", |register| register.cards.in_flight.is_none()).await;
         // The first charge is reversed at the terminal that made it.
         new_lane.run_commands("untender 1").await;
-        new_lane.wait_register("the charge is reversed", |register| register.cards.in_flight.is_none()).await;
+        new_lane.wait_for_register("the charge is reversed", |register| register.cards.in_flight.is_none()).await;
         let receipt = new_lane.complete_sale("cash").await;
         assert_eq!(serde_json::json!(receipt.totals), totals);
         assert_eq!(receipt.customer, Some("500002".into()));
@@ -97,21 +97,21 @@ fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() {
 fn a_card_payment_on_two_receipts_counts_once() {
     const SLOW: &[PaymentBehavior] = &[PaymentBehavior::Delay(Duration::from_secs(8))];
     runtime().block_on(async {
-        let Some(mut store) = Store::with_kettles().await else {
+        let Some(mut store) = Store::start_with_kettles().await else {
             return;
         };
-        let terminal = with_terminal(&mut store, 0, SLOW).await;
-        with_terminal(&mut store, 1, &[]).await;
+        let terminal = attach_terminal(&mut store, 0, SLOW).await;
+        attach_terminal(&mut store, 1, &[]).await;
         let (old, new_lane) = (&store.lanes[0], &store.lanes[1]);
         old.run_commands("scan kettle x 2 / with card").await;
-        store.settle().await;
-        store.partition(0);
-        old.wait_register("the card has paid", |register| register.cart.is_none())
+        store.wait_replicated().await;
+        store.partition_lane(0);
+        old.wait_for_register("the card has paid", |register| register.cart.is_none())
             .await;
         store.wait_partitioned(0).await;
         new_lane.run_commands("take over 1").await;
         new_lane
-            .wait_register("the card has paid at this lane too", |register| {
+            .wait_for_register("the card has paid at this lane too", |register| {
                 register.cart.is_none()
             })
             .await;
@@ -124,7 +124,7 @@ fn a_card_payment_on_two_receipts_counts_once() {
             "{exceptions}"
         );
         store.assert_consistent().await;
-        let totals = new_lane.json("/v1/totals").await;
+        let totals = new_lane.get_json("/v1/totals").await;
         let rows = totals.as_array().expect("a list");
         let by_card: i64 = rows
             .iter()
@@ -138,17 +138,17 @@ fn a_card_payment_on_two_receipts_counts_once() {
 #[test]
 fn a_late_charge_by_the_old_lane_is_reversed() {
     runtime().block_on(async {
-        let Some(mut store) = Store::with_kettles().await else {
+        let Some(mut store) = Store::start_with_kettles().await else {
             return;
         };
-        let terminal = with_terminal(&mut store, 0, &[]).await;
+        let terminal = attach_terminal(&mut store, 0, &[]).await;
         let (old, new_lane) = (&store.lanes[0], &store.lanes[1]);
         old.run_commands("scan kettle x 2").await;
-        store.settle().await;
-        store.partition(0);
+        store.wait_replicated().await;
+        store.partition_lane(0);
         store.wait_partitioned(0).await;
         old.run_commands("with card 9.60").await;
-        old.wait_register("the card has paid", |register| {
+        old.wait_for_register("the card has paid", |register| {
             register.cards.in_flight.is_none()
         })
         .await;
@@ -161,7 +161,7 @@ fn a_late_charge_by_the_old_lane_is_reversed() {
 
         store.lan.heal();
         let healed = Instant::now();
-        while new_lane.json("/v1/exceptions").await[0]["settled"]["by"] != "rule" {
+        while new_lane.get_json("/v1/exceptions").await[0]["settled"]["by"] != "rule" {
             assert!(
                 healed.elapsed() < TIMEOUT,
                 "{}",
@@ -179,13 +179,13 @@ fn a_late_charge_by_the_old_lane_is_reversed() {
 #[test]
 fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns() {
     runtime().block_on(async {
-        let Some(mut store) = Store::with_kettles().await else {
+        let Some(mut store) = Store::start_with_kettles().await else {
             return;
         };
         store.lanes[2]
             .run_commands("scan kettle x 2 / cash 9.60")
             .await;
-        store.settle().await;
+        store.wait_replicated().await;
         store.lanes[2].process.kill();
         let (killed, new_lane) = (Instant::now(), &store.lanes[0]);
         new_lane
@@ -194,20 +194,21 @@ fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns() {
         println!("the exception is raised after {:?}", killed.elapsed());
         new_lane.complete_sale("take over 3 / cash").await;
         new_lane.wait_for_exception(NO_EXCEPTIONS).await;
-        store.lanes[2].open().await;
+        store.lanes[2].restart().await;
         store.lanes[2]
-            .wait_register("the lane gives up the sale", |register| {
+            .wait_for_register("the lane gives up the sale", |register| {
                 register.cart.is_none()
             })
             .await;
         store.assert_consistent().await;
         assert_eq!(store.lanes[0].open_exceptions().await, NO_EXCEPTIONS);
 
-        // Without a quorum, a takeover needs a manager's approval, and the old lane cannot be fenced.
+        // Without a quorum, a takeover needs a manager's approval. Nothing stops the original lane from also
+        // completing the sale.
         let (old, offline) = (&store.lanes[0], &store.lanes[1]);
         old.run_commands("scan kettle x 2 / cash 9.60").await;
-        store.settle().await;
-        store.partition(1);
+        store.wait_replicated().await;
+        store.partition_lane(1);
         store.wait_partitioned(1).await;
         assert!(matches!(
             offline.try_command("take over 1").await,
@@ -225,10 +226,10 @@ fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns() {
             assert!(exceptions.contains(words), "{exceptions}");
         }
 
-        // An offline lane completes a sale that another lane takes over and voids.
+        // An offline lane completes a sale. Meanwhile, another lane takes over the same sale and voids it.
         offline.run_commands("scan kettle x 2 / cash 9.60").await;
-        store.settle().await;
-        store.partition(1);
+        store.wait_replicated().await;
+        store.partition_lane(1);
         store.wait_partitioned(1).await;
         offline.complete_sale("cash").await;
         old.run_commands("take over 2 / take back / void sale")

@@ -5,11 +5,11 @@ use catalog::{EmployeeId, Role};
 use demo::sample;
 use model::{ApprovalRequest, Command, Event, LineCommand, Pin, Refusal, SessionEvent};
 
-use crate::common::{Lane, Store, path_str, plain_items, run, runtime};
+use crate::common::{Lane, Store, path_str, plain_items, run_lanemesh, runtime};
 
 /// Returns the number and PIN of a sample employee with this role.
 fn person(role: Role) -> (EmployeeId, Pin) {
-    let people = sample::people();
+    let people = sample::employees();
     let person = people.iter().find(|person| person.role == role);
     let person = person.expect("the sample store has an employee with each role");
     (EmployeeId(person.number.clone()), Pin(person.pin.clone()))
@@ -37,7 +37,7 @@ async fn approve(
     response.expect("the lane answers")
 }
 
-async fn refused(lane: &Lane, request: &ApprovalRequest, by: (EmployeeId, Pin)) -> Refusal {
+async fn expect_refusal(lane: &Lane, request: &ApprovalRequest, by: (EmployeeId, Pin)) -> Refusal {
     match approve(lane, request, by).await {
         Err(LaneProblem::Refused { refusal, .. }) => refusal,
         other => panic!("{other:?}"),
@@ -45,9 +45,9 @@ async fn refused(lane: &Lane, request: &ApprovalRequest, by: (EmployeeId, Pin)) 
 }
 
 async fn wait_for_request(lane: &Lane, request: Option<&ApprovalRequest>) {
-    let what = format!("the lane shows {request:?}");
+    let description = format!("the lane shows {request:?}");
     let is_shown = |view: &api::LaneView| view.approvals.first() == request;
-    lane.wait_for_view(&what, is_shown).await;
+    lane.wait_for_view(&description, is_shown).await;
 }
 
 /// Returns the price of a line in the open sale, in minor units.
@@ -74,9 +74,12 @@ fn a_supervisor_approves_from_another_lane() {
             wait_for_request(lane, Some(&request)).await;
         }
         let wrong = (supervisor().0, Pin("0000".to_owned()));
-        assert_eq!(refused(other, &request, wrong).await, Refusal::WrongPin);
+        assert_eq!(
+            expect_refusal(other, &request, wrong).await,
+            Refusal::WrongPin
+        );
         let needs = Role::Supervisor;
-        let cashier = refused(other, &request, person(Role::Cashier)).await;
+        let cashier = expect_refusal(other, &request, person(Role::Cashier)).await;
         assert_eq!(cashier, Refusal::NotAllowed { needs });
         // Approval also works at a lane where nobody is signed in.
         let done = approve(idle, &request, supervisor()).await;
@@ -92,10 +95,10 @@ fn a_supervisor_approves_from_another_lane() {
         for lane in [requester, other, idle] {
             wait_for_request(lane, None).await;
         }
-        let again = refused(other, &request, supervisor()).await;
+        let again = expect_refusal(other, &request, supervisor()).await;
         assert_eq!(again, Refusal::ApprovalWithdrawn);
 
-        // Continuing the sale withdraws the request on every lane.
+        // Continuing the sale withdraws the approval request from every lane.
         let request = request_approval(requester, 1).await;
         wait_for_request(other, Some(&request)).await;
         requester.scan(&items[1]).await;
@@ -112,7 +115,7 @@ fn a_supervisor_approves_from_another_lane() {
         let left = left.expect("one of three is left");
         let (requester, other) = (&store.lanes[0], &store.lanes[left]);
         requester
-            .wait("there is no quorum", |status| {
+            .wait_for_status("there is no quorum", |status| {
                 matches!(status.mode, api::Mode::Partial { .. })
             })
             .await;
@@ -127,9 +130,9 @@ fn a_supervisor_approves_from_another_lane() {
         wait_for_request(other, Some(&request)).await;
         store.lanes[0].process.kill();
         wait_for_request(&store.lanes[left], None).await;
-        let journal = run(&["export", path_str(&store.lane_dir(1))]);
+        let journal = run_lanemesh(&["export", path_str(&store.lane_dir(1))]);
         let journal = String::from_utf8(journal.stdout).expect("JSON lines");
-        let approved = journal.lines().filter(|line| line.contains("approved"));
+        let approved = journal.lines().filter(|line| line.contains("\"approved\""));
         let approved: Vec<&str> = approved.collect();
         assert_eq!(approved.len(), 2, "{journal}");
         assert!(approved[0].contains("the shelf label says so"));

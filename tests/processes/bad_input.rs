@@ -1,13 +1,13 @@
-//! Tests invalid input, damaged files and ports that are in use. Each must produce an actionable message,
-//! lose no data, and affect nothing else.
+//! Tests invalid input, corrupted files and ports that are in use. Each failure must produce an actionable
+//! message, lose no data, and affect nothing else.
 
 use std::io::{Read, Seek, SeekFrom, Write};
 use std::net::TcpListener;
 use std::path::Path;
 
 use crate::common::{
-    Lane, Store, as_manager, lanemesh, path_str, plain_items, run, run_json, runtime, scan, start,
-    wait_for_exit,
+    Lane, Store, lanemesh_command, path_str, plain_items, run_json, run_lanemesh, runtime, scan,
+    start, wait_for_exit, with_manager_auth,
 };
 use api::LaneProblem;
 use catalog::EmployeeId;
@@ -40,19 +40,19 @@ fn invalid_scans_files_and_codes_get_actionable_errors() {
             "{digit}"
         );
 
-        damaged_csv(&store);
-        other_currency(&store);
-        wrong_join_code(&store).await;
-        wrong_token(&store).await;
+        check_malformed_csv(&store);
+        check_currency_change(&store);
+        check_wrong_join_code(&store).await;
+        check_wrong_token(&store).await;
         // None of these errors affected the lane.
         lane.sell(&plain_items(1)[0]).await;
-        store.wait_complete().await;
+        store.wait_uploaded().await;
         store.assert_verified();
     });
 }
 
 /// Checks that valid rows are imported, and that invalid ones are reported by row and column.
-fn damaged_csv(store: &Store) {
+fn check_malformed_csv(store: &Store) {
     let file = store.dir.path().join("items.csv");
     let rows = "item_id,description,department,price,tax\n\
                 X1,Good,grocery,1.00,none\n\
@@ -60,7 +60,7 @@ fn damaged_csv(store: &Store) {
                 X3,\"never closed,grocery,1.00,none\n\
                 X4,Good again,grocery,2.00,none\n";
     std::fs::write(&file, rows).expect("a file");
-    let (exit, report) = run_json(&as_manager(&[
+    let (exit, report) = run_json(&with_manager_auth(&[
         "import",
         path_str(&store.lane_dir(1)),
         path_str(&file),
@@ -77,11 +77,11 @@ fn damaged_csv(store: &Store) {
     assert!(report["imported"].as_u64() >= Some(2), "{report}");
 }
 
-/// Checks that a store that has prices cannot change its currency.
-fn other_currency(store: &Store) {
+/// Checks that a store's currency cannot be changed once the store has prices.
+fn check_currency_change(store: &Store) {
     let file = store.dir.path().join("settings.toml");
     std::fs::write(&file, "currency = \"EUR\"\n").expect("a file");
-    let refused = run(&as_manager(&[
+    let refused = run_lanemesh(&with_manager_auth(&[
         "import",
         path_str(&store.lane_dir(1)),
         path_str(&file),
@@ -91,12 +91,12 @@ fn other_currency(store: &Store) {
     assert!(message.contains("prices are in USD"), "{message}");
 }
 
-async fn wrong_join_code(store: &Store) {
+async fn check_wrong_join_code(store: &Store) {
     let invitation = store.lanes[0].client.invite().await.expect("a code");
     let dir = store.dir.path().join("stranger");
     let join = |code: &str| {
         let peer = &invitation.addresses[0];
-        run(&[
+        run_lanemesh(&[
             "join",
             path_str(&dir),
             "--code",
@@ -122,25 +122,25 @@ async fn wrong_join_code(store: &Store) {
     );
 }
 
-/// Checks that the API rejects all requests without the data directory's token.
-async fn wrong_token(store: &Store) {
+/// Checks that the API rejects every request that lacks the token stored in the lane's data directory.
+async fn check_wrong_token(store: &Store) {
     let dir = store.dir.path().join("no-token");
     std::fs::create_dir_all(&dir).expect("a folder");
     std::fs::copy(store.lane_dir(1).join("api.json"), dir.join("api.json")).expect("a copy");
     std::fs::write(dir.join("api-token"), "guess").expect("a file");
-    let status = run(&["status", path_str(&dir)]);
+    let status = run_lanemesh(&["status", path_str(&dir)]);
     assert_eq!(status.status.code(), Some(3));
     assert!(stderr_of(&status).contains("401"), "{status:?}");
 }
 
-/// Repeated wrong PINs cause increasing lockouts, and a restart does not reset them.
+/// Repeated wrong PINs cause longer and longer lockouts. A restart does not reset the lockout.
 #[test]
 fn the_pin_lockout_survives_a_restart() {
     const WRONG_PIN: &str = "9753186420";
     runtime().block_on(async {
         let mut store = Store::start(1, false).await;
         let lane = &mut store.lanes[0];
-        let people = sample::people();
+        let people = sample::employees();
         let sign_in = |pin: &str| {
             model::Command::Session(SessionCommand::SignIn {
                 employee: EmployeeId(people[0].number.clone()),
@@ -182,12 +182,16 @@ fn reports_a_port_that_is_in_use() {
     let port = taken.local_addr().expect("an address").port().to_string();
     let dir = tempfile::tempdir().expect("a folder");
     let lane = dir.path().join("lane");
-    assert!(run(&["store", "create", path_str(&lane)]).status.success());
-    let started = run(&["lane", path_str(&lane), "--port", &port]);
+    assert!(
+        run_lanemesh(&["store", "create", path_str(&lane)])
+            .status
+            .success()
+    );
+    let started = run_lanemesh(&["lane", path_str(&lane), "--port", &port]);
     assert_eq!(started.status.code(), Some(1));
     assert!(stderr_of(&started).contains(&port), "{started:?}");
     assert!(stderr_of(&started).contains("--port"), "{started:?}");
-    let started = run(&["lane", path_str(&lane), "--api-port", &port]);
+    let started = run_lanemesh(&["lane", path_str(&lane), "--api-port", &port]);
     assert_eq!(started.status.code(), Some(1));
     assert!(stderr_of(&started).contains("--api-port"), "{started:?}");
 }
@@ -214,14 +218,14 @@ fn a_damaged_store_database_is_quarantined_and_rebuilt() {
             lane.sign_in().await;
             lane.sell(&item).await;
         }
-        store.wait_complete().await;
+        store.wait_uploaded().await;
         let dir = store.lane_dir(3);
         for damage in [truncate, overwrite] {
             store.lanes[2].stop();
             damage_database(&dir, "store.db", damage);
             store.lanes[2] = Lane::start(&dir).await;
             let lane = &store.lanes[2];
-            lane.wait("the lane reports the quarantined file", |status| {
+            lane.wait_for_status("the lane reports the quarantined file", |status| {
                 let warned =
                     |w: &String| w.contains("store.db") && w.contains("was quarantined as");
                 status.warnings.iter().any(warned)
@@ -229,11 +233,11 @@ fn a_damaged_store_database_is_quarantined_and_rebuilt() {
             .await;
             store.wait_connected().await;
             lane.sell(&item).await;
-            store.wait_complete().await;
+            store.wait_uploaded().await;
             store.assert_verified();
         }
         assert_eq!(count_quarantined(&dir, "store.db"), 2);
-        assert_eq!(store.receipts().await, 5);
+        assert_eq!(store.receipt_count().await, 5);
     });
 }
 
@@ -260,7 +264,7 @@ fn check_joins_again(file: &str) {
         let item = plain_items(1)[0].clone();
         store.lanes[2].sign_in().await;
         store.lanes[2].sell(&item).await;
-        store.wait_complete().await;
+        store.wait_uploaded().await;
         store.lanes[2].stop();
         let dir = store.lane_dir(3);
         for damage in [truncate, overwrite] {
@@ -274,7 +278,7 @@ fn check_joins_again(file: &str) {
             );
         }
         let invitation = store.lanes[0].client.invite().await.expect("a code");
-        let mut again = lanemesh();
+        let mut again = lanemesh_command();
         again.args([
             "join",
             path_str(&dir),
@@ -289,7 +293,7 @@ fn check_joins_again(file: &str) {
         assert!(joined.status.success(), "{joined:?}");
         store.lanes[2] = Lane::start(&dir).await;
         store.lanes[2]
-            .wait("the lane has the store again", |status| {
+            .wait_for_status("the lane has the store again", |status| {
                 status.items > 0 && status.leader.is_some() && status.lanes.len() == 4
             })
             .await;

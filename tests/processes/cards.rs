@@ -9,18 +9,19 @@ use model::{
     CardEvent, Command, Event, ItemCommand, PaymentMethod, Receipt, Tender, TenderCommand,
 };
 
-use crate::common::{Lane, Store, TIMEOUT, lanemesh, plain_items, runtime};
+use crate::common::{Lane, Store, TIMEOUT, lanemesh_command, plain_items, runtime};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-fn with_card() -> Command {
+fn card_payment() -> Command {
     Command::Tender(TenderCommand::Tender {
         with: PaymentMethod::Card { tip: None },
         amount: None,
     })
 }
 
-/// Starts a terminal that applies `behaviors` to successive payments, and approves all later ones.
+/// Starts a simulated terminal that handles the first payments according to `behaviors`, one entry per
+/// payment. All later payments are approved.
 fn simulator(behaviors: Vec<PaymentBehavior>) -> Simulator {
     let script: PaymentScript = Box::new(move |before| {
         let index = usize::try_from(before).unwrap_or(usize::MAX);
@@ -29,8 +30,8 @@ fn simulator(behaviors: Vec<PaymentBehavior>) -> Simulator {
     Simulator::start(0, script).expect("a free port")
 }
 
-/// Restarts a store's first lane with the terminal at `address`.
-async fn with_terminal(store: &mut Store, address: &str) {
+/// Restarts a store's first lane and connects it to the card terminal at `address`.
+async fn attach_terminal(store: &mut Store, address: &str) {
     restart_with_terminal(&mut store.lanes[0], address).await;
 }
 
@@ -55,16 +56,16 @@ async fn scan_for_a_card(lane: &Lane) {
 }
 
 async fn register(lane: &Lane) -> model::Register {
-    let view = lane.client.json("/v1/view").await.expect("a view");
+    let view = lane.client.get_json("/v1/view").await.expect("a view");
     serde_json::from_value(view["register"].clone()).expect("a register")
 }
 
 /// Waits until the register has this many receipts, and returns the last one.
-async fn receipt(lane: &Lane, receipts: u64) -> Receipt {
+async fn receipt(lane: &Lane, receipt_count: u64) -> Receipt {
     let started = Instant::now();
     loop {
         let register = register(lane).await;
-        if register.receipts >= receipts {
+        if register.receipts >= receipt_count {
             assert!(register.cards.in_flight.is_none());
             return *register.last_receipt.expect("there is a receipt");
         }
@@ -87,7 +88,8 @@ fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
     runtime().block_on(async {
         let mut store = Store::start(1, false).await;
         let (secure, config) =
-            adyen::simulate(0, "POI-1", Box::new(|_| PaymentBehavior::Approve)).unwrap();
+            adyen::start_simulated_terminal(0, "POI-1", Box::new(|_| PaymentBehavior::Approve))
+                .unwrap();
         let key = store.dir.path().join("adyen.toml");
         std::fs::write(&key, toml::to_string(&config).unwrap()).unwrap();
         let terminal = format!("POI-1@{}", secure.address());
@@ -102,14 +104,14 @@ fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
         *lane = Lane::start_with(&lane.dir.clone(), &options).await;
         lane.sign_in().await;
         scan_for_a_card(lane).await;
-        lane.execute(with_card()).await;
+        lane.execute(card_payment()).await;
         assert_paid_by_card(&receipt(lane, 1).await);
 
         let slow = simulator(vec![PaymentBehavior::Delay(TIMEOUT)]);
         lane.stop();
         start_with_terminal(lane, &slow.address().to_string()).await;
         scan_for_a_card(lane).await;
-        lane.execute(with_card()).await;
+        lane.execute(card_payment()).await;
         lane.wait_for_view("the prompt", |view| {
             view.terminal_prompt.as_deref() == Some("Waiting for the PIN")
         })
@@ -125,18 +127,19 @@ fn a_lane_without_a_terminal_refuses_only_cards() {
         lane.sign_in().await;
         lane.scan(&plain_items(1)[0]).await;
         let refused = lane
-            .try_execute(with_card())
+            .try_execute(card_payment())
             .await
             .expect_err("no terminal");
         let output = serde_json::to_value(&refused).expect("it is JSON");
         assert_eq!(output["code"], "no-terminal", "{output}");
-        lane.pay().await;
+        lane.pay_cash().await;
     });
 }
 
 #[test]
 fn a_card_is_charged_once_despite_failures() {
-    // The first payment is declined, the second loses its response, and during the third the lane crashes.
+    // The first payment is declined, the response to the second is lost, and the lane crashes during the
+    // third.
     let simulator = simulator(vec![
         PaymentBehavior::Decline,
         PaymentBehavior::DisconnectAfterCharge,
@@ -144,10 +147,10 @@ fn a_card_is_charged_once_despite_failures() {
     ]);
     runtime().block_on(async {
         let mut store = Store::start(1, false).await;
-        with_terminal(&mut store, &simulator.address().to_string()).await;
+        attach_terminal(&mut store, &simulator.address().to_string()).await;
         let lane = &mut store.lanes[0];
         scan_for_a_card(lane).await;
-        let requested = lane.execute(with_card()).await;
+        let requested = lane.execute(card_payment()).await;
         let is_request =
             |event: &Event| matches!(event, Event::Card(CardEvent::CardRequested { .. }));
         assert!(requested.events.iter().any(is_request), "{requested:?}");
@@ -158,12 +161,12 @@ fn a_card_is_charged_once_despite_failures() {
         }
         assert_eq!(simulator.charges(), []);
 
-        lane.execute(with_card()).await;
+        lane.execute(card_payment()).await;
         assert_paid_by_card(&receipt(lane, 1).await);
         assert_eq!(simulator.charges().len(), 1);
 
         scan_for_a_card(lane).await;
-        lane.execute(with_card()).await;
+        lane.execute(card_payment()).await;
         let started = Instant::now();
         while simulator.charges().len() < 2 {
             assert!(started.elapsed() < TIMEOUT, "the terminal charges");
@@ -176,23 +179,23 @@ fn a_card_is_charged_once_despite_failures() {
         assert_paid_by_card(&paid);
         assert_eq!(simulator.charges().len(), 2);
         let path = format!("/v1/receipts/{}?format=text", paid.id);
-        let document = lane.client.text(&path).await.expect("a receipt");
+        let document = lane.client.get_text(&path).await.expect("a receipt");
         assert!(document.contains("VISA **** 0119"), "{document}");
         let path = format!("/v1/receipts/{}?format=html", paid.id);
-        let page = lane.client.text(&path).await.expect("a page");
+        let page = lane.client.get_text(&path).await.expect("a page");
         let title = format!("<title>Receipt {}</title>", paid.id);
         assert!(
             page.contains(&title) && page.contains("VISA **** 0119"),
             "{page}"
         );
         let path = format!("/v1/receipts/{}?attachment=card-slip", paid.id);
-        let slip = lane.client.text(&path).await.expect("a slip");
+        let slip = lane.client.get_text(&path).await.expect("a slip");
         assert!(
             slip.contains("CARD SLIP") && slip.contains("VISA **** 0119"),
             "{slip}"
         );
         let path = format!("/v1/receipts/{}?format=paper", paid.id);
-        assert!(lane.client.text(&path).await.is_err());
+        assert!(lane.client.get_text(&path).await.is_err());
     });
 }
 
@@ -214,21 +217,22 @@ fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
         first.sign_in().await;
         restart_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
         store.wait_connected().await;
-        store.lanes[1].wait_applied(&store.lanes[0]).await;
+        store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
 
         let lane = &store.lanes[1];
         scan_for_a_card(lane).await;
-        lane.execute(with_card()).await;
+        lane.execute(card_payment()).await;
         let paid = receipt(lane, 1).await;
         assert_paid_by_card(&paid);
         let path = format!("/v1/receipts/{}?format=text", paid.id);
-        let document = lane.client.text(&path).await.expect("a receipt");
+        let document = lane.client.get_text(&path).await.expect("a receipt");
         assert!(document.contains("charged later"), "{document}");
         lane.wait_replicated().await;
         store.lanes[1].process.kill();
         assert_eq!(read_by.charges(), []);
 
-        // The acquirer is reachable again, and only the other lane is running to charge the payment.
+        // The acquirer becomes reachable again. The lane that accepted the payment is down, so the other lane
+        // has to charge the card.
         read_by.set_unreachable(false);
         let started = Instant::now();
         while read_by.charges().is_empty() {
@@ -258,7 +262,8 @@ fn offline_card_payments_on_all_lanes_share_the_store_limit() {
     let terminals = [simulator(Vec::new()), simulator(Vec::new())];
     runtime().block_on(async {
         let mut store = Store::start(2, false).await;
-        // Refuse risks, so that a late grant cannot let the second card through.
+        // Make the lanes refuse offline cards instead of accepting them at the store's own risk. Otherwise, a
+        // lane whose reservation arrives late could accept the second card.
         let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[offline.rules]\noffline-cards = 'refuse'\n";
         let report = store.lanes[0].client.import(Some("settings"), settings.into(), &mut |_| ()).await;
         assert_eq!(report.expect("settings")["problem_count"], 0);
@@ -267,7 +272,7 @@ fn offline_card_payments_on_all_lanes_share_the_store_limit() {
             restart_with_terminal(lane, &terminal.address().to_string()).await;
         }
         store.wait_connected().await;
-        store.lanes[1].wait_applied(&store.lanes[0]).await;
+        store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
         // Returns whether the lane accepts a card payment of 6.00 within a few tries.
         let accepts_card = async |lane: &Lane| {
             if register(lane).await.cart.is_none() {
@@ -308,7 +313,7 @@ impl Drop for KillOnDrop {
 
 #[test]
 fn the_simulated_terminal_follows_its_commands() {
-    let child = lanemesh()
+    let child = lanemesh_command()
         .args(["terminal", "--port", "0", "--json"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -332,14 +337,14 @@ fn the_simulated_terminal_follows_its_commands() {
     let address = next("listening");
     runtime().block_on(async {
         let mut store = Store::start(1, false).await;
-        with_terminal(&mut store, &address).await;
+        attach_terminal(&mut store, &address).await;
         let lane = &store.lanes[0];
         writeln!(input, "give me money").expect("the terminal reads its input");
         assert_eq!(next("unknown_command"), "give me money");
         writeln!(input, "decline").expect("the terminal reads its input");
         assert_eq!(next("mode"), "decline");
         scan_for_a_card(lane).await;
-        lane.execute(with_card()).await;
+        lane.execute(card_payment()).await;
         let started = Instant::now();
         while register(lane).await.cards.in_flight.is_some() {
             assert!(started.elapsed() < TIMEOUT, "the terminal declines");
@@ -348,7 +353,7 @@ fn the_simulated_terminal_follows_its_commands() {
         // The response is lost, so the lane queries the outcome.
         writeln!(input, "drop-after").expect("the terminal reads its input");
         assert_eq!(next("mode"), "drop-after");
-        lane.execute(with_card()).await;
+        lane.execute(card_payment()).await;
         let paid = receipt(lane, 1).await;
         assert_paid_by_card(&paid);
         assert_eq!(next("charged"), paid.totals.total.to_string());

@@ -19,13 +19,13 @@ pub const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Returns a command for the binary under test.
-pub fn lanemesh() -> Command {
+pub fn lanemesh_command() -> Command {
     Command::new(env!("CARGO_BIN_EXE_lanemesh"))
 }
 
 /// Runs a command to completion.
-pub fn run(arguments: &[&str]) -> Output {
-    lanemesh()
+pub fn run_lanemesh(arguments: &[&str]) -> Output {
+    lanemesh_command()
         .args(arguments)
         .stdin(Stdio::null())
         .output()
@@ -34,7 +34,7 @@ pub fn run(arguments: &[&str]) -> Output {
 
 /// Runs a command with `--json`, and returns its exit code and the object that it printed.
 pub fn run_json(arguments: &[&str]) -> (i32, Value) {
-    let output = run(&[arguments, &["--json"]].concat());
+    let output = run_lanemesh(&[arguments, &["--json"]].concat());
     let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
     let value = serde_json::from_str(&stdout).unwrap_or_else(|error| {
         let printed = String::from_utf8_lossy(&output.stderr);
@@ -43,11 +43,11 @@ pub fn run_json(arguments: &[&str]) -> (i32, Value) {
     (output.status.code().unwrap_or(-1), value)
 }
 
-/// Adds the credentials of the sample store's first manager to a command whose second argument is a lane's
-/// data directory.
-pub fn as_manager<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
+/// Appends the credentials of the sample store's first manager to `arguments`. `arguments[1]` must be a
+/// lane's data directory.
+pub fn with_manager_auth<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
     let file = Path::new(arguments[1]).with_extension("manager-pin");
-    let manager = sample::people().swap_remove(0);
+    let manager = sample::employees().swap_remove(0);
     std::fs::write(&file, manager.pin).expect("the temporary folder can be written");
     let (number, file): (&str, &str) = (manager.number.leak(), path_str(&file).to_owned().leak());
     [arguments, &["--manager", number, "--pin-file", file]].concat()
@@ -63,7 +63,7 @@ pub fn path_str(path: &Path) -> &str {
 
 /// Starts `lanemesh`, writing its output to `<dir>.out`.
 pub fn start(dir: &Path, arguments: &[&str]) -> Process {
-    let mut program = lanemesh();
+    let mut program = lanemesh_command();
     program.args(arguments);
     Process::start(program, &dir.with_extension("out")).expect("the binary runs")
 }
@@ -101,9 +101,9 @@ impl Lane {
     }
 
     pub async fn start_with_overrides(dir: &Path, options: &[&str], overrides: &str) -> Lane {
-        let mut program = lanemesh();
-        program.env(overrides::VARIABLE, overrides);
-        Lane::started(program, dir, options).await
+        let mut program = lanemesh_command();
+        program.env(overrides::ENV_VAR, overrides);
+        Lane::spawn(program, dir, options).await
     }
 
     /// Starts a lane that ignores SIGXFSZ, so that exceeding a file size limit does not kill it.
@@ -111,11 +111,11 @@ impl Lane {
         let mut shell = Command::new("sh");
         shell.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\""]);
         shell.arg(env!("CARGO_BIN_EXE_lanemesh"));
-        shell.env(overrides::VARIABLE, overrides::FAST);
-        Lane::started(shell, dir, options).await
+        shell.env(overrides::ENV_VAR, overrides::FAST);
+        Lane::spawn(shell, dir, options).await
     }
 
-    async fn started(program: Command, dir: &Path, options: &[&str]) -> Lane {
+    async fn spawn(program: Command, dir: &Path, options: &[&str]) -> Lane {
         let started = LaneProcess::start(program, dir, options, TIMEOUT).await;
         let LaneProcess {
             dir,
@@ -145,14 +145,14 @@ impl Lane {
         self.client.status().await.expect("the lane answers")
     }
 
-    /// Sends a command, retrying for as long as its reservation is not yet confirmed. On a busy machine, a
-    /// grant may arrive late.
+    /// Sends a command, retrying while the lane reports that a reservation is not yet confirmed. On a busy
+    /// machine, the confirmation may arrive late.
     pub async fn try_execute(&self, command: model::Command) -> Result<CommandOutput, LaneProblem> {
         let (request, started) = (CommandRequest { id: None, command }, Instant::now());
         loop {
             match self
                 .client
-                .command(&request)
+                .execute(&request)
                 .await
                 .expect("the lane answers")
             {
@@ -190,7 +190,7 @@ impl Lane {
 
     /// Signs in the first sample employee with this role.
     pub async fn sign_in_as(&self, role: Role) {
-        let people = sample::people();
+        let people = sample::employees();
         let person = people.iter().find(|p| p.role == role);
         let person = person.expect("the sample store has an employee with each role");
         self.execute(model::Command::Session(SessionCommand::SignIn {
@@ -205,7 +205,7 @@ impl Lane {
     }
 
     /// Pays the exact amount due in cash, and returns the sequence number of the receipt's journal entry.
-    pub async fn pay(&self) -> u64 {
+    pub async fn pay_cash(&self) -> u64 {
         let paid = self
             .execute(model::Command::Tender(TenderCommand::TenderCash {
                 amount: None,
@@ -217,17 +217,17 @@ impl Lane {
     /// Rings up one item and pays.
     pub async fn sell(&self, code: &str) -> u64 {
         self.scan(code).await;
-        self.pay().await
+        self.pay_cash().await
     }
 
-    pub async fn wait(&self, what: &str, settled: impl Fn(&LaneStatus) -> bool) {
+    pub async fn wait_for_status(&self, description: &str, settled: impl Fn(&LaneStatus) -> bool) {
         let started = Instant::now();
         loop {
             let status = self.status().await;
             if settled(&status) {
                 return;
             }
-            assert!(started.elapsed() < TIMEOUT, "{what}: {status:#?}");
+            assert!(started.elapsed() < TIMEOUT, "{description}: {status:#?}");
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
@@ -235,7 +235,7 @@ impl Lane {
     /// Waits until the lane's view satisfies `condition`, and returns that view.
     pub async fn wait_for_view(
         &self,
-        what: &str,
+        description: &str,
         condition: impl Fn(&LaneView) -> bool,
     ) -> LaneView {
         let started = Instant::now();
@@ -244,23 +244,23 @@ impl Lane {
             if condition(&view) {
                 return view;
             }
-            assert!(started.elapsed() < TIMEOUT, "{what}: {view:#?}");
+            assert!(started.elapsed() < TIMEOUT, "{description}: {view:#?}");
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Waits until this lane has applied as much as the other one.
-    pub async fn wait_applied(&self, other: &Lane) {
+    /// Waits until this lane has applied every log entry that `other` has applied.
+    pub async fn wait_caught_up_with(&self, other: &Lane) {
         let index = other.status().await.applied_index;
-        let what = "the lane has caught up with the other lane";
-        self.wait(what, |status| status.applied_index >= index)
+        let description = "the lane has caught up with the other lane";
+        self.wait_for_status(description, |status| status.applied_index >= index)
             .await;
     }
 
     /// Waits until the store has all of this lane's entries.
     pub async fn wait_replicated(&self) {
-        let what = "the store has all of this lane's entries";
-        self.wait(what, |status| status.unreplicated_entries == 0)
+        let description = "the store has all of this lane's entries";
+        self.wait_for_status(description, |status| status.unreplicated_entries == 0)
             .await;
     }
 }
@@ -272,9 +272,9 @@ pub fn scan(code: &str) -> model::Command {
     })
 }
 
-/// Returns sample items that can be scanned without a prompt.
+/// Returns `count` sample items that can be scanned without triggering a prompt.
 pub fn plain_items(count: usize) -> Vec<String> {
-    let items = sample::items(sample::text_of("items").as_bytes()).into_iter();
+    let items = sample::parse_items(sample::file_text("items").as_bytes()).into_iter();
     let by_the_piece = items.filter(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
     let plain = by_the_piece.filter(|item| item.selling.is_default());
     plain.take(count).map(|item| item.id.0).collect()
@@ -285,7 +285,7 @@ pub struct Store {
     pub dir: TempDir,
     pub hq: Option<(Process, String)>,
     pub lanes: Vec<Lane>,
-    /// The overrides with which new lanes start.
+    /// The test overrides (such as shorter timeouts) with which new lanes start.
     overrides: String,
 }
 
@@ -310,14 +310,14 @@ impl Store {
         let token = store.hq_dir().join("hq-token");
         store.create(hq.as_deref(), &token).await;
         for number in 2..=count {
-            store.join(number).await;
+            store.join_lane(number).await;
         }
         store.wait_connected().await;
         store
     }
 
-    /// Starts another single-lane store with the same head office.
-    pub async fn branch(&self) -> Store {
+    /// Starts a second store, which has one lane and shares this store's head office.
+    pub async fn start_branch(&self) -> Store {
         let mut branch = Store {
             dir: tempfile::tempdir().expect("a temporary folder"),
             hq: None,
@@ -338,10 +338,10 @@ impl Store {
         if let Some(url) = hq {
             create.extend(["--hq", url, "--hq-token-file", path_str(token)]);
         }
-        let created = run(&create);
+        let created = run_lanemesh(&create);
         assert!(created.status.success(), "{created:?}");
         self.lanes.push(self.start_lane(&first).await);
-        for file in sample::FILES {
+        for file in sample::SAMPLE_FILES {
             let bytes = file.text.as_bytes().to_vec();
             let client = &self.lanes[0].client;
             let report = client.import(Some(file.kind), bytes, &mut |_| ()).await;
@@ -394,7 +394,7 @@ impl Store {
     }
 
     /// Joins a new lane to the store and starts it.
-    pub async fn join(&mut self, number: usize) {
+    pub async fn join_lane(&mut self, number: usize) {
         let dir = self.lane_dir(number);
         let invitation = self.lanes[0].client.invite().await.expect("a code");
         let name = format!("Lane {number}");
@@ -403,7 +403,7 @@ impl Store {
         for address in &invitation.addresses {
             arguments.extend(["--peer", address]);
         }
-        let joined = run(&arguments);
+        let joined = run_lanemesh(&arguments);
         assert!(joined.status.success(), "{joined:?}");
         self.lanes.push(self.start_lane(&dir).await);
     }
@@ -417,7 +417,7 @@ impl Store {
             _ => 5,
         };
         for lane in &self.lanes {
-            lane.wait("the lanes are connected", |status| {
+            lane.wait_for_status("the lanes are connected", |status| {
                 status.lanes.len() == count
                     && status.lanes.iter().all(|lane| lane.reachable)
                     && status.lanes.iter().filter(|lane| lane.voter).count() == voters
@@ -428,7 +428,7 @@ impl Store {
         }
     }
 
-    pub async fn leader(&self) -> usize {
+    pub async fn leader_index(&self) -> usize {
         let started = Instant::now();
         loop {
             for (index, lane) in self.lanes.iter().enumerate() {
@@ -442,29 +442,31 @@ impl Store {
     }
 
     /// Waits until every lane has applied every other lane's entries.
-    pub async fn settle(&self) {
+    pub async fn wait_replicated(&self) {
         for lane in &self.lanes {
             lane.wait_replicated().await;
             for other in &self.lanes {
-                other.wait_applied(lane).await;
+                other.wait_caught_up_with(lane).await;
             }
         }
     }
 
-    /// Waits until the store and head office have every lane's entries.
-    pub async fn wait_complete(&self) {
+    /// Waits until every lane's entries have reached both the store and head office.
+    pub async fn wait_uploaded(&self) {
         for lane in &self.lanes {
             lane.wait_replicated().await;
         }
         if self.hq.is_some() {
-            let leader = &self.lanes[self.leader().await];
-            let what = "head office has everything";
-            leader.wait(what, |status| status.hq.lag_entries == 0).await;
+            let leader = &self.lanes[self.leader_index().await];
+            let description = "head office has everything";
+            leader
+                .wait_for_status(description, |status| status.hq.lag_entries == 0)
+                .await;
         }
     }
 
     /// Returns the number of receipts in the store's totals.
-    pub async fn receipts(&self) -> u64 {
+    pub async fn receipt_count(&self) -> u64 {
         let totals = self.lanes[0].client.totals().await.expect("totals");
         let rows = totals.as_array().expect("rows").iter();
         rows.map(|row| row["total"]["receipts"].as_u64().expect("a count"))

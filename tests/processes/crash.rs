@@ -5,16 +5,15 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crate::common::{Lane, Store, path_str, plain_items, run, scan};
+use crate::common::{Lane, Store, path_str, plain_items, run_lanemesh, scan};
 use api::CommandRequest;
 use lane_http::LaneClient;
 use model::{CartEvent, Command, Event, SaleEvent, TenderCommand};
 use serde_json::Value;
 
-const KILLS: u32 = 200;
+const KILL_COUNT: u32 = 200;
 /// The maximum time between starting the lane and killing it.
 const KILL_WITHIN_MS: u64 = 60;
-/// The number of lines per sale.
 const SALE_LINES: usize = 7;
 
 /// The results that the lane has acknowledged to the cashier.
@@ -29,7 +28,7 @@ struct Acknowledged {
 struct Xorshift(u64);
 
 impl Xorshift {
-    fn below(&mut self, limit: u64) -> u64 {
+    fn next_below(&mut self, limit: u64) -> u64 {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;
         self.0 ^= self.0 >> 27;
@@ -51,7 +50,7 @@ async fn sell_until_killed(
             scan(&items[n % items.len()])
         };
         let request = CommandRequest { id: None, command };
-        let Ok(response) = client.command(&request).await else {
+        let Ok(response) = client.execute(&request).await else {
             return;
         };
         let done = response.expect("nothing is refused here");
@@ -71,9 +70,9 @@ async fn sell_until_killed(
     }
 }
 
-/// Compares the restarted lane with what it had acknowledged. The one command that was in flight may or may
-/// not have been executed.
-async fn compare(lane: &Lane, acknowledged: &Mutex<Acknowledged>) {
+/// Asserts that the restarted lane still has everything that it acknowledged. The one command that was in
+/// flight may or may not have been executed.
+async fn assert_nothing_lost(lane: &Lane, acknowledged: &Mutex<Acknowledged>) {
     let view = lane.client.view().await.expect("a view");
     let mut acknowledged = acknowledged.lock().expect("no panic");
     let held: Vec<u32> = match &view.register.cart {
@@ -121,25 +120,25 @@ fn two_hundred_kills_lose_nothing_that_was_acknowledged() {
         store.lanes[0].sign_in().await;
         let items = plain_items(30);
         let acknowledged = Arc::new(Mutex::new(Acknowledged::default()));
-        for _ in 0..KILLS {
+        for _ in 0..KILL_COUNT {
             let lane = &mut store.lanes[0];
             let ringing = tokio::spawn(sell_until_killed(
                 lane.client.clone(),
                 items.clone(),
                 acknowledged.clone(),
             ));
-            let moment = Duration::from_micros(rng.below(KILL_WITHIN_MS * 1000));
+            let moment = Duration::from_micros(rng.next_below(KILL_WITHIN_MS * 1000));
             tokio::time::sleep(moment).await;
             lane.process.kill();
             ringing.await.expect("the cashier does not panic");
             *lane = Lane::start(&lane.dir.clone()).await;
-            compare(lane, &acknowledged).await;
+            assert_nothing_lost(lane, &acknowledged).await;
         }
-        store.wait_complete().await;
+        store.wait_uploaded().await;
         store.assert_verified();
         let acknowledged = acknowledged.lock().expect("no panic");
         println!(
-            "{} receipts over {KILLS} kills",
+            "{} receipts over {KILL_COUNT} kills",
             acknowledged.receipts.len()
         );
         assert!(!acknowledged.receipts.is_empty(), "something was sold");
@@ -151,7 +150,7 @@ fn two_hundred_kills_lose_nothing_that_was_acknowledged() {
 fn journaled_receipts(store: &Store) -> Vec<String> {
     let out = store.dir.path().join("journal.jsonl");
     let dir = store.lane_dir(1);
-    let exported = run(&["export", path_str(&dir), "--out", path_str(&out)]);
+    let exported = run_lanemesh(&["export", path_str(&dir), "--out", path_str(&out)]);
     assert!(exported.status.success(), "{exported:?}");
     let journal = std::fs::read_to_string(out).expect("the export is text");
     let receipts: Vec<String> = journal

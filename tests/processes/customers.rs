@@ -25,30 +25,30 @@ fn edit(customer: &CustomerId, values: &[(CustomerField, &str)]) -> Command {
 
 async fn get_customer(lane: &Lane, number: &str) -> Value {
     let path = format!("/v1/customers/{number}");
-    lane.client.json(&path).await.expect("a customer")
+    lane.client.get_json(&path).await.expect("a customer")
 }
 
-/// Returns the customer numbers that a search finds.
+/// Searches for customers and returns their customer numbers.
 async fn search(lane: &Lane, words: &str) -> Vec<String> {
     let path = format!("/v1/customers?search={words}");
-    let rows = lane.client.json(&path).await.expect("rows");
+    let rows = lane.client.get_json(&path).await.expect("rows");
     let rows = rows.as_array().expect("rows").iter();
     rows.map(|row| row["customer"].as_str().expect("a number").to_owned())
         .collect()
 }
 
-/// Returns the numbers of a customer's receipts, newest first.
+/// Returns a customer's receipt numbers, newest first.
 async fn receipts(lane: &Lane, number: &str) -> Vec<String> {
     let path = format!("/v1/customers/{number}/receipts");
-    let rows = lane.client.json(&path).await.expect("rows");
+    let rows = lane.client.get_json(&path).await.expect("rows");
     let rows = rows.as_array().expect("rows").iter();
     rows.map(|row| row["receipt"].as_str().expect("a number").to_owned())
         .collect()
 }
 
 async fn restart(store: &mut Store, index: usize) {
-    let folder = store.lanes[index].dir.clone();
-    store.lanes[index] = Lane::start(&folder).await;
+    let dir = store.lanes[index].dir.clone();
+    store.lanes[index] = Lane::start(&dir).await;
 }
 
 #[test]
@@ -59,12 +59,12 @@ fn customer_edits_during_a_partition_converge() {
         for lane in &store.lanes {
             lane.sign_in_as(Role::Manager).await;
         }
-        // Lane 1 is offline, and two people sign up there.
+        // Lane 1 goes offline, and two new customers sign up at that lane.
         store.lanes[1].stop();
         store.lanes[2].stop();
         let offline = &store.lanes[0];
         offline
-            .wait("the lane is offline", |s| {
+            .wait_for_status("the lane is offline", |s| {
                 matches!(s.mode, api::Mode::Offline { .. })
             })
             .await;
@@ -94,10 +94,10 @@ fn customer_edits_during_a_partition_converge() {
         });
         offline.scan(&plain_items(1)[0]).await;
         offline.execute(set).await;
-        offline.pay().await;
+        offline.pay_cash().await;
         assert_eq!(get_customer(offline, "K1-1").await["receipts"], 1);
         assert_eq!(receipts(offline, "K1-1").await, ["1-000001"]);
-        // Meanwhile, lanes 2 and 3 form the quorum and make a later edit.
+        // While lane 1 is down, lanes 2 and 3 form a quorum and make a newer edit.
         store.lanes[0].stop();
         restart(&mut store, 1).await;
         restart(&mut store, 2).await;
@@ -106,14 +106,14 @@ fn customer_edits_during_a_partition_converge() {
         store.lanes[1].wait_replicated().await;
         restart(&mut store, 0).await;
         store.wait_connected().await;
-        store.settle().await;
+        store.wait_replicated().await;
         let merge = Command::Customer(CustomerCommand::MergeCustomers {
             from: "K1-2".into(),
             into: ada,
             reason: "signed up twice".to_owned(),
         });
         store.lanes[2].execute(merge).await;
-        store.settle().await;
+        store.wait_replicated().await;
         for lane in &store.lanes {
             let both = get_customer(lane, &known_to_all.0).await;
             assert_eq!(both["fields"]["phone"], "555-0194");
@@ -131,11 +131,11 @@ fn customer_edits_during_a_partition_converge() {
             reason: "asked for it".to_owned(),
         });
         store.lanes[1].execute(erase).await;
-        store.settle().await;
+        store.wait_replicated().await;
         for lane in &store.lanes {
             assert!(search(lane, "king").await.is_empty());
-            assert!(lane.client.json("/v1/customers/K1-1").await.is_err());
-            let gone = lane.client.json("/v1/customers/K1-1/receipts").await;
+            assert!(lane.client.get_json("/v1/customers/K1-1").await.is_err());
+            let gone = lane.client.get_json("/v1/customers/K1-1/receipts").await;
             assert!(gone.is_err());
         }
         store.assert_verified();

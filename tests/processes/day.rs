@@ -1,4 +1,5 @@
-//! Tests the parts of a cashier's day that involve other lanes, on real lanes through their API.
+//! Tests the parts of a cashier's day that involve more than one lane. The tests drive real lanes through
+//! their API.
 
 use catalog::Role;
 use model::{
@@ -36,12 +37,12 @@ fn a_sale_suspended_on_one_lane_resumes_on_another() {
             panic!("{done:?}");
         };
         let path = format!("/v1/tickets/{ticket}?format=text");
-        let document = first.client.text(&path).await.expect("a ticket");
+        let document = first.client.get_text(&path).await.expect("a ticket");
         assert!(document.contains("NOT A RECEIPT"), "{document}");
         let barcode = open.ticket_barcode(ticket);
         assert!(document.contains(&format!("*{barcode}*")), "{document}");
         first.wait_replicated().await;
-        second.wait_applied(first).await;
+        second.wait_caught_up_with(first).await;
         assert!(second.try_execute(scan(ticket)).await.is_err());
         let resumed = second.execute(scan(&barcode)).await;
         let expected = |event: &Event| matches!(event, Event::Sale(SaleEvent::Resumed { open: o, .. }) if o == open);
@@ -49,9 +50,9 @@ fn a_sale_suspended_on_one_lane_resumes_on_another() {
             matches!(&resumed.events[..], [first, Event::Cart(CartEvent::ReservationsHeld { .. })] if expected(first)),
             "{resumed:?}"
         );
-        second.pay().await;
+        second.pay_cash().await;
         second.wait_replicated().await;
-        first.wait_applied(second).await;
+        first.wait_caught_up_with(second).await;
         let again = first.try_execute(Command::Cart(CartCommand::Resume { ticket: ticket.clone() })).await;
         assert!(again.is_err(), "{again:?}");
     });
@@ -66,7 +67,7 @@ fn a_quote_from_one_lane_is_listed_and_sold_at_another() {
         second.sign_in().await;
         let listed = |lane: &Lane| {
             let client = lane.client.clone();
-            async move { client.json("/v1/tickets").await.expect("rows") }
+            async move { client.get_json("/v1/tickets").await.expect("rows") }
         };
         first.scan(&plain_items(1)[0]).await;
         let keep = Command::Cart(CartCommand::SaveDocument {
@@ -79,19 +80,19 @@ fn a_quote_from_one_lane_is_listed_and_sold_at_another() {
             panic!("{done:?}");
         };
         let path = format!("/v1/tickets/{ticket}?format=text");
-        let document = first.client.text(&path).await.expect("a ticket");
+        let document = first.client.get_text(&path).await.expect("a ticket");
         for words in ["QUOTE - NOT A RECEIPT", "Valid until 2099-12-24", "TOTAL"] {
             assert!(document.contains(words), "{document}");
         }
         assert_eq!(listed(first).await[0]["kind"], "quote");
         first.wait_replicated().await;
-        second.wait_applied(first).await;
+        second.wait_caught_up_with(first).await;
         let rows = listed(second).await;
         assert_eq!(rows.as_array().map(Vec::len), Some(1), "{rows}");
         assert_eq!(rows[0]["ticket"], ticket.as_str());
         second.execute(scan(&open.ticket_barcode(ticket))).await;
         assert_eq!(listed(second).await, serde_json::json!([]));
-        second.pay().await;
+        second.pay_cash().await;
     });
 }
 
@@ -116,7 +117,11 @@ fn a_drawer_and_a_day_from_open_to_close() {
         }))
         .await;
         lane.crash_and_restart().await;
-        let report = lane.client.json("/v1/reports/x").await.expect("a report");
+        let report = lane
+            .client
+            .get_json("/v1/reports/x")
+            .await
+            .expect("a report");
         assert_eq!(report["receipts"]["count"], 1);
         assert_eq!(report["drops"]["amount"], 5000);
         let taken = report["tenders"]["cash"]["amount"].as_i64().expect("cash");
@@ -136,10 +141,10 @@ fn a_drawer_and_a_day_from_open_to_close() {
         lane.execute(Command::Drawer(DrawerCommand::CloseDay)).await;
         lane.wait_replicated().await;
         let path = "/v1/reports/day?day=2026-11-27";
-        let report = lane.client.json(path).await.expect("a report");
+        let report = lane.client.get_json(path).await.expect("a report");
         assert_eq!(report["sum"]["receipts"]["amount"], taken);
         assert_eq!(report["lanes"][0]["closed"], true);
-        let document = lane.client.text("/v1/reports/x?format=text").await;
+        let document = lane.client.get_text("/v1/reports/x?format=text").await;
         let document = document.expect("paper");
         assert!(document.contains("X report"), "{document}");
     });
@@ -159,9 +164,9 @@ fn the_store_is_closed_from_any_lane_and_late_sales_are_shown() {
             lane.wait_replicated().await;
         }
         let (first, second) = (&store.lanes[0], &store.lanes[1]);
-        first.wait_applied(second).await;
+        first.wait_caught_up_with(second).await;
         let path = "/v1/reports/day?day=2026-11-27";
-        let report = first.client.json(path).await.expect("a report");
+        let report = first.client.get_json(path).await.expect("a report");
         assert_eq!(report["closed"], serde_json::Value::Null);
         assert_eq!(report["sum"]["receipts"]["count"], 2);
         first
@@ -176,17 +181,17 @@ fn the_store_is_closed_from_any_lane_and_late_sales_are_shown() {
         };
         let states: Vec<_> = lanes.iter().map(|lane| lane.status).collect();
         assert_eq!(states, [LaneDayStatus::Closed, LaneDayStatus::Open]);
-        // The second lane keeps selling, on the business day that is still open there.
+        // The business day is still open on the second lane, so that lane keeps selling on the same day.
         first.wait_replicated().await;
-        second.wait_applied(first).await;
+        second.wait_caught_up_with(first).await;
         second.sell(item).await;
         second.wait_replicated().await;
-        first.wait_applied(second).await;
-        let report = first.client.json(path).await.expect("a report");
+        first.wait_caught_up_with(second).await;
+        let report = first.client.get_json(path).await.expect("a report");
         assert_eq!(report["closed"]["lanes"][1]["status"], "open");
         assert_eq!(report["lanes"][1]["late"]["count"], 1);
         assert_eq!(report["sum"]["receipts"]["count"], 3);
-        let document = first.client.text(&format!("{path}&format=text")).await;
+        let document = first.client.get_text(&format!("{path}&format=text")).await;
         let document = document.expect("paper");
         for words in ["Store Z report", "Lane 2, late (1)", "Lane 2: NOT CLOSED"] {
             assert!(document.contains(words), "{document}");
@@ -203,7 +208,7 @@ fn reports_are_printed_once_and_then_reprinted() {
         lane.sign_in_as(Role::Manager).await;
         async fn check(lane: &Lane, path: &str, title: &str, reprint: bool) {
             let path = format!("/v1/reports/{path}?format=text");
-            let document = lane.client.text(&path).await.expect("paper");
+            let document = lane.client.get_text(&path).await.expect("paper");
             assert!(document.contains(title), "{document}");
             assert_eq!(document.contains("*** REPRINT ***"), reprint, "{document}");
         }
@@ -214,7 +219,11 @@ fn reports_are_printed_once_and_then_reprinted() {
         check(lane, "x", "X report", false).await;
         lane.execute(Command::Drawer(DrawerCommand::ReportZ)).await;
         // Reading a report as JSON does not count as printing it.
-        let report = lane.client.json("/v1/reports/z/1").await.expect("a report");
+        let report = lane
+            .client
+            .get_json("/v1/reports/z/1")
+            .await
+            .expect("a report");
         assert_eq!(report["number"], 1);
         assert_eq!(report["report"]["receipts"]["count"], 2);
         check(lane, "z/1", "Z report 1", false).await;
@@ -222,12 +231,12 @@ fn reports_are_printed_once_and_then_reprinted() {
         lane.execute(Command::Drawer(DrawerCommand::ReportZ)).await;
         lane.crash_and_restart().await;
         check(lane, "z/2", "Z report 2", true).await;
-        let none = lane.client.json("/v1/reports/z/3").await;
+        let none = lane.client.get_json("/v1/reports/z/3").await;
         assert!(none.is_err(), "{none:?}");
         lane.execute(Command::Session(SessionCommand::SignOut))
             .await;
         lane.sign_in_as(Role::Supervisor).await;
-        let refused = lane.client.json("/v1/reports/z/1").await;
+        let refused = lane.client.get_json("/v1/reports/z/1").await;
         assert!(refused.is_err(), "{refused:?}");
         // The expected drawer contents are hidden until the drawer is counted.
         let day = "/v1/reports/day?day=2026-11-27";
@@ -235,11 +244,11 @@ fn reports_are_printed_once_and_then_reprinted() {
             let rows = lane.client.totals().await.expect("rows");
             rows[0]["total"]["tenders"].clone()
         };
-        lane.client.json(day).await.expect("a report");
+        lane.client.get_json(day).await.expect("a report");
         assert!(tenders(lane).await["cash"].is_i64());
         lane.execute(Command::Session(SessionCommand::SignOut))
             .await;
-        let response = lane.client.json(day).await;
+        let response = lane.client.get_json(day).await;
         assert!(response.is_err(), "{response:?}");
         assert_eq!(tenders(lane).await, serde_json::json!({}));
     });

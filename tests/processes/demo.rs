@@ -12,8 +12,8 @@ use api::{LaneStatus, Mode};
 use lane_http::LaneClient;
 use serde_json::Value;
 
-/// The timeout for any single wait, on a machine that is busy with other tests.
-const WAIT_LIMIT: Duration = Duration::from_secs(120);
+/// The timeout for any single wait, generous enough for a machine that is busy with other tests.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 
 fn lanemesh(args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_lanemesh"));
@@ -22,18 +22,20 @@ fn lanemesh(args: &[&str]) -> Command {
 }
 
 /// Polls until `poll` returns a value.
-fn wait_for<T>(what: &str, mut poll: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + WAIT_LIMIT;
+fn wait_for<T>(description: &str, mut poll: impl FnMut() -> Option<T>) -> T {
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     loop {
         if let Some(found) = poll() {
             return found;
         }
-        assert!(Instant::now() < deadline, "timed out waiting for {what}");
+        assert!(
+            Instant::now() < deadline,
+            "timed out waiting for {description}"
+        );
         std::thread::sleep(Duration::from_millis(50));
     }
 }
 
-/// Parses the JSON object that a command printed.
 fn json_output(output: &Output) -> Value {
     serde_json::from_slice(&output.stdout).unwrap_or_else(|error| {
         let stderr = String::from_utf8_lossy(&output.stderr);
@@ -74,23 +76,23 @@ impl Demo {
         report
     }
 
-    fn lane(&self, number: u32) -> PathBuf {
+    fn lane_dir(&self, number: u32) -> PathBuf {
         self.dir.join(format!("lane-{number}"))
     }
 
     /// Returns the process id of a running lane.
     fn pid(&self, number: u32) -> Option<u64> {
-        let text = fs::read(self.lane(number).join("api.json")).ok()?;
+        let text = fs::read(self.lane_dir(number).join("api.json")).ok()?;
         serde_json::from_slice::<Value>(&text).ok()?["pid"].as_u64()
     }
 
     fn status(&self, number: u32) -> Option<LaneStatus> {
-        let client = LaneClient::from_dir(&self.lane(number)).ok()?;
+        let client = LaneClient::from_dir(&self.lane_dir(number)).ok()?;
         self.runtime.block_on(client.status()).ok()
     }
 
-    fn wait_for_status(&self, number: u32, what: &str, holds: impl Fn(&LaneStatus) -> bool) {
-        wait_for(what, || self.status(number).filter(&holds));
+    fn wait_for_status(&self, number: u32, description: &str, holds: impl Fn(&LaneStatus) -> bool) {
+        wait_for(description, || self.status(number).filter(&holds));
     }
 
     /// Returns whether the leader reports that it cannot reach head office.
@@ -102,7 +104,7 @@ impl Demo {
     /// Returns the entries of a lane's own journal, as JSON lines.
     fn journal(&self, number: &Value) -> String {
         let mut command = lanemesh(&["export", "--lane", &number.to_string()]);
-        let output = command.arg(self.lane(1)).output().unwrap();
+        let output = command.arg(self.lane_dir(1)).output().unwrap();
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
     }
@@ -131,7 +133,7 @@ impl Demo {
     fn verify(&self) {
         let mut command = lanemesh(&["verify", "--json"]);
         let output = command
-            .args((1..=3).map(|number| self.lane(number)))
+            .args((1..=3).map(|number| self.lane_dir(number)))
             .arg("--hq")
             .arg(self.dir.join("hq"))
             .output()
@@ -159,7 +161,7 @@ impl Demo {
             serde_json::from_slice(&fs::read(self.dir.join("demo.json")).unwrap()).unwrap();
         let hq = u16::try_from(noted["hq_port"].as_u64().unwrap()).unwrap();
         let lanes = (1..=3).map(|number| {
-            let text = fs::read_to_string(self.lane(number).join("port")).unwrap();
+            let text = fs::read_to_string(self.lane_dir(number).join("port")).unwrap();
             text.trim().parse::<u16>().unwrap()
         });
         for port in lanes.chain([hq]) {
@@ -189,8 +191,8 @@ fn numbers(report: &Value, list: &str, field: &str) -> Vec<u64> {
     list.map(|one| one[field].as_u64().unwrap()).collect()
 }
 
-/// Writes baskets of sample items with custom line totals, some of which are not divisible by their quantity.
-/// Returns the grand total in cents.
+/// Writes baskets of sample items to `path` and returns the grand total in cents. Each line has a custom
+/// total, which is not always divisible by the line's quantity.
 fn write_baskets(path: &Path, baskets: u64) -> u64 {
     let mut text = String::from("basket_id,product_id,quantity,sales_value,retail_disc\n");
     let mut cents = 0;
@@ -211,8 +213,8 @@ fn write_baskets(path: &Path, baskets: u64) -> u64 {
     cents
 }
 
-/// Checks in the journals that the killed lane opened the sale and gave it up, and that only the other lane
-/// completed it.
+/// Checks that the journals record a takeover. The killed lane must have opened and surrendered the sale, and
+/// only the other lane may have completed it.
 fn assert_taken_over(demo: &Demo, story: &Value) {
     let count = |lane: &str, event: &str| {
         let journal = demo.journal(&story[lane]);
@@ -249,7 +251,7 @@ fn without_a_display_the_demo_plays_black_friday() {
         .stderr(fs::File::create(&printed).unwrap());
     let mut process = KillOnDrop(command.spawn().unwrap());
 
-    // Watch the lanes while the story plays, instead of trusting the narration.
+    // Observe the lanes directly while the demo runs, instead of trusting its output.
     let (mut leaders, mut uploads_failed) = (BTreeSet::new(), false);
     while process.0.try_wait().unwrap().is_none() {
         let leads = |number: &u32| demo.status(*number).is_some_and(|status| status.is_leader);
@@ -275,7 +277,8 @@ fn without_a_display_the_demo_plays_black_friday() {
     demo.assert_nothing_is_left();
     demo.verify();
 
-    // The story plays again on the same store, which then keeps selling.
+    // Run the demo's Black Friday story again on the same store. This time, the store keeps selling
+    // afterward.
     let output = demo
         .command(&["--keep-running", "--seconds", "1"])
         .output()
@@ -290,7 +293,7 @@ fn without_a_display_the_demo_plays_black_friday() {
     demo.assert_nothing_is_left();
 }
 
-/// Runs the demo in a pseudoterminal, which `script` from util-linux provides.
+/// Runs the demo in a pseudoterminal, using the `script` program from util-linux.
 #[cfg(target_os = "linux")]
 #[test]
 fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
@@ -365,7 +368,7 @@ fn the_demo_sets_up_a_store_sells_and_resumes_in_the_next_run() {
         assert_eq!(lane["mode"], "connected", "{first:#}");
     }
     let receipts = numbers(&first, "lanes", "receipts");
-    // With two robots, lane 1 is left for the user.
+    // There are only two robots for three lanes, so lane 1 stays free for the user.
     assert!(
         receipts[0] == 0 && receipts[1] > 0 && receipts[2] > 0,
         "{first:#}"

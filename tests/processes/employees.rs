@@ -1,4 +1,4 @@
-//! Tests PIN changes and departing employees on real lanes.
+//! Tests PIN changes and employees leaving the store, using real lanes.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use reqwest::StatusCode;
 use crate::common::{Lane, Store, runtime};
 
 fn person(role: Role) -> (EmployeeId, Pin) {
-    let people = sample::people();
+    let people = sample::employees();
     let person = people.iter().find(|person| person.role == role);
     let person = person.expect("the sample store has an employee with each role");
     (EmployeeId(person.number.clone()), Pin(person.pin.clone()))
@@ -35,7 +35,7 @@ async fn sign_in(lane: &Lane, employee: &EmployeeId, pin: &Pin) -> Result<(), Re
     }
 }
 
-/// Waits until a lane rejects a PIN. A committed change takes a moment to reach it.
+/// Waits until a lane rejects a PIN. A committed PIN change takes a moment to reach each lane.
 async fn wait_until_rejected(lane: &Lane, employee: &EmployeeId, pin: &Pin) {
     for _ in 0..100 {
         match sign_in(lane, employee, pin).await {

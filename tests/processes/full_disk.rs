@@ -11,20 +11,21 @@ use model::TenderCommand;
 
 use crate::common::{Lane, Store, path_str, plain_items, runtime, scan};
 
-/// More commands than fit into the space already allocated to the databases.
+/// The maximum number of commands to send. This is enough to use up the space that is already allocated to
+/// the databases.
 const COMMANDS_MAX: usize = 5_000;
 
 /// A way to exhaust a lane's disk space and to restore it.
 enum SpaceLimit {
-    /// A dedicated disk that is filled with a file. Requires root.
+    /// A dedicated disk that the test fills up with one large file. Requires root.
     Disk { mount: PathBuf },
-    /// A resource limit that restricts the process's files to one byte.
+    /// A resource limit that sets the process's maximum file size to one byte.
     FileSize,
 }
 
 impl SpaceLimit {
     /// Moves a stopped lane's data directory to a small disk. Returns `None` if this user cannot mount one.
-    fn disk_for(dir: &Path) -> Option<SpaceLimit> {
+    fn mount_small_disk(dir: &Path) -> Option<SpaceLimit> {
         let away = dir.with_extension("away");
         std::fs::rename(dir, &away).expect("a folder");
         std::fs::create_dir(dir).expect("a folder");
@@ -81,8 +82,8 @@ fn limit_files(lane: &Lane, limit: &str) {
     assert!(succeeds("prlimit", &["--pid", &pid, &limit]), "{limit}");
 }
 
-/// Sells on lane `full` until it stops, sells on another lane in the meantime, and checks that everything
-/// acknowledged is still there once space is restored.
+/// Sells on lane `full` until it runs out of space, then sells on lane `other`. After restoring the space,
+/// checks that no acknowledged data was lost.
 async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
     let item = plain_items(1)[0].clone();
     let lane = &store.lanes[full];
@@ -114,29 +115,31 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
         message.contains("no acknowledged data was lost"),
         "{message}"
     );
-    let what = "the lane reports why it cannot sell";
-    lane.wait(
-        what,
+    let description = "the lane reports why it cannot sell";
+    lane.wait_for_status(
+        description,
         |status| matches!(&status.mode, Mode::Stopped { reason } if reason.contains("free up space in")),
     )
     .await;
     store.lanes[other].sell(&item).await;
 
     space.restore(lane);
-    let what = "the lane resumes automatically";
-    lane.wait(what, |status| !matches!(status.mode, Mode::Stopped { .. }))
-        .await;
+    let description = "the lane resumes automatically";
+    lane.wait_for_status(description, |status| {
+        !matches!(status.mode, Mode::Stopped { .. })
+    })
+    .await;
     let view = lane.client.view().await.expect("a view");
     let kept = view.register.cart.map_or(0, |cart| cart.lines.len());
     assert_eq!(kept, lines, "the cart has exactly the acknowledged scans");
     if lines == 0 {
         lane.scan(&item).await;
     }
-    lane.pay().await;
+    lane.pay_cash().await;
     store.wait_connected().await;
-    store.wait_complete().await;
+    store.wait_uploaded().await;
     store.assert_verified();
-    assert_eq!(store.receipts().await, receipts as u64 + 2);
+    assert_eq!(store.receipt_count().await, receipts as u64 + 2);
 }
 
 #[test]
@@ -145,7 +148,7 @@ fn a_lane_with_a_full_disk_stops_and_resumes_when_space_is_freed() {
         let mut store = Store::start(3, true).await;
         store.lanes[2].stop();
         let dir = store.lane_dir(3);
-        let space = SpaceLimit::disk_for(&dir);
+        let space = SpaceLimit::mount_small_disk(&dir);
         // A copied data directory is rejected unless it is marked as moved.
         let moved = ["--moved"];
         store.lanes[2] = Lane::start_ignoring_file_size_signal(&dir, &moved).await;
@@ -168,7 +171,7 @@ fn a_leader_with_a_full_disk_resumes_when_space_is_freed() {
         let dir = store.lane_dir(1);
         store.lanes[0] = Lane::start_ignoring_file_size_signal(&dir, &[]).await;
         store.wait_connected().await;
-        assert_eq!(store.leader().await, 0);
+        assert_eq!(store.leader_index().await, 0);
         check(&store, 0, 1, &SpaceLimit::FileSize).await;
     });
 }

@@ -1,4 +1,5 @@
-//! Tests migrating from other systems, and partial files. Ids such as I7 refer to real-world cases.
+//! Tests importing data from other systems, and importing files that contain only some columns. Ids such as
+//! I7 refer to real-world cases.
 
 use std::path::Path;
 
@@ -6,23 +7,27 @@ use demo::sample;
 use model::Receipt;
 use serde_json::{Value, json};
 
-use crate::common::{Lane, Store, as_manager, path_str, run, run_json, runtime};
+use crate::common::{Lane, Store, path_str, run_json, run_lanemesh, runtime, with_manager_auth};
 
 fn import(lane: &Lane, name: &str, content: &str, more: &[&str]) -> Value {
     let file = lane.dir.with_file_name(name);
     std::fs::write(&file, content).expect("a file");
-    run_json(&as_manager(
+    run_json(&with_manager_auth(
         &[&["import", path_str(&lane.dir), path_str(&file)], more].concat(),
     ))
     .1
 }
 
 async fn new_store(dir: &Path) -> Lane {
-    assert!(run(&["store", "create", path_str(dir)]).status.success());
+    assert!(
+        run_lanemesh(&["store", "create", path_str(dir)])
+            .status
+            .success()
+    );
     let lane = Lane::start(dir).await;
-    lane.wait("the lane is the leader", |status| status.is_leader)
+    lane.wait_for_status("the lane is the leader", |status| status.is_leader)
         .await;
-    let manager = Vec::from_iter(sample::text_of("employees").lines().take(2)).join("\n");
+    let manager = Vec::from_iter(sample::file_text("employees").lines().take(2)).join("\n");
     for file in ["tax_id,rate\nstandard,10", &manager] {
         lane.client
             .import(None, file.into(), &mut |_| ())
@@ -45,8 +50,8 @@ async fn sell(lane: &Lane, code: &str) -> Receipt {
         .expect("a receipt")
 }
 
-/// Cases I7 to I13, R2 and R10. Each export has two items, one of which is coffee at 10.00 plus 10% tax, with
-/// 30 bags in stock.
+/// Covers cases I7 to I13, R2 and R10. Each exported file has two items. One is coffee, which costs 10.00
+/// plus 10% tax and has 30 bags in stock.
 #[test]
 fn each_export_imports_into_a_new_store_and_sells() {
     let exports = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/processes/exports");
@@ -74,7 +79,7 @@ fn each_export_imports_into_a_new_store_and_sells() {
             lane.wait_replicated().await;
             let stock = lane
                 .client
-                .json(&format!("/v1/stock/{item}"))
+                .get_json(&format!("/v1/stock/{item}"))
                 .await
                 .expect("stock");
             assert!(stock.to_string().contains(":20000"), "{export:?}: {stock}");
@@ -82,15 +87,20 @@ fn each_export_imports_into_a_new_store_and_sells() {
     }
 }
 
-/// Case I25, checked for every sample item, for settings, and for publications from head office.
+/// Covers case I25 for every sample item, for settings, and for publications from head office.
 #[test]
 fn missing_columns_leave_fields_unchanged() {
     runtime().block_on(async {
         let store = Store::start(1, true).await;
         let lane = &store.lanes[0];
-        let beer = || async { lane.client.json("/v1/items/19001").await.expect("the beer") };
+        let beer = || async {
+            lane.client
+                .get_json("/v1/items/19001")
+                .await
+                .expect("the beer")
+        };
         let before = beer().await;
-        let items = sample::items(sample::text_of("items").as_bytes());
+        let items = sample::parse_items(sample::file_text("items").as_bytes());
         let prices = Vec::from_iter(
             items
                 .iter()
@@ -131,7 +141,7 @@ fn missing_columns_leave_fields_unchanged() {
             &store.hq.as_ref().expect("head office").1,
             store.hq_dir().join("hq-token"),
         );
-        let published = run(&[
+        let published = run_lanemesh(&[
             "hq",
             "publish",
             path_str(&files[0]),
@@ -161,7 +171,7 @@ fn missing_columns_leave_fields_unchanged() {
     });
 }
 
-/// Cases I15, I17, I19, I20, R2 and S7, and a column map.
+/// Covers cases I15, I17, I19, I20, R2 and S7. Also tests importing with a column map.
 #[test]
 fn unusual_codes_scan_and_overlaps_are_reported() {
     runtime().block_on(async {
@@ -234,7 +244,7 @@ fn warns_about_a_ban_on_unknown_items() {
         let goods = r#"departments = ["produce", "wien"], items = ["0"], attributes = { a = "b" }"#;
         std::fs::write(&file, format!("[[not_sold]]\ngoods = {{ {goods} }}")).unwrap();
         let import = ["import", path_str(&store.lanes[0].dir), path_str(&file)];
-        let warnings = run_json(&as_manager(&import)).1["warnings"].to_string();
+        let warnings = run_json(&with_manager_auth(&import)).1["warnings"].to_string();
         for name in ["'wien'", "item 0", "a=b"] {
             assert!(warnings.contains(name), "{warnings}");
         }
@@ -242,8 +252,8 @@ fn warns_about_a_ban_on_unknown_items() {
     });
 }
 
-/// Files that are imported in order, each with a code to scan afterward and the expected total. An empty
-/// total means that the scan is refused.
+/// Each case is a file to import, a code to scan afterward, and the expected total. The files are imported in
+/// order. An empty total means that the scan is refused.
 #[rustfmt::skip]
 const FOREIGN_FILE_CASES: &[(&str, &str, &str)] = &[
     ("item_id,description,price,gtin\nA,Tea,1,036000291452;4006381333931", "A", "1.00"),
@@ -267,10 +277,11 @@ const FOREIGN_FILE_CASES: &[(&str, &str, &str)] = &[
     ("item_id,description,price,gtin\nC2,Cup,9,4006381000048.0", "4006381000048", "9.00"),
     ("item_id,description,price,gtin\nC3,Cup,2,400638100003", "4006381000031", "2.00"),
     ("item_id,description,price,gtin\nC4,Cup,3,N/A\nC5,Cup,4,N/A", "C5", "4.00"),
-    // A barcode that has moved to another item stays with that item.
+    // Once a barcode has moved to a new item, updating the old item does not move it back.
     ("item_id,description,price,gtin\nC6,New cup,5,4006381000048", "4006381000048", "5.00"),
     ("item_id,price\nC2,9.10", "4006381000048", "5.00"),
-    // Units: a label with an embedded weight implies an item sold by weight, here by the pound.
+    // Units. If a barcode has an embedded weight, the item is assumed to be sold by weight (in this store, by
+    // the pound).
     ("SKU,Name,Barcode,Price,Tax\nG1,Gouda,2300077000001,10,none", "2300077004542", "10.01"),
     ("SKU,Name,Barcode,Price,Tax,Unit\nG2,Brie,2300078000000,10,none,each", "2300078004541", ""),
     ("SKU,Name,Barcode,Price,Tax,Unit\nG3,Tea,2300079000009,1.29,none,100 g", "G3", ""),

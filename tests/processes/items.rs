@@ -25,7 +25,7 @@ fn unreceipted_return(code: &str, document: Option<&str>) -> Command {
 
 /// Wraps a command in an approval by the sample store's manager.
 fn approved(command: Command) -> Command {
-    let people = sample::people();
+    let people = sample::employees();
     let manager = people.iter().find(|p| p.role == Role::Manager);
     let manager = manager.expect("the sample store has a manager");
     Command::Session(SessionCommand::Approved {
@@ -79,7 +79,7 @@ fn a_return_without_a_receipt_records_the_customer() {
         });
         let line = line.expect("a line");
         let from = line
-            .unreceipted()
+            .unreceipted_return()
             .expect("the line is a return without a receipt");
         assert_eq!(from.from.key(), "document/ID7");
         let credit = Command::Tender(TenderCommand::Tender {
@@ -90,14 +90,14 @@ fn a_return_without_a_receipt_records_the_customer() {
         });
         let tender = refusal(lane.try_execute(credit).await);
         assert!(matches!(tender, Refusal::RefundLimit { .. }), "{tender:?}");
-        lane.pay().await;
-        let response = lane.client.price(item).await.expect("an answer");
+        lane.pay_cash().await;
+        let response = lane.client.check_price(item).await.expect("an answer");
         assert_eq!(response.expect("a price").stock_milli, Some(1000));
-        // Another lane's stock includes the item returned here.
+        // The stock level shown on another lane includes the item that was returned on this lane.
         lane.wait_replicated().await;
         let second = &store.lanes[1];
-        second.wait_applied(lane).await;
-        let response = second.client.price(item).await.expect("an answer");
+        second.wait_caught_up_with(lane).await;
+        let response = second.client.check_price(item).await.expect("an answer");
         assert_eq!(response.expect("a price").stock_milli, Some(1000));
     });
 }
@@ -109,7 +109,7 @@ fn a_price_check_does_not_change_the_sale() {
         let lane = &store.lanes[0];
         let items = plain_items(2);
         // Check a price before anyone has signed in, as a price checker would.
-        let response = lane.client.price(&items[1]).await.expect("an answer");
+        let response = lane.client.check_price(&items[1]).await.expect("an answer");
         let response = response.expect("a price");
         assert_eq!(response.stock_milli, None);
         lane.sign_in_as(Role::Cashier).await;
@@ -118,7 +118,7 @@ fn a_price_check_does_not_change_the_sale() {
             move |view: &LaneView| view.totals.as_ref().is_some_and(|t| t.lines.len() == count)
         };
         let before = lane.wait_for_view("one line", lines(1)).await.register;
-        let again = lane.client.price(&items[1]).await.expect("an answer");
+        let again = lane.client.check_price(&items[1]).await.expect("an answer");
         assert_eq!(again.expect("a price").totals, response.totals);
         let after = lane.client.view().await.expect("a view").register;
         assert_eq!(after, before);
@@ -126,11 +126,15 @@ fn a_price_check_does_not_change_the_sale() {
         let shown = lane.wait_for_view("two lines", lines(2)).await.totals;
         let shown = shown.expect("an open sale");
         assert_eq!(shown.lines[1].net(), response.totals.lines[0].net());
-        lane.pay().await;
+        lane.pay_cash().await;
         // A sale affects stock immediately, whether or not it has been committed.
-        let response = lane.client.price(&items[1]).await.expect("an answer");
+        let response = lane.client.check_price(&items[1]).await.expect("an answer");
         assert_eq!(response.expect("a price").stock_milli, Some(-1000));
-        let unknown = lane.client.price("4006381333948").await.expect("an answer");
+        let unknown = lane
+            .client
+            .check_price("4006381333948")
+            .await
+            .expect("an answer");
         let scanned = "4006381333948".to_owned();
         assert_eq!(refusal(unknown), Refusal::UnknownCode { scanned });
     });
@@ -153,7 +157,7 @@ fn stock_is_moved_on_one_lane_and_seen_on_another() {
         let items = plain_items(2);
         let row = |lane: &crate::common::Lane, code: &str| {
             let (client, path) = (lane.client.clone(), format!("/v1/stock/{code}"));
-            async move { client.json(&path).await.expect("a row")["stock_milli"].clone() }
+            async move { client.get_json(&path).await.expect("a row")["stock_milli"].clone() }
         };
         assert_eq!(row(first, &items[0]).await, Value::Null);
         first.sign_in_as(Role::Manager).await;
@@ -171,11 +175,11 @@ fn stock_is_moved_on_one_lane_and_seen_on_another() {
             .await;
         assert_eq!(row(first, &items[0]).await, 5000);
         first.wait_replicated().await;
-        second.wait_applied(first).await;
+        second.wait_caught_up_with(first).await;
         second.sell(&items[0]).await;
         assert_eq!(row(second, &items[0]).await, 4000);
         second.wait_replicated().await;
-        first.wait_applied(second).await;
+        first.wait_caught_up_with(second).await;
         let done = first
             .execute(stock(&items[0], "7", StockOperation::Count))
             .await;
@@ -192,10 +196,10 @@ fn stock_is_moved_on_one_lane_and_seen_on_another() {
             .await;
         assert_eq!(refusal(refused), Refusal::NotAllowed { needs });
         first.wait_replicated().await;
-        second.wait_applied(first).await;
+        second.wait_caught_up_with(first).await;
         let all = second
             .client
-            .json("/v1/stock?limit=10")
+            .get_json("/v1/stock?limit=10")
             .await
             .expect("rows");
         let rows = all.as_array().expect("rows");
@@ -203,14 +207,20 @@ fn stock_is_moved_on_one_lane_and_seen_on_another() {
         assert_eq!(rows[0]["stock_milli"], 7000);
         let item = rows[0]["item"].as_str().expect("an item");
         let rest = format!("/v1/stock?after={item}");
-        let rest = second.client.json(&rest).await.expect("rows");
+        let rest = second.client.get_json(&rest).await.expect("rows");
         assert_eq!(rest, Value::Array(Vec::new()));
-        assert!(second.client.json("/v1/stock/4006381333948").await.is_err());
+        assert!(
+            second
+                .client
+                .get_json("/v1/stock/4006381333948")
+                .await
+                .is_err()
+        );
         store.assert_verified();
     });
 }
 
-/// Tenders gift card G-1 for the amount due, up to its balance.
+/// Pays the amount due with gift card G-1, up to the card's balance.
 fn gift_card() -> Command {
     Command::Tender(TenderCommand::Tender {
         with: model::PaymentMethod::GiftCard {
@@ -245,12 +255,12 @@ fn a_gift_card_loaded_at_one_lane_pays_at_another() {
             lot: None,
         });
         lane.execute(sell).await;
-        let before = lane.client.json("/v1/gift-cards/G-1").await;
+        let before = lane.client.get_json("/v1/gift-cards/G-1").await;
         assert!(before.is_err(), "the card is not paid for yet: {before:?}");
-        lane.pay().await;
+        lane.pay_cash().await;
         lane.wait_replicated().await;
         let second = &store.lanes[1];
-        second.wait_applied(lane).await;
+        second.wait_caught_up_with(lane).await;
         second.sign_in().await;
         second.scan(&plain_items(1)[0]).await;
         let done = second.execute(gift_card()).await;
@@ -264,9 +274,9 @@ fn a_gift_card_loaded_at_one_lane_pays_at_another() {
         let balance = balance.expect("a receipt");
         assert!(balance.minor() < 2500, "{balance}");
         second.wait_replicated().await;
-        lane.wait_applied(second).await;
+        lane.wait_caught_up_with(second).await;
         for lane in &store.lanes {
-            let holds = lane.client.json("/v1/gift-cards/G-1").await;
+            let holds = lane.client.get_json("/v1/gift-cards/G-1").await;
             let holds = holds.expect("the card was loaded");
             assert_eq!(holds["balance"], serde_json::json!(balance));
         }

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use demo::sample;
 
-use crate::common::{Store, as_manager, path_str, run, run_json, runtime};
+use crate::common::{Store, path_str, run_json, run_lanemesh, runtime, with_manager_auth};
 
 const DONE: i32 = 0;
 const FAILED: i32 = 1;
@@ -16,7 +16,8 @@ const USAGE: i32 = 2;
 const NOT_RUNNING: i32 = 3;
 const ROWS_SKIPPED: i32 = 4;
 
-/// Runs a command with `--json`, and asserts its exit code and that the object has these keys.
+/// Runs a command with `--json`. Asserts that it exits with `code` and that the printed object has the given
+/// `keys`.
 fn check(arguments: &[&str], code: i32, keys: &[&str]) {
     let (exit_code, object) = run_json(arguments);
     let shown = format!("{arguments:?}: {object:#}");
@@ -53,14 +54,14 @@ struct Files {
 
 impl Files {
     fn write(dir: &Path) -> Files {
-        let item = sample::items(sample::text_of("items").as_bytes()).remove(0);
+        let item = sample::parse_items(sample::file_text("items").as_bytes()).remove(0);
         let id = &item.id.0;
         let basket = format!("item,quantity\n{id},2\n");
         let baskets =
             format!("basket_id,product_id,quantity,sales_value,retail_disc\nA,{id},2,3.00,0\n");
         Files {
-            items: write(dir, "items.csv", sample::text_of("items")),
-            promotions: write(dir, "promotions.toml", sample::text_of("promotions")),
+            items: write(dir, "items.csv", sample::file_text("items")),
+            promotions: write(dir, "promotions.toml", sample::file_text("promotions")),
             basket: write(dir, "basket.csv", &basket),
             baskets: write(dir, "baskets.csv", &baskets),
             wrong: write(dir, "wrong.toml", "this is no promotion"),
@@ -74,8 +75,8 @@ fn commands_that_need_no_store_print_json() {
     let files = Files::write(dir.path());
     let price = |promotions: &str, code, keys: &[&str]| {
         let with = ["--catalog", &files.items, "--promotions", promotions];
-        let what = ["--basket", &files.basket, "--at", "2026-11-27T09:00"];
-        check(&[&["price"], &with[..], &what].concat(), code, keys);
+        let basket_args = ["--basket", &files.basket, "--at", "2026-11-27T09:00"];
+        check(&[&["price"], &with[..], &basket_args].concat(), code, keys);
     };
     price(&files.promotions, DONE, &["priced"]);
     price(&files.wrong, FAILED, &["problems"]);
@@ -152,13 +153,21 @@ fn commands_at_a_running_lane_print_json() {
         let lane = store.lane_dir(1);
         let lane = path_str(&lane);
         check(&["status", lane], DONE, &["store", "lane", "status"]);
-        check(&as_manager(&["invite", lane]), DONE, &["code", "addresses"]);
+        check(
+            &with_manager_auth(&["invite", lane]),
+            DONE,
+            &["code", "addresses"],
+        );
         let counts = ["kind", "imported", "problems", "problem_count"];
-        check(&as_manager(&["import", lane, &files.items]), DONE, &counts);
+        check(
+            &with_manager_auth(&["import", lane, &files.items]),
+            DONE,
+            &counts,
+        );
         let rows = "item_id,description,department,price,tax\nX1,Soap,grocery,one,none\n";
         let damaged = write(store.dir.path(), "damaged.csv", rows);
         check(
-            &as_manager(&["import", lane, &damaged]),
+            &with_manager_auth(&["import", lane, &damaged]),
             ROWS_SKIPPED,
             &counts,
         );
@@ -197,7 +206,7 @@ fn a_wrong_command_line_prints_nothing_on_standard_output() {
         &["price", "--currency", "ducats"],
         &["store"],
     ] {
-        let output = run(&[arguments, &["--json"]].concat());
+        let output = run_lanemesh(&[arguments, &["--json"]].concat());
         assert_eq!(output.status.code(), Some(USAGE), "{output:?}");
         assert!(output.stdout.is_empty(), "{output:?}");
         assert!(!output.stderr.is_empty(), "{output:?}");

@@ -7,11 +7,13 @@ use model::{
     UnavailablePromotion, UnavailableReason,
 };
 
-use crate::common::{Lane, Store, TIMEOUT, path_str, plain_items, run, run_json, runtime, scan};
+use crate::common::{
+    Lane, Store, TIMEOUT, path_str, plain_items, run_json, run_lanemesh, runtime, scan,
+};
 
-/// The store-wide limit of the doorbuster.
+/// How many times the doorbuster offer may be redeemed across the whole store.
 const STORE_LIMIT: u32 = 6;
-/// Longer than a disconnected lane keeps trusting the last quorum that it heard from.
+/// How long to wait until a disconnected lane no longer assumes that it has a quorum.
 const QUORUM_LOSS_DELAY: Duration = Duration::from_secs(3);
 const CUSTOMER: &str = "700";
 
@@ -22,7 +24,7 @@ struct LimitedItems {
 }
 
 impl LimitedItems {
-    async fn on_sale(store: &Store) -> LimitedItems {
+    async fn import_offers(store: &Store) -> LimitedItems {
         let [limited, once] = plain_items(2).try_into().expect("two items");
         let promotions = format!(
             r#"schema = 1
@@ -55,7 +57,7 @@ limit = {{ customer = 1 }}
             let report = report.expect("the import succeeds");
             assert_eq!(report["problem_count"], 0, "{report}");
         }
-        store.settle().await;
+        store.wait_replicated().await;
         LimitedItems { limited, once }
     }
 }
@@ -91,8 +93,7 @@ async fn sell_until_doorbuster_applies(lane: &Lane, offers: &LimitedItems) {
     }
 }
 
-/// Sells the once-per-customer item to the customer. Returns the receipt and how many times the offer
-/// applied.
+/// Sells the once-per-customer item to `CUSTOMER`. Returns the receipt and how many times the offer applied.
 async fn sell_once(lane: &Lane, offers: &LimitedItems) -> (Receipt, u32) {
     lane.execute(Command::Customer(CustomerCommand::SetCustomer {
         customer: CUSTOMER.into(),
@@ -104,7 +105,7 @@ async fn sell_once(lane: &Lane, offers: &LimitedItems) -> (Receipt, u32) {
     (receipt, times)
 }
 
-async fn used_up(lane: &Lane) -> Vec<UnavailablePromotion> {
+async fn unavailable_promotions(lane: &Lane) -> Vec<UnavailablePromotion> {
     lane.client
         .view()
         .await
@@ -116,12 +117,12 @@ async fn used_up(lane: &Lane) -> Vec<UnavailablePromotion> {
 fn a_doorbuster_limit_holds_across_all_lanes() {
     runtime().block_on(async {
         let store = Store::start(3, false).await;
-        let offers = LimitedItems::on_sale(&store).await;
+        let offers = LimitedItems::import_offers(&store).await;
         for lane in &store.lanes {
             lane.sign_in().await;
         }
-        // Sell at all lanes simultaneously until the offer is used up. A lane whose share arrives late sells
-        // at the regular price.
+        // Sell at all lanes simultaneously until the offer is used up. A lane whose share of the limit
+        // arrives late sells at the regular price, so this may take several rounds.
         let (mut total, started) = (0, Instant::now());
         while total < STORE_LIMIT && started.elapsed() < TIMEOUT {
             let sold = store
@@ -129,17 +130,20 @@ fn a_doorbuster_limit_holds_across_all_lanes() {
                 .iter()
                 .map(|lane| sell_doorbuster(lane, &offers));
             total += futures::future::join_all(sold).await.iter().sum::<u32>();
-            store.settle().await;
+            store.wait_replicated().await;
         }
         assert_eq!(total, STORE_LIMIT);
         for lane in &store.lanes {
             lane.scan(&offers.limited).await;
-            let why: Vec<UnavailableReason> =
-                used_up(lane).await.iter().map(|u| u.reason).collect();
-            assert_eq!(why, [UnavailableReason::LimitReached]);
+            let reasons: Vec<UnavailableReason> = unavailable_promotions(lane)
+                .await
+                .iter()
+                .map(|u| u.reason)
+                .collect();
+            assert_eq!(reasons, [UnavailableReason::LimitReached]);
             assert_eq!(times_applied(&pay(lane).await, "first"), 0);
         }
-        store.settle().await;
+        store.wait_replicated().await;
         store.assert_verified();
     });
 }
@@ -148,14 +152,14 @@ fn a_doorbuster_limit_holds_across_all_lanes() {
 fn a_customer_limit_holds_across_lanes_and_is_restored_by_a_return() {
     runtime().block_on(async {
         let store = Store::start(2, false).await;
-        let offers = LimitedItems::on_sale(&store).await;
+        let offers = LimitedItems::import_offers(&store).await;
         for lane in &store.lanes {
             lane.sign_in().await;
         }
         let (one, other) = (&store.lanes[0], &store.lanes[1]);
         let (first, times) = sell_once(one, &offers).await;
         assert_eq!(times, 1);
-        store.settle().await;
+        store.wait_replicated().await;
         assert_eq!(sell_once(other, &offers).await.1, 0);
         other
             .execute(Command::Return(ReturnCommand::Return {
@@ -168,11 +172,11 @@ fn a_customer_limit_holds_across_lanes_and_is_restored_by_a_return() {
             }))
             .await;
         pay(other).await;
-        store.settle().await;
+        store.wait_replicated().await;
         assert_eq!(sell_once(one, &offers).await.1, 1);
-        store.settle().await;
+        store.wait_replicated().await;
         assert_eq!(sell_once(other, &offers).await.1, 0);
-        store.settle().await;
+        store.wait_replicated().await;
         store.assert_verified();
     });
 }
@@ -181,18 +185,19 @@ fn a_customer_limit_holds_across_lanes_and_is_restored_by_a_return() {
 fn an_offline_lane_redeems_no_more_than_its_share() {
     runtime().block_on(async {
         let mut store = Store::start(3, false).await;
-        let offers = LimitedItems::on_sale(&store).await;
+        let offers = LimitedItems::import_offers(&store).await;
         store.lanes[2].sign_in().await;
         sell_until_doorbuster_applies(&store.lanes[2], &offers).await;
-        store.settle().await;
+        store.wait_replicated().await;
         store.lanes[0].stop();
         store.lanes[1].stop();
         let offline = &store.lanes[2];
-        let what = "the lane is offline";
+        let description = "the lane is offline";
         offline
-            .wait(what, |s| matches!(s.mode, api::Mode::Offline { .. }))
+            .wait_for_status(description, |s| matches!(s.mode, api::Mode::Offline { .. }))
             .await;
-        // The lane still trusts what it heard from the quorum half a second ago.
+        // The lane was recently in contact with a quorum and still assumes that it has one. Wait for that
+        // assumption to expire.
         tokio::time::sleep(QUORUM_LOSS_DELAY).await;
         let mut share = 0;
         while sell_doorbuster(offline, &offers).await == 1 {
@@ -203,7 +208,7 @@ fn an_offline_lane_redeems_no_more_than_its_share() {
             "it was granted {share} of {STORE_LIMIT}"
         );
         offline.scan(&offers.limited).await;
-        let words: Vec<String> = used_up(offline)
+        let words: Vec<String> = unavailable_promotions(offline)
             .await
             .iter()
             .map(ToString::to_string)
@@ -213,7 +218,8 @@ fn an_offline_lane_redeems_no_more_than_its_share() {
             ["The first 6: unavailable while this lane is offline"]
         );
         assert_eq!(times_applied(&pay(offline).await, "first"), 0);
-        // The lane enforces per-customer limits from what it knows, including its own unreplicated sales.
+        // An offline lane enforces per-customer limits using the sales that it knows about, including its own
+        // unreplicated sales.
         assert_eq!(sell_once(offline, &offers).await.1, 1);
         assert_eq!(sell_once(offline, &offers).await.1, 0);
         for index in 0..2 {
@@ -221,9 +227,9 @@ fn an_offline_lane_redeems_no_more_than_its_share() {
             store.lanes[index] = Lane::start(&dir).await;
         }
         store.wait_connected().await;
-        store.settle().await;
+        store.wait_replicated().await;
         sell_until_doorbuster_applies(&store.lanes[2], &offers).await;
-        store.settle().await;
+        store.wait_replicated().await;
         store.assert_verified();
     });
 }
@@ -232,7 +238,7 @@ fn an_offline_lane_redeems_no_more_than_its_share() {
 fn r1_r6_r9_stamps_gifts_and_printed_coupons_work_across_lanes() {
     runtime().block_on(async {
 let store = Store::start(2, false).await;
-let offers = LimitedItems::on_sale(&store).await;
+let offers = LimitedItems::import_offers(&store).await;
 let (gift, coffee) = (&offers.limited, &offers.once);
 let promotions = format!(
 r#"schema = 1
@@ -244,22 +250,22 @@ promotion = [
 let (first, second) = (&store.lanes[0], &store.lanes[1]);
 let report = first.client.import(Some("promotions"), promotions.clone().into_bytes(), &mut |_| ()).await.expect("the import succeeds");
 assert_eq!(report["warnings"][0], "line 3: card: the item 'typo' is not in the catalog");
-store.settle().await;
+store.wait_replicated().await;
 first.sign_in().await;
 second.sign_in().await;
 let (receipt, _) = sell_once(first, &offers).await;
 assert_eq!(times_applied(&receipt, "card"), 0);
-store.settle().await;
+store.wait_replicated().await;
 assert!(second.try_execute(scan(&format!("BACK:{}", receipt.id))).await.is_err());
 second.scan(&receipt.detail.coupons_printed[0].to_presented().to_string()).await;
 let (receipt, _) = sell_once(second, &offers).await;
 assert_eq!((times_applied(&receipt, "card"), times_applied(&receipt, "gift")), (1, 1));
-store.settle().await;
+store.wait_replicated().await;
 
 let [file, items, sales] = ["try.toml", "try.csv", "sales.csv"].map(|name| store.dir.path().join(name));
 std::fs::write(&file, promotions).expect("it is written");
-std::fs::write(&items, demo::sample::text_of("items")).expect("it is written");
-run(&["export", path_str(&store.lane_dir(1)), "--format=csv", "--out", path_str(&sales)]);
+std::fs::write(&items, demo::sample::file_text("items")).expect("it is written");
+run_lanemesh(&["export", path_str(&store.lane_dir(1)), "--format=csv", "--out", path_str(&sales)]);
 let (code, tried) = run_json(&["promotions", "try", path_str(&file), "--catalog", path_str(&items), "--baskets", path_str(&sales)]);
 assert_eq!((code, tried["baskets"].as_u64()), (0, Some(2)), "{tried}");
 assert_eq!(tried["promotions"][0]["times"], 1, "{tried}");

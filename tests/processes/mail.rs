@@ -32,7 +32,8 @@ fn serve(mut stream: &TcpStream, inbox: &Sender<String>) -> std::io::Result<()> 
 
 async fn is_queued(lane: &Lane, to: &str) -> bool {
     let read = |file| std::fs::read_to_string(lane.dir.join(file)).expect("the lane runs");
-    let address: api::ApiAddress = serde_json::from_str(&read(api::API_FILE)).expect("an address");
+    let address: api::ApiAddress =
+        serde_json::from_str(&read(api::API_ADDRESS_FILE)).expect("an address");
     let client = reqwest::Client::builder()
         .no_proxy()
         .build()
@@ -74,15 +75,15 @@ fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
         assert!(is_queued(lane, "nobody@example.com").await);
         assert!(is_queued(lane, "ada@example.com").await);
         let warns = |words: &'static str| move |status: &api::LaneStatus| status.warnings.iter().any(|warning| warning.contains(words));
-        lane.wait("both emails are queued", warns("waiting: 2")).await;
+        lane.wait_for_status("both emails are queued", warns("waiting: 2")).await;
         lane.crash_and_restart().await;
         online.store(true, Ordering::SeqCst);
         let message = arrived.recv_timeout(TIMEOUT).expect("the email");
         for part in ["To: ada@example.com", "1-000001", "text/plain", "text/html"] {
             assert!(message.contains(part), "{part}: {message}");
         }
-        lane.wait("the invalid address is reported", warns("no such user")).await;
-        lane.wait("only the invalid one is still queued", warns("waiting: 1")).await;
+        lane.wait_for_status("the invalid address is reported", warns("no such user")).await;
+        lane.wait_for_status("only the invalid one is still queued", warns("waiting: 1")).await;
         assert!(arrived.try_recv().is_err());
     });
 }

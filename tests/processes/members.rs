@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use crate::common::{Lane, Store, path_str, plain_items, run, run_json};
+use crate::common::{Lane, Store, path_str, plain_items, run_json, run_lanemesh};
 use api::Mode;
 use catalog::Role;
 use demo::sample;
@@ -15,7 +15,7 @@ use testkit::overrides;
 
 /// Returns the number and PIN of the sample store's manager.
 fn manager() -> (String, String) {
-    let people = sample::people();
+    let people = sample::employees();
     let person = people.iter().find(|person| person.role == Role::Manager);
     let person = person.expect("the sample store has a manager");
     (person.number.clone(), person.pin.clone())
@@ -28,8 +28,8 @@ async fn is_signed_in(lane: &Lane) -> bool {
 
 async fn sell_and_replicate(lane: &Lane, sales: usize) {
     if !is_signed_in(lane).await {
-        // A newly joined lane is guaranteed to know the employees once its own first entry is applied,
-        // because that entry comes after them in the log.
+        // Wait until the new lane's first entry is applied. The employee records come earlier in the log, so
+        // by then the lane knows the employees.
         lane.wait_replicated().await;
         lane.sign_in().await;
     }
@@ -39,7 +39,7 @@ async fn sell_and_replicate(lane: &Lane, sales: usize) {
     lane.wait_replicated().await;
 }
 
-/// Joins the store of `member` as a new lane in `dir`.
+/// Creates a new lane in `dir` and joins it to the store that `member` belongs to.
 async fn join(member: &Lane, dir: &Path, name: &str, options: &[&str]) {
     let invitation = member.client.invite().await.expect("a code");
     let mut arguments = vec!["join", path_str(dir), "--code", &invitation.code];
@@ -48,7 +48,7 @@ async fn join(member: &Lane, dir: &Path, name: &str, options: &[&str]) {
     for address in &invitation.addresses {
         arguments.extend(["--peer", address]);
     }
-    let joined = run(&arguments);
+    let joined = run_lanemesh(&arguments);
     assert!(joined.status.success(), "{joined:?}");
 }
 
@@ -104,14 +104,14 @@ async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
     );
     store.lanes.push(again);
     for lane in &store.lanes {
-        lane.wait("the new lane replaces the old one as a voter", |status| {
+        lane.wait_for_status("the new lane replaces the old one as a voter", |status| {
             let numbers: Vec<u32> = status.lanes.iter().map(|lane| lane.number).collect();
             numbers == [1, 2, 4] && status.lanes.iter().all(|lane| lane.voter && lane.reachable)
         })
         .await;
     }
     sell_and_replicate(&store.lanes[2], 2).await;
-    store.wait_complete().await;
+    store.wait_uploaded().await;
     store.assert_verified();
 }
 
@@ -121,7 +121,7 @@ async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
     for lane in &store.lanes {
         sell_and_replicate(lane, 2).await;
     }
-    store.wait_complete().await;
+    store.wait_uploaded().await;
     let mut last = store.lanes.pop().expect("three lanes");
     let (number, pin) = manager();
     let dir = last.dir.clone();
@@ -133,8 +133,8 @@ async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
     last.process.kill();
     let (code, refused) = recover("30");
     assert_eq!(code, 1, "{refused}");
-    let why = refused["error"].as_str().expect("words");
-    assert!(why.contains("the store is not lost"), "{why}");
+    let error = refused["error"].as_str().expect("words");
+    assert!(error.contains("the store is not lost"), "{error}");
 
     // Lose both other lanes. One is gone permanently, and the other makes an offline sale before it goes
     // down.
@@ -157,7 +157,7 @@ async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
         "{recovered}"
     );
     let last = Lane::start(&dir).await;
-    last.wait("the lane forms a quorum on its own", |status| {
+    last.wait_for_status("the lane forms a quorum on its own", |status| {
         status.is_leader && status.lanes.len() == 1 && status.mode == Mode::Connected
     })
     .await;
@@ -167,7 +167,7 @@ async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
     // One machine is repaired. It learns of the recovery, keeps selling, and joins again.
     let mut repaired = Lane::start(&repaired.dir).await;
     repaired
-        .wait("the lane learns of the new epoch", |status| {
+        .wait_for_status("the lane learns of the new epoch", |status| {
             has_warning(status, "recovered on another register")
         })
         .await;
@@ -175,17 +175,20 @@ async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
     repaired.stop();
     join(&last, &repaired.dir, "Lane 1 again", &["--again"]).await;
     let repaired = Lane::start(&repaired.dir).await;
-    last.wait("both lanes are connected", |status| {
+    last.wait_for_status("both lanes are connected", |status| {
         status.lanes.len() == 2 && status.lanes.iter().all(|lane| lane.reachable)
     })
     .await;
     sell_and_replicate(&repaired, 1).await;
-    last.wait("head office has everything", |status| {
+    last.wait_for_status("head office has everything", |status| {
         status.hq.lag_entries == 0
     })
     .await;
-    // Three lanes made two sales each. Then there was one sale before the loss, one in each epoch after it,
-    // and one after rejoining.
+    // Expected sales:
+    // - two on each of the three lanes
+    // - one made offline, before the majority was lost
+    // - one on each of the two remaining lanes, after the recovery
+    // - one after the repaired lane rejoined
     let expected = 3 * 2 + 1 + 1 + 1 + 1;
     for lane in [&last, &repaired] {
         let receipts = async || -> u64 {
@@ -199,7 +202,7 @@ async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
         }
         assert_eq!(receipts().await, expected);
     }
-    last.wait("head office has everything", |status| {
+    last.wait_for_status("head office has everything", |status| {
         status.hq.lag_entries == 0
     })
     .await;
@@ -207,7 +210,7 @@ async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
     assert_verified(&dirs, Some(store.hq_dir()));
 }
 
-/// Copies the files in a directory, without subdirectories.
+/// Copies the files in a directory. Subdirectories are not copied.
 fn copy_dir(from: &Path, to: &Path) {
     std::fs::create_dir(to).expect("the temporary folder can be written");
     for entry in std::fs::read_dir(from).expect("the folder is there") {
@@ -232,14 +235,17 @@ async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
     sell_and_replicate(&store.lanes[1], 1).await;
 
     let (code, refused) = run_json(&["lane", path_str(&copy)]);
-    let why = refused["error"].as_str().expect("words");
+    let error = refused["error"].as_str().expect("words");
     assert_eq!(code, 1, "{refused}");
-    assert!(why.contains("a copy of a lane's data directory"), "{why}");
+    assert!(
+        error.contains("a copy of a lane's data directory"),
+        "{error}"
+    );
 
-    // Force the copy to start, which is equivalent to cloning the whole disk.
+    // Force the copied lane to start with `--moved`. This has the same effect as cloning the whole disk.
     let mut clone_lane = Lane::start_with(&copy, &["--moved"]).await;
     clone_lane
-        .wait("the clone is stopped", |status| {
+        .wait_for_status("the clone is stopped", |status| {
             let words = "ran as this register with a copy of its disk";
             matches!(&status.mode, Mode::Stopped { reason } if reason.contains(words))
         })
@@ -258,13 +264,13 @@ async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
         sell_and_replicate(lane, 1).await;
     }
     clone_lane.stop();
-    store.wait_complete().await;
+    store.wait_uploaded().await;
     store.assert_verified();
 }
 
 /// Kills a voter that is not the leader, and returns its lane number.
 async fn kill_a_voter(store: &mut Store) -> u32 {
-    let status = store.lanes[store.leader().await].status().await;
+    let status = store.lanes[store.leader_index().await].status().await;
     let may_die = |lane: &&api::PeerStatus| lane.voter && !lane.leader && lane.reachable;
     let number = status.lanes.iter().find(may_die).expect("a voter").number;
     let dir = store.lane_dir(number as usize);
@@ -276,17 +282,17 @@ async fn kill_a_voter(store: &mut Store) -> u32 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_closing_leader_transfers_leadership() {
-    // Elections are disabled, so only a transfer can give the store a new leader.
+    // Elections are disabled, so only a leadership transfer can give the store a new leader.
     let mut store = Store::start_with_overrides(4, true, overrides::NO_ELECTIONS).await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
-    let leader = store.leader().await;
+    let leader = store.leader_index().await;
     let mut closed = store.lanes.remove(leader);
     let before = closed.status().await;
     closed.stop();
     for lane in &store.lanes {
-        lane.wait("a successor leads the next term", |status| {
+        lane.wait_for_status("a successor leads the next term", |status| {
             status.term == before.term + 1
                 && status.leader.is_some()
                 && status.leader != before.leader
@@ -296,11 +302,12 @@ async fn a_closing_leader_transfers_leadership() {
     }
     store.lanes.push(store.start_lane(&closed.dir).await);
     store.wait_connected().await;
-    store.wait_complete().await;
+    store.wait_uploaded().await;
     store.assert_verified();
 }
 
-/// How long a voter must be silent to count as dead. Release builds ignore the override.
+/// How long a voter must be silent to count as dead. The tests shorten this with an override, but release
+/// builds ignore it.
 const DEAD_AFTER: Duration = Duration::from_secs(if cfg!(debug_assertions) { 10 } else { 30 });
 
 /// Starts a store that replaces a silent voter after [`DEAD_AFTER`].
@@ -320,11 +327,11 @@ async fn a_dead_voter_is_replaced() {
         sell_and_replicate(lane, 1).await;
     }
 
-    // Three of the four lanes are voters. When one dies, the fourth lane replaces it, so the store also
-    // survives a second death.
+    // Three of the four lanes are voters. When a voter dies, the fourth lane replaces it, so the store can
+    // survive losing a second voter.
     let first = kill_a_voter(&mut store).await;
     store.lanes[0]
-        .wait("another lane replaces the dead voter", |status| {
+        .wait_for_status("another lane replaces the dead voter", |status| {
             let voters = || status.lanes.iter().filter(|lane| lane.voter);
             voters().count() == 3 && voters().all(|lane| lane.reachable && lane.number != first)
         })
@@ -338,12 +345,12 @@ async fn a_dead_voter_is_replaced() {
         store.lanes.push(Lane::start(&dir).await);
     }
     store.wait_connected().await;
-    store.wait_complete().await;
+    store.wait_uploaded().await;
     store.assert_verified();
 }
 
 async fn voters(store: &Store) -> BTreeSet<u32> {
-    let status = store.lanes[store.leader().await].status().await;
+    let status = store.lanes[store.leader_index().await].status().await;
     let voters = status.lanes.iter().filter(|lane| lane.voter);
     voters.map(|lane| lane.number).collect()
 }
@@ -355,8 +362,9 @@ async fn a_voter_that_closes_for_lunch_is_not_treated_as_dead() {
     let voting = voters(&store).await;
     assert_eq!(voting.len(), 5, "five of six lanes are voters: {voting:?}");
 
-    // Close one voter over lunch, while another lane is available to replace it.
-    let status = store.lanes[store.leader().await].status().await;
+    // Shut down one voter for a lunch break. It must stay a voter, even though another lane is available to
+    // replace it.
+    let status = store.lanes[store.leader_index().await].status().await;
     let may_close = |lane: &&api::PeerStatus| lane.voter && !lane.leader;
     let number = status.lanes.iter().find(may_close).expect("a voter").number;
     let dir = store.lane_dir(number as usize);
@@ -374,7 +382,7 @@ async fn a_voter_that_closes_for_lunch_is_not_treated_as_dead() {
     store.wait_connected().await;
     sell_and_replicate(&store.lanes[index], 1).await;
     assert_eq!(voters(&store).await, voting);
-    store.wait_complete().await;
+    store.wait_uploaded().await;
     store.assert_verified();
 }
 
@@ -396,21 +404,22 @@ async fn a_store_that_closes_for_the_night_keeps_its_voters() {
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
-    store.wait_complete().await;
+    store.wait_uploaded().await;
     store.assert_verified();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_membership_change_survives_a_leader_crash() {
-    // With the shipped defaults, the change starts late enough for this test to be watching for it.
+    // Use the production timeouts, so that the membership change starts late enough for this test to observe
+    // it.
     let mut store = Store::start_with_overrides(2, true, overrides::NONE).await;
-    let leader = store.leader().await;
+    let leader = store.leader_index().await;
     sell_and_replicate(&store.lanes[leader], 2).await;
-    // Adding the third lane increases the voters from one to three. Kill the leader as soon as that change
-    // has started.
-    store.join(3).await;
+    // Adding the third lane increases the number of voters from one to three. Kill the leader as soon as that
+    // change has started.
+    store.join_lane(3).await;
     store.lanes[leader]
-        .wait("more than one lane votes", |status| {
+        .wait_for_status("more than one lane votes", |status| {
             status.lanes.iter().filter(|lane| lane.voter).count() > 1
         })
         .await;
@@ -420,11 +429,12 @@ async fn a_membership_change_survives_a_leader_crash() {
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
-    store.wait_complete().await;
+    store.wait_uploaded().await;
     store.assert_verified();
 }
 
-/// Tries wrong PINs for a recovery until it is locked out, then waits for the lockout to end.
+/// Attempts a recovery with wrong PINs until further attempts are locked out, then waits for the lockout to
+/// end.
 fn assert_pin_guessing_is_throttled(dir: &std::path::Path, manager: &str) {
     let file = pin_file(dir, "0000");
     let guess = [

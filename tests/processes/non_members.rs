@@ -22,7 +22,7 @@ impl Random for FixedRandom {
     }
 }
 
-/// Starts a non-member with its own key that treats `lane` as a peer.
+/// Starts a non-member node that has its own key and treats `lane` as a peer.
 async fn non_member(lane: &PeerId, addresses: &[String]) -> Arc<Mesh> {
     let key = LaneKey::generate(&FixedRandom);
     let config = MeshConfig::new(ListenOn::loopback(0));
@@ -36,9 +36,9 @@ async fn non_member(lane: &PeerId, addresses: &[String]) -> Arc<Mesh> {
     mesh
 }
 
-async fn within<T>(what: &str, work: impl Future<Output = T>) -> T {
+async fn with_timeout<T>(description: &str, work: impl Future<Output = T>) -> T {
     let done = tokio::time::timeout(TIMEOUT, work).await;
-    done.unwrap_or_else(|_| panic!("waited too long for {what}"))
+    done.unwrap_or_else(|_| panic!("waited too long for {description}"))
 }
 
 /// Returns one request of each kind that members send each other.
@@ -55,11 +55,11 @@ fn member_requests() -> Vec<LaneRequest> {
     ]
 }
 
-async fn ask(stream: &mut FrameStream, id: u64, request: LaneRequest) -> LaneResponse {
+async fn send_request(stream: &mut FrameStream, id: u64, request: LaneRequest) -> LaneResponse {
     let frame = Frame::encode(&Frame::Request { id, request }).expect("a request");
     let sent = stream.sink.send(Bytes::from(frame)).await;
     sent.expect("the stream is open");
-    let frame = within("a response", stream.source.recv()).await;
+    let frame = with_timeout("a response", stream.source.recv()).await;
     let frame = frame.expect("the stream is open").expect("a response");
     match Frame::decode(&frame) {
         Ok(Frame::Response { id: of, response }) if of == id => response,
@@ -67,7 +67,7 @@ async fn ask(stream: &mut FrameStream, id: u64, request: LaneRequest) -> LaneRes
     }
 }
 
-/// Asserts that a client that does not speak the protocol receives at most a greeting.
+/// Sends garbage over TCP, and asserts that the lane responds with nothing more than a greeting.
 fn send_garbage_on_tcp(addresses: &[String]) {
     let tcp = addresses.iter().find_map(|address| {
         let mut parts = address.split('/').skip(2);
@@ -104,16 +104,16 @@ fn refuses_every_request_from_a_non_member() {
         let stranger = non_member(&peer, &addresses).await;
         for class in StreamClass::ALL {
             if class != StreamClass::Join {
-                let opened = within("a refusal", stranger.open(&peer, class)).await;
+                let opened = with_timeout("a refusal", stranger.open(&peer, class)).await;
                 assert!(opened.is_err(), "{class:?} was opened to a non-member");
             }
         }
         // While an invitation is open, a non-member may only request to join.
-        let opened = within("a stream", stranger.open(&peer, StreamClass::Join)).await;
+        let opened = with_timeout("a stream", stranger.open(&peer, StreamClass::Join)).await;
         let mut stream = opened.expect("an invitation is open");
         for (id, request) in (1..).zip(member_requests()) {
             let description = format!("{request:?}");
-            let answer = ask(&mut stream, id, request).await;
+            let answer = send_request(&mut stream, id, request).await;
             let LaneResponse::Refused { reason } = answer else {
                 panic!("{description}: {answer:?}");
             };
@@ -129,16 +129,16 @@ fn refuses_every_request_from_a_non_member() {
             lane_name: "Lane 9".to_owned(),
             supports: ledger::CLUSTER_VERSION,
         };
-        let answer = ask(&mut stream, 99, LaneRequest::Join(guess)).await;
+        let answer = send_request(&mut stream, 99, LaneRequest::Join(guess)).await;
         assert!(matches!(answer, LaneResponse::JoinRefused(_)), "{answer:?}");
         let garbage = Bytes::from_static(&[0xa7; 300]);
         stream.sink.send(garbage).await.expect("the stream is open");
-        let end = within("the end", stream.source.recv()).await;
+        let end = with_timeout("the end", stream.source.recv()).await;
         assert!(matches!(end, Ok(None) | Err(_)), "{end:?}");
         stranger.shutdown().await;
 
         lane.sell(&plain_items(1)[0]).await;
-        store.wait_complete().await;
+        store.wait_uploaded().await;
         assert_eq!(lane.status().await.lanes.len(), 1);
         store.assert_verified();
     });

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use api::{API_FILE, ApiAddress, TOKEN_FILE};
+use api::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 use boon::{Compiler, Schemas};
 use catalog::Role;
 use demo::sample;
@@ -27,7 +27,8 @@ impl ValidatingClient {
     async fn connect(lane: &Lane) -> ValidatingClient {
         let read =
             |file: &str| std::fs::read_to_string(lane.dir.join(file)).expect("the lane is running");
-        let address: ApiAddress = serde_json::from_str(&read(API_FILE)).expect("an address");
+        let address: ApiAddress =
+            serde_json::from_str(&read(API_ADDRESS_FILE)).expect("an address");
         let http = Client::builder().no_proxy().build().expect("a client");
         let description = http.get(format!("{}/v1/openapi.json", address.url));
         let description = description.send().await.expect("a response");
@@ -87,8 +88,8 @@ impl ValidatingClient {
         }
     }
 
-    /// Sends a request, validates it and its response, and returns the last object in the response. A string
-    /// body is sent as a raw file.
+    /// Sends a request and validates both the request and the response. Returns the last object in the
+    /// response. If `body` is a string, it is sent as a raw file.
     async fn send(&mut self, method: Method, path: &str, body: Value) -> (StatusCode, Value) {
         let name = method.as_str().to_lowercase();
         let known = self.known_path(&name, path);
@@ -149,12 +150,12 @@ impl ValidatingClient {
         value
     }
 
-    async fn refused(&mut self, path: &str, body: Value) {
+    async fn assert_refused(&mut self, path: &str, body: Value) {
         let (status, value) = self.send(Method::POST, path, body).await;
         assert!(!status.is_success(), "{path}: {value}");
     }
 
-    /// Executes a command and returns its last event with this name.
+    /// Executes a command and returns the last resulting event that has this name.
     async fn event(&mut self, command: Value, name: &str) -> Value {
         let done = self
             .post("/v1/commands", json!({ "command": command }))
@@ -167,7 +168,7 @@ impl ValidatingClient {
 
 /// Returns the number and PIN of a sample employee with this role.
 fn person(role: Role) -> (String, String) {
-    let mut people = sample::people().into_iter();
+    let mut people = sample::employees().into_iter();
     let person = people.find(|person| person.role == role);
     let person = person.expect("the sample store has an employee with each role");
     (person.number, person.pin)
@@ -190,13 +191,13 @@ fn the_api_matches_its_openapi_description() {
         let cheaper = json!({
             "type": "override-price", "line": 1, "unit_price": "0.50", "reason": "the shelf label says so",
         });
-        api.refused("/v1/commands", json!({ "command": cheaper })).await;
+        api.assert_refused("/v1/commands", json!({ "command": cheaper })).await;
         let approval = api.post("/v1/approvals", json!({ "command": cheaper })).await;
         api.get("/v1/approvals").await;
         let approve = format!("/v1/approvals/{}", approval["id"].as_str().expect("an id"));
         let by_manager = json!({ "employee": manager, "pin": managers_pin });
         api.post(&approve, by_manager.clone()).await;
-        api.refused(&approve, by_manager).await;
+        api.assert_refused(&approve, by_manager).await;
         api.event(json!({ "type": "set-customer", "customer": customer }), "customer-set").await;
         api.get("/v1/why").await;
         api.get("/v1/view").await;
@@ -213,7 +214,7 @@ fn the_api_matches_its_openapi_description() {
         api.event(json!({ "type": "scan", "code": item }), "line-added").await;
         let quote = json!({ "type": "save-document", "kind": "quote", "until": "2099-12-24" });
         let saved = api.event(quote, "suspended").await;
-        let slip = saved["ticket"].as_str().expect("a ticket");
+        let ticket = saved["ticket"].as_str().expect("a ticket");
         for path in [
             "/v1/view",
             "/v1/status",
@@ -231,7 +232,7 @@ fn the_api_matches_its_openapi_description() {
             "/v1/tickets",
             "/v1/open-sales",
             "/v1/reservations",
-            &format!("/v1/tickets/{slip}"),
+            &format!("/v1/tickets/{ticket}"),
             "/v1/printer",
             "/v1/stock",
             &format!("/v1/stock/{item}"),
@@ -243,23 +244,23 @@ fn the_api_matches_its_openapi_description() {
         let (status, _) = api.send(Method::GET, "/v1/gift-cards/G-1", Value::Null).await;
         assert_eq!(status, StatusCode::NOT_FOUND);
 
-        api.refused("/v1/printer/jobs", json!({ "receipt": receipt })).await;
-        api.refused("/v1/emails", json!({ "receipt": receipt })).await;
-        api.refused("/v1/printer/jobs/1/cancel", Value::Null).await;
-        api.refused("/v1/printer/jobs/redirect", json!({})).await;
+        api.assert_refused("/v1/printer/jobs", json!({ "receipt": receipt })).await;
+        api.assert_refused("/v1/emails", json!({ "receipt": receipt })).await;
+        api.assert_refused("/v1/printer/jobs/1/cancel", Value::Null).await;
+        api.assert_refused("/v1/printer/jobs/redirect", json!({})).await;
         let pins = json!({ "pin": cashiers_pin, "new_pin": "73919" });
         api.post(&format!("/v1/employees/{cashier}/pin"), pins).await;
         let by_manager = json!({ "manager": manager, "pin": managers_pin });
         api.get("/v1/author").await;
         let decided = json!({ "manager": manager, "pin": managers_pin, "decision": "In order" });
-        api.refused("/v1/exceptions/99/settle", decided).await;
+        api.assert_refused("/v1/exceptions/99/settle", decided).await;
         api.post(&format!("/v1/employees/{cashier}/badge"), by_manager.clone()).await;
-        api.refused("/v1/tokens/without-scopes", by_manager.clone()).await;
+        api.assert_refused("/v1/tokens/without-scopes", by_manager.clone()).await;
         api.post(&format!("/v1/employees/{cashier}/leave"), by_manager.clone()).await;
         api.post("/v1/invitations", Value::Null).await;
         let own = lane.client.view().await.expect("the lane answers").lane;
-        api.refused(&format!("/v1/lanes/{own}/retire"), by_manager).await;
-        let items = Value::from(sample::text_of("items"));
+        api.assert_refused(&format!("/v1/lanes/{own}/retire"), by_manager).await;
+        let items = Value::from(sample::file_text("items"));
         let report = api.post("/v1/import?kind=items", items).await;
         assert_eq!(report["report"]["problem_count"], 0, "{report}");
 

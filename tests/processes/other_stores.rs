@@ -1,5 +1,5 @@
-//! Tests two stores under one head office. Items sold in one can be returned in the other, and nothing is
-//! refunded twice.
+//! Tests two stores that share a head office. Items sold in one store can be returned in the other, and
+//! nothing is refunded twice.
 
 use std::time::{Duration, Instant};
 
@@ -51,17 +51,18 @@ async fn sold(lane: &Lane, item: &str, pieces: u32) -> Receipt {
 
 async fn wait_uploaded(lane: &Lane) {
     lane.wait_replicated().await;
-    let what = "head office has all entries";
-    lane.wait(what, |status| status.hq.lag_entries == 0).await;
+    let description = "head office has all entries";
+    lane.wait_for_status(description, |status| status.hq.lag_entries == 0)
+        .await;
 }
 
-/// Waits until `returned_milli` of a receipt's first line has been returned, and returns the remaining
-/// quantity.
+/// Waits until the returned quantity on a receipt's first line equals `returned_milli`. Returns the quantity
+/// that is still returnable.
 async fn remaining_after_return(lane: &Lane, receipt: &str, returned_milli: i64) -> Value {
     let started = Instant::now();
     loop {
         let path = format!("/v1/receipts/{receipt}");
-        let response = lane.client.json(&path).await.expect("a receipt");
+        let response = lane.client.get_json(&path).await.expect("a receipt");
         if response["returns"][0]["returned_milli"] == returned_milli {
             return response["returns"][0]["returnable_milli"].clone();
         }
@@ -70,7 +71,7 @@ async fn remaining_after_return(lane: &Lane, receipt: &str, returned_milli: i64)
     }
 }
 
-async fn refused(lane: &Lane, command: Command) -> Refusal {
+async fn expect_refusal(lane: &Lane, command: Command) -> Refusal {
     match lane.try_execute(command).await {
         Err(LaneProblem::Refused { refusal, .. }) => refusal,
         other => panic!("{other:?}"),
@@ -85,7 +86,7 @@ fn is_returned(refusal: &Refusal) -> bool {
 fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() {
     runtime().block_on(async {
         let mut home = Store::start(1, true).await;
-        let branch = home.branch().await;
+        let branch = home.start_branch().await;
         let (seller, refunder) = (&home.lanes[0], &branch.lanes[0]);
         for lane in [seller, refunder] {
             lane.sign_in().await;
@@ -95,8 +96,8 @@ fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() {
         // The other store has a receipt with the same number.
         assert_eq!(sold(refunder, item, 1).await.id, three.id);
 
-        let code = three.code();
-        let scanned = refused(refunder, scan(&three.barcode())).await;
+        let code = three.full_code();
+        let scanned = expect_refusal(refunder, scan(&three.barcode())).await;
         assert!(matches!(scanned, Refusal::ReceiptScanned { receipt } if receipt == code));
         assert_eq!(remaining_after_return(refunder, &code, 0).await, 3000);
         refunder.execute(return_units(&code, 1)).await;
@@ -105,23 +106,23 @@ fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() {
 
         assert_eq!(remaining_after_return(seller, &three.id, 1000).await, 2000);
         assert!(is_returned(
-            &refused(seller, return_units(&three.id, 3)).await
+            &expect_refusal(seller, return_units(&three.id, 3)).await
         ));
         seller.execute(return_units(&three.id, 2)).await;
         let rest = receipt(seller.execute(CASH).await).totals.total;
         assert_eq!(-(first + rest), three.totals.total);
         wait_uploaded(seller).await;
         assert!(is_returned(
-            &refused(refunder, return_units(&code, 1)).await
+            &expect_refusal(refunder, return_units(&code, 1)).await
         ));
 
-        // Without head office, a store cannot know what was returned elsewhere. It still accepts returns of
-        // its own sales.
+        // Without head office, a store cannot know what was returned elsewhere. It still accepts returns for
+        // items that it sold itself.
         let last = sold(seller, item, 1).await;
         let (mut office, _) = home.hq.take().expect("there is a head office");
         office.kill();
-        let without_hq = refused(refunder, return_units(&last.code(), 1)).await;
-        let receipt = last.code();
+        let without_hq = expect_refusal(refunder, return_units(&last.full_code(), 1)).await;
+        let receipt = last.full_code();
         assert_eq!(without_hq, Refusal::HeadOfficeUnreachable { receipt });
         seller.execute(return_units(&last.id, 1)).await;
         seller.execute(CASH).await;
@@ -132,22 +133,24 @@ fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() {
 fn concurrent_returns_in_two_stores_are_refunded_only_once() {
     runtime().block_on(async {
         let home = Store::start(1, true).await;
-        let mut branch = home.branch().await;
+        let mut branch = home.start_branch().await;
         let seller = &home.lanes[0];
         for lane in [seller, &branch.lanes[0]] {
             lane.sign_in().await;
         }
         let one = sold(seller, &plain_items(1).remove(0), 1).await;
-        branch.lanes[0].execute(return_units(&one.code(), 1)).await;
+        branch.lanes[0]
+            .execute(return_units(&one.full_code(), 1))
+            .await;
         seller.execute(return_units(&one.id, 1)).await;
-        // A response from head office that arrives after the return command has stopped waiting is available
-        // by the time of the refund.
+        // The return command may stop waiting before head office responds. Wait here so that the response has
+        // arrived by the time the refund is paid.
         tokio::time::sleep(HQ_RESPONSE_TIME).await;
-        assert!(is_returned(&refused(seller, CASH).await));
+        assert!(is_returned(&expect_refusal(seller, CASH).await));
 
         // The items stay reserved for the return, even if its lane crashes before paying the refund.
         branch.lanes[0].crash_and_restart().await;
-        assert!(is_returned(&refused(seller, CASH).await));
+        assert!(is_returned(&expect_refusal(seller, CASH).await));
         let refunder = &branch.lanes[0];
         let reason = "the customer keeps it".to_owned();
         refunder
@@ -191,7 +194,7 @@ async fn execute_with_retry(lane: &Lane, commands: &str) -> CommandOutput {
 fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
     runtime().block_on(async {
         let mut store = Store::start(1, true).await;
-        let other = store.branch().await;
+        let other = store.start_branch().await;
         let (home, branch) = (&store.lanes[0], &other.lanes[0]);
         let files = [
             (
@@ -207,7 +210,7 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
         }
         for lane in [home, branch] {
             lane.sign_in().await;
-            lane.wait("the lane has the customer", |status| {
+            lane.wait_for_status("the lane has the customer", |status| {
                 status.hq.published == 2
             })
             .await;
@@ -215,7 +218,8 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
         let sales =
             "sell 20160 no GC-1 / cash / scan kettle x 30 / customer 900 / coupon LANTERN:7 / cash";
         execute(home, sales).await.expect("the sales complete");
-        // A customer number that each store assigned independently does not identify the same customer.
+        // Customer numbers that a store assigns itself are local to that store. The same number in another
+        // store refers to a different customer.
         execute(home, "scan kettle x 20 / customer 500002 / cash")
             .await
             .expect("the sale completes");
@@ -252,8 +256,8 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
             .expect("the sale is voided");
         wait_uploaded(branch).await;
 
-        // The remaining balance moves back to the first store, where it can be spent without head office. It
-        // cannot be spent anywhere else.
+        // The gift card's remaining balance moves back to the first store. That store can then accept the
+        // card without head office, but no other store can.
         execute(home, "scan kettle x 4")
             .await
             .expect("the scan succeeds");
@@ -290,7 +294,7 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
 fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() {
     runtime().block_on(async {
         let mut store = Store::start(1, true).await;
-        let other = store.branch().await;
+        let other = store.start_branch().await;
         let lane = &other.lanes[0];
         lane.sign_in().await;
         let import = async |kind, text: &str| {
@@ -311,10 +315,14 @@ fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() {
             .await
             .expect("the coupon is accepted");
         lane.wait_replicated().await;
-        let rights = lane.client.json("/v1/reservations").await.expect("rights");
+        let reservations = lane
+            .client
+            .get_json("/v1/reservations")
+            .await
+            .expect("rights");
         assert!(
-            rights["kinds"]["coupon"]["risked_minor"].as_i64() > Some(0),
-            "{rights}"
+            reservations["kinds"]["coupon"]["risked_minor"].as_i64() > Some(0),
+            "{reservations}"
         );
 
         import("settings", "[offline]\ncoupons_need_head_office = true\n").await;
@@ -332,14 +340,14 @@ fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() {
 fn points_are_reversed_when_another_store_refunds_the_items() {
     runtime().block_on(async {
         let store = Store::start(1, true).await;
-        let other = store.branch().await;
+        let other = store.start_branch().await;
         let (home, branch) = (&store.lanes[0], &other.lanes[0]);
         let file = store.dir.path().join("customers.csv");
         std::fs::write(&file, "customer_id,name\n900,Grace\n").expect("a file");
         assert_eq!(run_hq_command(&store, &["publish", path_str(&file)]).0, 0);
         for lane in [home, branch] {
             lane.sign_in().await;
-            lane.wait("the lane has the customer", |status| {
+            lane.wait_for_status("the lane has the customer", |status| {
                 status.hq.published == 1
             })
             .await;
@@ -348,14 +356,14 @@ fn points_are_reversed_when_another_store_refunds_the_items() {
         let sold = receipt(execute(home, &sale).await.expect("the sale completes"));
         assert!(sold.totals.points_total() > 0);
         wait_uploaded(home).await;
-        execute_with_retry(branch, &format!("return {} 1", sold.code())).await;
+        execute_with_retry(branch, &format!("return {} 1", sold.full_code())).await;
         branch.execute(CASH).await;
         let started = Instant::now();
         for lane in [home, branch] {
             loop {
                 let response = lane
                     .client
-                    .json("/v1/customers/900")
+                    .get_json("/v1/customers/900")
                     .await
                     .expect("the customer");
                 if response["points"] == 0 {

@@ -7,29 +7,28 @@ use model::{CartCommand, Command, DrawerCommand, SessionCommand};
 use serde_json::Value;
 
 use crate::common::{
-    Lane, Store, TIMEOUT, as_manager, path_str, plain_items, run, run_json, runtime,
+    Lane, Store, TIMEOUT, path_str, plain_items, run_json, run_lanemesh, runtime, with_manager_auth,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Restarts a store's only lane with this printer.
-async fn with_printer(store: &mut Store, printer: &str) {
+async fn attach_printer(store: &mut Store, printer: &str) {
     let lane = &mut store.lanes[0];
     lane.stop();
     *lane = Lane::start_with(&lane.dir.clone(), &["--printer", printer]).await;
     lane.sign_in().await;
 }
 
-/// Waits until `condition` holds.
-async fn wait_until(what: &str, condition: impl Fn() -> bool) {
+async fn wait_until(description: &str, condition: impl Fn() -> bool) {
     let started = Instant::now();
     while !condition() {
-        assert!(started.elapsed() < TIMEOUT, "{what}");
+        assert!(started.elapsed() < TIMEOUT, "{description}");
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// Returns the number of the last receipt.
+/// Restarts a store's only lane with this printer attached.
 async fn last_receipt(lane: &Lane) -> String {
     let view = lane.client.view().await.expect("a view");
     view.register
@@ -58,11 +57,11 @@ fn a_receipt_prints_once_and_the_drawer_opens() {
         store.lanes[0]
             .execute(Command::Session(SessionCommand::SignOut))
             .await;
-        with_printer(&mut store, &simulator.address().to_string()).await;
+        attach_printer(&mut store, &simulator.address().to_string()).await;
         let lane = &store.lanes[0];
         lane.sell(&item).await;
         wait_until("a receipt", || simulator.printouts().len() == 1).await;
-        wait_until("the drawer", || simulator.drawer_pulses() == 1).await;
+        wait_until("the drawer", || simulator.drawer_pulse_count() == 1).await;
         let id = last_receipt(lane).await;
         let printouts = simulator.printouts();
         assert!(
@@ -79,9 +78,9 @@ fn a_receipt_prints_once_and_the_drawer_opens() {
             reason: "change for a customer".to_owned(),
         });
         lane.execute(no_sale).await;
-        wait_until("the drawer", || simulator.drawer_pulses() == 2).await;
+        wait_until("the drawer", || simulator.drawer_pulse_count() == 2).await;
 
-        let printed = run(&["printer", path_str(&lane.dir), "--receipt", &id]);
+        let printed = run_lanemesh(&["printer", path_str(&lane.dir), "--receipt", &id]);
         assert!(printed.status.success(), "{printed:?}");
         wait_until("a reprint", || simulator.printouts().len() == 3).await;
         assert!(simulator.printouts()[2].contains("REPRINT"));
@@ -96,25 +95,25 @@ fn queued_receipts_survive_a_crash() {
         let simulator = PrinterSimulator::start(0).expect("a free port");
         let mut store = Store::start(1, false).await;
         let at = simulator.address().to_string();
-        with_printer(&mut store, &at).await;
+        attach_printer(&mut store, &at).await;
         simulator.set_rows_left(Some(0));
         let item = plain_items(1).remove(0);
         for _ in 0..3 {
             store.lanes[0].sell(&item).await;
         }
         let lane = &mut store.lanes[0];
-        lane.wait("the lane reports why nothing prints", |status| {
+        lane.wait_for_status("the lane reports why nothing prints", |status| {
             status.printer.as_ref().is_some_and(|printer| {
-                let why = printer.error.as_deref().unwrap_or_default();
-                printer.waiting == 3 && why.contains("out of paper")
+                let error_text = printer.error.as_deref().unwrap_or_default();
+                printer.waiting == 3 && error_text.contains("out of paper")
             })
         })
         .await;
         // The drawer still opens.
-        wait_until("the drawer", || simulator.drawer_pulses() > 0).await;
+        wait_until("the drawer", || simulator.drawer_pulse_count() > 0).await;
 
         lane.process.kill();
-        let pulses = simulator.drawer_pulses();
+        let pulses = simulator.drawer_pulse_count();
         *lane = Lane::start_with(&lane.dir.clone(), &["--printer", &at]).await;
         assert_eq!(queued_jobs(lane).await, 3);
         let (code, output) = run_json(&["printer", path_str(&lane.dir), "--cancel", "2"]);
@@ -126,7 +125,7 @@ fn queued_receipts_survive_a_crash() {
 
         simulator.set_rows_left(None);
         wait_until("two receipts", || simulator.printouts().len() == 2).await;
-        lane.wait("the queue is empty", |status| {
+        lane.wait_for_status("the queue is empty", |status| {
             status
                 .printer
                 .as_ref()
@@ -135,7 +134,7 @@ fn queued_receipts_survive_a_crash() {
         .await;
         assert!(!simulator.printouts().concat().contains("REPRINT"));
         assert_eq!(
-            simulator.drawer_pulses(),
+            simulator.drawer_pulse_count(),
             pulses,
             "the drawer does not open for earlier sales"
         );
@@ -148,8 +147,8 @@ fn queued_receipts_survive_a_crash() {
 fn a_lane_can_print_into_a_file_and_only_on_request() {
     runtime().block_on(async {
         let mut store = Store::start(1, false).await;
-        let printouts = store.dir.path().join("papers.txt");
-        with_printer(&mut store, path_str(&printouts)).await;
+        let printouts = store.dir.path().join("printouts.txt");
+        attach_printer(&mut store, path_str(&printouts)).await;
         let lane = &store.lanes[0];
         let item = plain_items(1).remove(0);
         lane.sell(&item).await;
@@ -166,7 +165,7 @@ fn a_lane_can_print_into_a_file_and_only_on_request() {
         let before = written();
         lane.sell(&item).await;
         let id = last_receipt(lane).await;
-        let requested = run(&["printer", path_str(&lane.dir), "--receipt", &id]);
+        let requested = run_lanemesh(&["printer", path_str(&lane.dir), "--receipt", &id]);
         assert!(requested.status.success(), "{requested:?}");
         wait_until("the requested receipt", || written() != before).await;
         let fresh = written().split_off(before.len());
@@ -182,22 +181,22 @@ fn receipts_have_the_logo_and_related_documents_can_be_printed() {
     runtime().block_on(async {
         let simulator = PrinterSimulator::start(0).expect("a free port");
         let mut store = Store::start(1, false).await;
-        with_printer(&mut store, &simulator.address().to_string()).await;
+        attach_printer(&mut store, &simulator.address().to_string()).await;
         let lane = &store.lanes[0];
         let dir = store.dir.path();
         let settings = dir.join("settings.toml");
         let output = "store_name = \"Logo store\"\nreceipt_logo = \"logo.png\"\n\
                     receipt_qr = \"https://example.com/{receipt}\"\n";
         std::fs::write(&settings, output).expect("a file");
-        let import = as_manager(&["import", path_str(&lane.dir), path_str(&settings)]);
-        let missing = run(&import);
+        let import = with_manager_auth(&["import", path_str(&lane.dir), path_str(&settings)]);
+        let missing = run_lanemesh(&import);
         let error = String::from_utf8_lossy(&missing.stderr).into_owned();
         assert!(
             !missing.status.success() && error.contains("logo.png"),
             "{error}"
         );
         std::fs::write(dir.join("logo.png"), LOGO).expect("a file");
-        let imported = run(&import);
+        let imported = run_lanemesh(&import);
         assert!(imported.status.success(), "{imported:?}");
         lane.wait_for_view("the new name", |view| view.store_name == "Logo store")
             .await;
@@ -207,19 +206,20 @@ fn receipts_have_the_logo_and_related_documents_can_be_printed() {
         let id = last_receipt(lane).await;
         wait_until("a receipt", || simulator.printouts().len() == 1).await;
         let printout = simulator.printouts().remove(0);
-        // Expect the logo, and a QR code of 29 modules of 6 dots each, printed in bands of 64 rows.
+        // Expect the logo and a QR code. The QR code is 29 modules wide at 6 dots per module, and is printed
+        // in bands of 64 rows.
         assert!(printout.starts_with("[16 by 16 dots]\n"), "{printout}");
         assert_eq!(printout.matches("[176 by ").count(), 3, "{printout}");
         let page = lane
             .client
-            .text(&format!("/v1/receipts/{id}?format=html"))
+            .get_text(&format!("/v1/receipts/{id}?format=html"))
             .await
             .expect("a page");
         assert!(page.contains("data:image/png;base64,"), "{page}");
         let link = "<a href=\"https://example.com/1R1";
         assert!(page.contains(link), "{page}");
 
-        let gift = run(&["printer", path_str(&lane.dir), "--gift-receipt", &id]);
+        let gift = run_lanemesh(&["printer", path_str(&lane.dir), "--gift-receipt", &id]);
         assert!(gift.status.success(), "{gift:?}");
         wait_until("a gift receipt", || simulator.printouts().len() == 2).await;
         let printout = simulator.printouts().remove(1);
@@ -234,28 +234,27 @@ fn receipts_have_the_logo_and_related_documents_can_be_printed() {
         );
         let gift = lane
             .client
-            .text(&format!("/v1/receipts/{id}?attachment=gift-receipt"))
+            .get_text(&format!("/v1/receipts/{id}?attachment=gift-receipt"))
             .await
             .expect("a text");
         assert!(gift.contains("GIFT RECEIPT"), "{gift}");
     });
 }
 
-/// Restarts a lane with a printer.
 async fn restart_with_printer(lane: &mut Lane, printer: &PrinterSimulator) {
     lane.stop();
     let at = printer.address().to_string();
     *lane = Lane::start_with(&lane.dir.clone(), &["--printer", &at]).await;
 }
 
-/// Retries a command until its result satisfies `is_wanted`. For a moment after starting, a lane does not
-/// know which incarnation of a peer is active.
+/// Retries a command until its result satisfies `is_wanted`. This is needed because a lane that has just
+/// started takes a moment to identify the running process of each peer.
 async fn run_until(arguments: &[&str], is_wanted: impl Fn(i32, &str) -> bool) -> (i32, Value) {
     let started = Instant::now();
     loop {
         let (code, output) = run_json(arguments);
-        let why = output["error"].as_str().unwrap_or_default();
-        if is_wanted(code, why) || started.elapsed() > TIMEOUT {
+        let error_text = output["error"].as_str().unwrap_or_default();
+        if is_wanted(code, error_text) || started.elapsed() > TIMEOUT {
             return (code, output);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -280,13 +279,14 @@ fn queued_jobs_can_be_redirected_to_another_lane() {
             let printer = status.printer.as_ref();
             printer.is_some_and(|printer| printer.waiting == 2 && printer.error.is_some())
         };
-        lane.wait("both jobs are queued", stuck).await;
+        lane.wait_for_status("both jobs are queued", stuck).await;
         let dir = lane.dir.clone();
         let redirect = ["printer", path_str(&dir), "--redirect"];
-        let has_none = |code, why: &str| code == 1 && why.contains("it has no printer");
+        let has_none =
+            |code, error_text: &str| code == 1 && error_text.contains("it has no printer");
         let (code, output) = run_until(&redirect, has_none).await;
-        let why = output["error"].as_str().unwrap_or_default();
-        assert!(has_none(code, why), "{output}");
+        let error_text = output["error"].as_str().unwrap_or_default();
+        assert!(has_none(code, error_text), "{output}");
         assert_eq!(queued_jobs(lane).await, 2);
 
         restart_with_printer(&mut store.lanes[1], &second).await;
@@ -311,9 +311,9 @@ fn queued_jobs_can_be_redirected_to_another_lane() {
         wait_until("the third receipt", || first.printouts().len() == 1).await;
         assert!(first.printouts()[0].contains("|1R3"));
         let (code, output) = run_json(&redirect);
-        let why = output["error"].as_str().unwrap_or_default();
+        let error_text = output["error"].as_str().unwrap_or_default();
         assert!(
-            code == 1 && why.contains("No print jobs are waiting"),
+            code == 1 && error_text.contains("No print jobs are waiting"),
             "{output}"
         );
     });

@@ -13,7 +13,7 @@ pub fn run_hq_command(store: &Store, arguments: &[&str]) -> (i32, Value) {
     run_json(&[&["hq"], arguments, &connection].concat())
 }
 
-/// Publishes one item's price to every store, or to one.
+/// Publishes an item's price to every store, or just to the store given in `only`.
 fn publish(store: &Store, price: &str, only: Option<&str>) -> (i32, Value) {
     let file = store.dir.path().join("new-prices.csv");
     let rows = format!("item_id,description,department,price\nnew-jam,New jam,Pantry,{price}\n");
@@ -23,14 +23,14 @@ fn publish(store: &Store, price: &str, only: Option<&str>) -> (i32, Value) {
     run_hq_command(store, &arguments)
 }
 
-/// Waits until a lane has applied a publication, and returns the item's price there in cents.
+/// Waits until a lane has applied a publication, and returns that lane's price for the test item, in cents.
 async fn price_after(lane: &Lane, number: u64) -> i64 {
-    let what = "the publication is in effect";
-    lane.wait(what, |status| status.hq.published == number)
+    let description = "the publication is in effect";
+    lane.wait_for_status(description, |status| status.hq.published == number)
         .await;
     let item = lane
         .client
-        .json("/v1/items/new-jam")
+        .get_json("/v1/items/new-jam")
         .await
         .expect("the item exists");
     item["price"]["minor"].as_i64().expect("a price")
@@ -84,7 +84,7 @@ fn publications_take_effect_at_every_lane() {
             3,
             "{listed}"
         );
-        store.wait_complete().await;
+        store.wait_uploaded().await;
         store.assert_verified();
     });
 }

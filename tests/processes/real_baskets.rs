@@ -1,20 +1,21 @@
-//! Robots ring up a tenth of a year's baskets on three lanes while first the leader and then another lane are
-//! killed. The lanes, head office and an independently computed total must agree to the cent.
+//! Robots ring up one tenth of a year's baskets on three lanes. Along the way, the test kills the leader and
+//! then another lane. The totals on the lanes and at head office must match an independently computed total
+//! to the cent.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use api::LaneStatus;
-use api::{API_FILE, ApiAddress};
+use api::{API_ADDRESS_FILE, ApiAddress};
 use lane_http::LaneClient;
 use serde_json::Value;
 
-use crate::common::{TIMEOUT, lanemesh, path_str, run_json};
+use crate::common::{TIMEOUT, lanemesh_command, path_str, run_json};
 
-/// Use every tenth basket.
-const SAMPLE_EVERY: usize = 10;
-const LANES: usize = 3;
+/// The sampling interval: every tenth basket is used.
+const SAMPLE_INTERVAL: usize = 10;
+const LANE_COUNT: usize = 3;
 /// The timeout for ringing up all baskets.
 const SELLING_TIMEOUT: Duration = Duration::from_secs(600);
 
@@ -36,7 +37,7 @@ fn write_sampled_baskets(dir: &Path) -> Option<(PathBuf, PathBuf)> {
         if id != basket.0 {
             basket = (id, basket.1 + 1);
         }
-        if basket.1.is_multiple_of(SAMPLE_EVERY) {
+        if basket.1.is_multiple_of(SAMPLE_INTERVAL) {
             tenth.push_str(line);
             tenth.push('\n');
         }
@@ -46,7 +47,8 @@ fn write_sampled_baskets(dir: &Path) -> Option<(PathBuf, PathBuf)> {
     Some((data.join("catalog.csv.gz"), file))
 }
 
-/// Generates a file in the same format from the sample store, for machines without the data set.
+/// Generates a baskets file from the sample store's items, in the same format as the real data set. Used on
+/// machines that do not have the data set.
 fn generate_baskets(dir: &Path) -> PathBuf {
     let mut file = String::from(
         "basket_id,household_id,store_id,transaction_timestamp,product_id,quantity,sales_value,\
@@ -57,7 +59,7 @@ fn generate_baskets(dir: &Path) -> PathBuf {
         for line in 0..(basket % 9 + 1) {
             let item = &items[(basket * 7 + line * 13) % items.len()];
             let quantity = (basket + line) % 3 + 1;
-            // As in real baskets, some amounts are not divisible by their quantity.
+            // As in real baskets, some line totals are not divisible by the line's quantity.
             let cents = 99 + basket * 3 + line * 101;
             file.push_str(&format!(
                 "{basket},1,1,2026-01-01 10:00:00,{item},{quantity},{}.{:02},0.10,0.0,0.0\n",
@@ -84,7 +86,7 @@ fn independent_total(baskets: &Path) -> i64 {
 
 async fn statuses(dir: &Path) -> Vec<Option<LaneStatus>> {
     let mut all = Vec::new();
-    for n in 1..=LANES {
+    for n in 1..=LANE_COUNT {
         let client = LaneClient::from_dir(&dir.join(format!("lane-{n}")));
         all.push(match client {
             Ok(client) => client.status().await.ok(),
@@ -94,15 +96,17 @@ async fn statuses(dir: &Path) -> Vec<Option<LaneStatus>> {
     all
 }
 
-/// Waits until a lane matches `fits`, and kills it.
+/// Waits until some lane's status satisfies `fits`, and kills that lane.
 async fn kill_a_lane(dir: &Path, fits: impl Fn(&LaneStatus) -> bool) {
     let started = Instant::now();
     loop {
         let all = statuses(dir).await;
         let busy = all.iter().flatten().map(|s| s.receipts).sum::<u64>() > 20;
         let found = all.iter().position(|s| s.as_ref().is_some_and(&fits));
-        if let Some(index) = found.filter(|_| busy && all.iter().flatten().count() == LANES) {
-            let file = dir.join(format!("lane-{}", index + 1)).join(API_FILE);
+        if let Some(index) = found.filter(|_| busy && all.iter().flatten().count() == LANE_COUNT) {
+            let file = dir
+                .join(format!("lane-{}", index + 1))
+                .join(API_ADDRESS_FILE);
             let address = std::fs::read(file).expect("a running lane has an address");
             let address: ApiAddress = serde_json::from_slice(&address).expect("JSON");
             let mut kill = Command::new("kill");
@@ -129,7 +133,7 @@ fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
     };
     let expected = independent_total(&baskets);
 
-    let mut demo = lanemesh();
+    let mut demo = lanemesh_command();
     demo.args(["demo", "--fresh", "--headless", "--robots", "3", "--json"]);
     demo.args(["--dir", path_str(&dir), "--baskets", path_str(&baskets)]);
     if let Some((catalog, _)) = &with_data {
@@ -161,7 +165,9 @@ fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
     assert_eq!(gross(&report["hq"]), Some(expected), "{report:#}");
 
     let hq = dir.join("hq");
-    let lanes: Vec<PathBuf> = (1..=LANES).map(|n| dir.join(format!("lane-{n}"))).collect();
+    let lanes: Vec<PathBuf> = (1..=LANE_COUNT)
+        .map(|n| dir.join(format!("lane-{n}")))
+        .collect();
     let mut verify = vec!["verify"];
     verify.extend(lanes.iter().map(|lane| path_str(lane)));
     verify.extend(["--hq", path_str(&hq)]);

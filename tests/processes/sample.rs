@@ -1,4 +1,5 @@
-//! Tests the sample store on real lanes: its guide works as written, and robots can ring up a varied day.
+//! Tests the sample store on real lanes. The API tutorial must work as written, and robots must be able to
+//! ring up a day of varied sales.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,7 +9,8 @@ use api::LaneView;
 use baskets::{ShopperBehavior, ShoppingTrip};
 use catalog::Role;
 use demo::robots::{
-    BasketSource, Crew, Pace, ProgressFile, RobotCashier, RobotReport, Shoppers, WorkQueue,
+    BasketSource, Pace, ProgressFile, RobotCashier, RobotCrew, RobotReport, TripGenerator,
+    WorkQueue,
 };
 use demo::sample;
 use devices::nexo::{PaymentBehavior, Simulator};
@@ -18,12 +20,12 @@ use crate::common::{Lane, Store, TIMEOUT, runtime};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The maximum number of lines per basket, to keep the test fast.
-const LINES: usize = 4;
+const BASKET_LINES_MAX: usize = 4;
 
 const GUIDE: &str = include_str!("../../node/docs/reference/api-tutorial.md");
 
 /// Restarts a lane with a terminal that approves every card.
-async fn with_terminal(store: &mut Store, number: usize) -> Simulator {
+async fn attach_terminal(store: &mut Store, number: usize) -> Simulator {
     let terminal =
         Simulator::start(0, Box::new(|_| PaymentBehavior::Approve)).expect("a free port");
     let lane = &mut store.lanes[number - 1];
@@ -37,7 +39,7 @@ async fn with_terminal(store: &mut Store, number: usize) -> Simulator {
 fn the_sample_guide_works_as_written() {
     runtime().block_on(async {
         let mut store = Store::start(1, false).await;
-        let terminal = with_terminal(&mut store, 1).await;
+        let terminal = attach_terminal(&mut store, 1).await;
         let lane = &store.lanes[0];
         let mut commands_run = 0;
         for line in GUIDE.lines().filter_map(|line| line.strip_prefix("ask '")) {
@@ -57,15 +59,15 @@ fn the_sample_guide_works_as_written() {
     });
 }
 
-/// Returns short baskets for the first two shoppers with each habit.
+/// Returns two short baskets for each kind of shopper behavior.
 fn baskets() -> Vec<ShoppingTrip> {
-    let items = sample::items(sample::text_of("items").as_bytes());
-    let shoppers = Shoppers::new(items, sample::customers(), 1).expect("items");
+    let items = sample::parse_items(sample::file_text("items").as_bytes());
+    let shoppers = TripGenerator::new(items, sample::customers(), 1).expect("items");
     let mut chosen: BTreeMap<ShopperBehavior, Vec<ShoppingTrip>> = BTreeMap::new();
-    for mut basket in (1..=400).map(|number| shoppers.basket(number)) {
+    for mut basket in (1..=400).map(|number| shoppers.generate_trip(number)) {
         let alike = chosen.entry(basket.behavior).or_default();
         if alike.len() < 2 && basket.lines.len() > 1 {
-            basket.lines.truncate(LINES);
+            basket.lines.truncate(BASKET_LINES_MAX);
             alike.push(basket);
         }
     }
@@ -77,8 +79,8 @@ fn robots_ring_up_a_varied_day_with_matching_totals() {
     runtime().block_on(async {
         let mut store = Store::start(2, true).await;
         let _terminals = [
-            with_terminal(&mut store, 1).await,
-            with_terminal(&mut store, 2).await,
+            attach_terminal(&mut store, 1).await,
+            attach_terminal(&mut store, 2).await,
         ];
         store.wait_connected().await;
         let progress = ProgressFile::open(&store.dir.path().join("robots.jsonl")).expect("a file");
@@ -86,7 +88,7 @@ fn robots_ring_up_a_varied_day_with_matching_totals() {
         let count = baskets.len() as u64;
         assert_eq!(count, 18, "two of each of nine habits");
         let work = Arc::new(WorkQueue::new(BasketSource::Fixed(baskets), progress));
-        let people = sample::people().into_iter();
+        let people = sample::employees().into_iter();
         let people = people.filter(|person| person.role == Role::Cashier);
         let cashiers = people.zip(&store.lanes).map(|(person, lane)| RobotCashier {
             dir: lane.dir.clone(),
@@ -95,11 +97,11 @@ fn robots_ring_up_a_varied_day_with_matching_totals() {
             pace: Pace::fastest(),
             manages_drawer: true,
         });
-        let mut crew = Crew::start(cashiers.collect(), &work);
+        let mut crew = RobotCrew::start(cashiers.collect(), &work);
         let mut report = RobotReport::default();
         let started = Instant::now();
         while !crew.is_idle() {
-            crew.collect(&mut report);
+            crew.collect_reports(&mut report);
             assert!(started.elapsed() < TIMEOUT * 5, "{report:#?}");
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -113,10 +115,10 @@ fn robots_ring_up_a_varied_day_with_matching_totals() {
             "sales-resumed",
             "voucher",
         ];
-        for what in wanted {
-            assert!(report.mix.contains_key(what), "{what}: {report:#?}");
+        for activity in wanted {
+            assert!(report.mix.contains_key(activity), "{activity}: {report:#?}");
         }
-        store.wait_complete().await;
+        store.wait_uploaded().await;
         let totals = store.lanes[0].client.totals().await.expect("totals");
         let rows = totals.as_array().expect("rows").iter();
         let gross: i64 = rows

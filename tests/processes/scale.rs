@@ -6,7 +6,7 @@ use model::{CartEvent, Event, Refusal};
 use crate::common::{Lane, Store, runtime, scan};
 
 /// Bananas, which are sold by the pound. The scale reports kilograms.
-const WEIGHED: &str = "4011";
+const WEIGHED_ITEM: &str = "4011";
 
 #[test]
 fn sells_the_weight_on_the_scale() {
@@ -18,7 +18,7 @@ fn sells_the_weight_on_the_scale() {
         let at = scale.address().to_string();
         *lane = Lane::start_with(&lane.dir.clone(), &["--scale", &at]).await;
         lane.sign_in().await;
-        let refused = lane.try_execute(scan(WEIGHED)).await;
+        let refused = lane.try_execute(scan(WEIGHED_ITEM)).await;
         let Err(api::LaneProblem::Refused { refusal, .. }) = refused else {
             panic!("nothing is on the scale: {refused:?}");
         };
@@ -27,13 +27,13 @@ fn sells_the_weight_on_the_scale() {
             "{refusal:?}"
         );
         scale.set_load("0.455".parse::<ScaleLoad>().expect("a weight"));
-        let done = lane.scan(WEIGHED).await;
+        let done = lane.scan(WEIGHED_ITEM).await;
         let weight = done.events.iter().find_map(|event| match event {
             Event::Cart(CartEvent::LineAdded { line, .. }) => Some(line.quantity.to_string()),
             _ => None,
         });
         assert_eq!(weight.as_deref(), Some("1.003 lb"));
         assert_eq!(scale.request_count(), 2);
-        lane.pay().await;
+        lane.pay_cash().await;
     });
 }

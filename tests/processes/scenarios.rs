@@ -1,5 +1,5 @@
-//! Runs about a tenth of the sale scenarios, those marked `end_to_end`, against a lane process through its
-//! API. `testkit` documents the scenario format.
+//! Runs the sale scenarios marked `end_to_end` (about one in ten) against a lane process, using its API. See
+//! `testkit` for the scenario format.
 
 use std::path::Path;
 use std::process::Command;
@@ -7,13 +7,14 @@ use std::process::Command;
 use api::{LaneProblem, LaneView, Mode};
 use catalog::Settings;
 use model::{CartEvent, Event, PriceCheck, Refusal, Register, Totals};
-use testkit::scenario::{SaleScript, ScenarioTarget, files, format_failure, run};
+use testkit::scenario::{SaleScript, ScenarioTarget, format_failure, load_all, run};
 use testkit::syntax::command;
 use tokio::runtime::Runtime;
 
-use crate::common::{Lane, lanemesh, path_str, runtime};
+use crate::common::{Lane, lanemesh_command, path_str, runtime};
 
-/// The reference data of the scenarios' store, ordered so that each file comes after those it refers to.
+/// The reference data files for the store that the scenarios run in. Each file is listed after the files that
+/// it refers to.
 const STORE_FILES: [(&str, &str); 7] = [
     (
         "taxes",
@@ -45,18 +46,21 @@ const STORE_FILES: [(&str, &str); 7] = [
     ),
 ];
 
-/// The lane number here. Scenarios are written for lane 3, but this lane is the first in its store.
+/// The number of the lane under test. Scenarios are written for lane 3, but this lane is the first in its
+/// store.
 const LANE_NUMBER: u32 = 1;
 
-/// Each scenario gets its own lane, started from a copy of a prepared data directory.
-const OPTIONS: [&str; 2] = ["--no-mdns", "--moved"];
+/// The options for starting a lane. `--moved` is needed because each scenario's lane starts from a copy of a
+/// prepared data directory.
+const LANE_OPTIONS: [&str; 2] = ["--no-mdns", "--moved"];
 
 struct LaneRegister<'a> {
     runtime: &'a Runtime,
     lane: &'a Lane,
     /// The newest journal entry that the lane has acknowledged.
     seq: u64,
-    /// The secret of the last store credit, which scenarios write as zeros.
+    /// The secret part of the most recent store credit number. Scenarios use zeros as a placeholder for it,
+    /// and the real value is substituted before a command is sent.
     secret: String,
 }
 
@@ -98,7 +102,7 @@ impl ScenarioTarget for LaneRegister<'_> {
     }
 
     fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal> {
-        let response = self.runtime.block_on(self.lane.client.price(code));
+        let response = self.runtime.block_on(self.lane.client.check_price(code));
         response.expect("the lane answers").map_err(refusal)
     }
 
@@ -118,7 +122,7 @@ impl ScenarioTarget for LaneRegister<'_> {
 async fn import(lane: &Lane, kind: &str, text: &str) {
     let bytes = text.as_bytes().to_vec();
     let manager = lane_http::Authorization::Manager("103".into(), model::Pin("1111".to_owned()));
-    let client = lane.client.clone().authorized(manager);
+    let client = lane.client.clone().with_authorization(manager);
     let report = client.import(Some(kind), bytes, &mut |_| ()).await;
     let report = report.expect("the store's data is imported");
     assert_eq!(report["problem_count"], 0, "{kind}: {report}");
@@ -127,10 +131,10 @@ async fn import(lane: &Lane, kind: &str, text: &str) {
 /// Creates a lane's data directory with the scenarios' reference data.
 fn create_template(runtime: &Runtime, dir: &Path) {
     let create = ["store", "create", path_str(dir), "--name", "Corner shop"];
-    let created = crate::common::run(&create);
+    let created = crate::common::run_lanemesh(&create);
     assert!(created.status.success(), "{created:?}");
     runtime.block_on(async {
-        let mut lane = Lane::start_with(dir, &OPTIONS[..1]).await;
+        let mut lane = Lane::start_with(dir, &LANE_OPTIONS[..1]).await;
         for (kind, text) in STORE_FILES {
             import(&lane, kind, text).await;
         }
@@ -138,7 +142,7 @@ fn create_template(runtime: &Runtime, dir: &Path) {
     });
 }
 
-/// Runs a scenario on its own lane, and returns the differences from its expectations.
+/// Runs a scenario on a fresh lane, and returns any differences between the expected and actual results.
 fn run_on_a_lane(
     runtime: &Runtime,
     template: &Path,
@@ -148,9 +152,10 @@ fn run_on_a_lane(
     let copied = Command::new("cp").arg("-r").args([template, dir]).status();
     assert!(copied.expect("cp runs").success());
     let mut lane = runtime.block_on(async {
-        let lane = Lane::start_with(dir, &OPTIONS).await;
-        // Until the lane is the leader, it is offline and refuses any action that a peer might also take.
-        lane.wait("the lane is the leader", |status| {
+        let lane = Lane::start_with(dir, &LANE_OPTIONS).await;
+        // Wait until the lane is the leader. Until then it is offline, and refuses any action that could
+        // conflict with a peer.
+        lane.wait_for_status("the lane is the leader", |status| {
             status.mode == Mode::Connected
         })
         .await;
@@ -166,9 +171,9 @@ fn run_on_a_lane(
         secret: String::new(),
         seq: 0,
     };
-    let mut wrong = run(&scenario.at_lane(LANE_NUMBER), &mut register);
+    let mut wrong = run(&scenario.for_lane_number(LANE_NUMBER), &mut register);
     lane.stop();
-    let verified = lanemesh().args(["verify", path_str(dir)]).output();
+    let verified = lanemesh_command().args(["verify", path_str(dir)]).output();
     let verified = verified.expect("the binary runs");
     if !verified.status.success() {
         wrong.push(format!("{verified:?}"));
@@ -182,11 +187,11 @@ fn selected_scenarios_pass_on_a_real_lane() {
     let dir = tempfile::tempdir().expect("a temporary folder");
     let template_dir = dir.path().join("shop");
     create_template(&runtime, &template_dir);
-    // The variable selects the scenarios whose names contain its value.
+    // If `LANEMESH_SCENARIOS` is set, run only the scenarios whose names contain its value.
     let wanted = std::env::var("LANEMESH_SCENARIOS").ok();
     let mut failures = Vec::new();
     let mut count = 0;
-    for (file, scenarios) in files() {
+    for (file, scenarios) in load_all() {
         for scenario in &scenarios {
             let is_wanted = match &wanted {
                 Some(part) => scenario.name.contains(part),

@@ -24,7 +24,7 @@ async fn signed(lane: &Lane) -> (ReceiptId, SignatureLink) {
 }
 
 /// Runs `verify`, and returns the number of signatures checked and the report's notes.
-fn verified(store: &Store) -> (u64, String) {
+fn run_verify(store: &Store) -> (u64, String) {
     let dir = store.lane_dir(1);
     let (code, report) = run_json(&["verify", path_str(&dir)]);
     assert_eq!(code, 0, "{report:#}");
@@ -56,9 +56,9 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
         let (id, link) = signed(lane).await;
         assert_eq!((link.number, link.receipt.as_ref()), (2, Some(&id)));
         let path = format!("/v1/receipts/{id}?format=text");
-        let document = lane.client.text(&path).await.expect("paper");
+        let document = lane.client.get_text(&path).await.expect("paper");
         let flat: String = document.split_whitespace().collect();
-        assert!(flat.contains(&link.code()), "{document}");
+        assert!(flat.contains(&link.qr_code_text()), "{document}");
 
         // A voided sale and a return are signed too.
         lane.scan(&item).await;
@@ -74,7 +74,7 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
             serial: None,
         }))
         .await;
-        lane.pay().await;
+        lane.pay_cash().await;
         let (_, refund) = signed(lane).await;
         assert_eq!(refund.number, 4);
         assert!(refund.text.contains("_USD-"), "{}", refund.text);
@@ -86,9 +86,10 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
         let (_, after) = signed(lane).await;
         assert_eq!(after.number, 5);
         lane.stop();
-        assert_eq!(verified(&store).0, 5);
+        assert_eq!(run_verify(&store).0, 5);
 
-        // Without the device, nothing is signed and no missing signature is reported.
+        // Without a fiscal signing device, receipts are not signed, and `verify` does not report their
+        // signatures as missing.
         let lane = &mut store.lanes[0];
         *lane = Lane::start(&dir).await;
         lane.wait_for_view("no device", |view| view.register.signatures.key.is_none())
@@ -100,7 +101,7 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
         });
         shown.await;
         lane.stop();
-        let (checked, notes) = verified(&store);
+        let (checked, notes) = run_verify(&store);
         assert_eq!(checked, 5);
         assert!(!notes.contains("signature"), "{notes}");
     });

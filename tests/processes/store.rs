@@ -1,7 +1,9 @@
 //! Tests a store of real processes: selling while connected, while offline, through crashes, and next to
 //! another store.
 
-use crate::common::{Lane, Store, path_str, plain_items, run, run_json, runtime, scan, stop};
+use crate::common::{
+    Lane, Store, path_str, plain_items, run_json, run_lanemesh, runtime, scan, stop,
+};
 use api::Mode;
 
 #[test]
@@ -15,7 +17,7 @@ fn three_lanes_sell_replicate_and_survive_a_leader_crash() {
                 lane.sell(item).await;
             }
         }
-        let leader = store.leader().await;
+        let leader = store.leader_index().await;
         store.lanes[leader].process.kill();
         for (index, lane) in store.lanes.iter().enumerate() {
             if index != leader {
@@ -25,9 +27,9 @@ fn three_lanes_sell_replicate_and_survive_a_leader_crash() {
         let dir = store.lanes[leader].dir.clone();
         store.lanes[leader] = Lane::start(&dir).await;
         store.lanes[leader].sell(&items[1]).await;
-        store.wait_complete().await;
+        store.wait_uploaded().await;
         store.assert_verified();
-        assert_eq!(store.receipts().await, 33);
+        assert_eq!(store.receipt_count().await, 33);
     });
 }
 
@@ -43,7 +45,7 @@ fn an_offline_lane_keeps_selling_and_replicates_later() {
         stop(&mut hq);
         let offline = &store.lanes[2];
         offline
-            .wait("the lane is offline", |status| {
+            .wait_for_status("the lane is offline", |status| {
                 matches!(status.mode, Mode::Offline { .. })
             })
             .await;
@@ -51,7 +53,7 @@ fn an_offline_lane_keeps_selling_and_replicates_later() {
             offline.sell(item).await;
         }
         offline
-            .wait("the lane reports its unreplicated sales", |status| {
+            .wait_for_status("the lane reports its unreplicated sales", |status| {
                 status.mode
                     == Mode::Offline {
                         unreplicated: 5,
@@ -66,7 +68,7 @@ fn an_offline_lane_keeps_selling_and_replicates_later() {
             store.lanes[index] = Lane::start(&dir).await;
         }
         store.wait_connected().await;
-        store.wait_complete().await;
+        store.wait_uploaded().await;
         assert_eq!(store.lanes[2].status().await.mode, Mode::Connected);
         store.assert_verified();
     });
@@ -105,10 +107,11 @@ fn two_stores_on_one_network_never_mix() {
         let one = Store::start(1, false).await;
         let other = Store::start(1, false).await;
         let code = one.lanes[0].client.invite().await.expect("a code");
-        // Contact only the other store's lane, using a code from the first store.
+        // Try to join with an invitation code from the first store, while contacting only the other store's
+        // lane.
         let invited = other.lanes[0].client.invite().await.expect("a code");
         let dir = other.dir.path().join("lane-2");
-        let joined = run(&[
+        let joined = run_lanemesh(&[
             "join",
             path_str(&dir),
             "--code",
@@ -128,7 +131,7 @@ fn two_stores_on_one_network_never_mix() {
         for store in [&one, &other] {
             store.lanes[0].sign_in().await;
             store.lanes[0].sell(&plain_items(1)[0]).await;
-            store.wait_complete().await;
+            store.wait_uploaded().await;
             assert_eq!(store.lanes[0].status().await.lanes.len(), 1);
             store.assert_verified();
         }
@@ -149,11 +152,11 @@ fn a_command_sent_twice_counts_once_even_across_a_crash() {
             id: Some("one".to_owned()),
             command: scan(&item),
         };
-        let first = lane.client.command(&request).await.expect("a response");
-        let again = lane.client.command(&request).await.expect("a response");
+        let first = lane.client.execute(&request).await.expect("a response");
+        let again = lane.client.execute(&request).await.expect("a response");
         assert_eq!(first, again);
         lane.crash_and_restart().await;
-        let after = lane.client.command(&request).await.expect("a response");
+        let after = lane.client.execute(&request).await.expect("a response");
         assert_eq!(first, after);
         let view = lane.client.view().await.expect("a view");
         assert_eq!(view.register.cart.expect("an open cart").lines.len(), 1);

@@ -1,5 +1,5 @@
-//! Tests attacks on a running store: card data in input, changes without a manager, guessed PINs and codes,
-//! and world-readable directories.
+//! Tests attacks on a running store: entering card data as input, making changes without a manager, guessing
+//! PINs and codes, and reading world-readable directories.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -12,25 +12,27 @@ use model::{Command, Pin, Refusal, SessionCommand};
 use serde_json::{Value, json};
 use testkit::syntax::command;
 
-use crate::common::{Lane, Store, as_manager, path_str, plain_items, run, run_json, runtime};
+use crate::common::{
+    Lane, Store, path_str, plain_items, run_json, run_lanemesh, runtime, with_manager_auth,
+};
 
-fn paths(folder: &Path) -> Vec<PathBuf> {
-    let inside = fs::read_dir(folder).into_iter().flatten().flatten();
+fn paths(dir: &Path) -> Vec<PathBuf> {
+    let inside = fs::read_dir(dir).into_iter().flatten().flatten();
     inside
         .flat_map(|entry| paths(&entry.path()))
-        .chain([folder.to_owned()])
+        .chain([dir.to_owned()])
         .collect()
 }
 
-fn is_stored(folder: &Path, needle: &str) -> bool {
+fn is_stored(dir: &Path, needle: &str) -> bool {
     let grep = std::process::Command::new("grep")
-        .args(["-rqaF", needle, path_str(folder)])
+        .args(["-rqaF", needle, path_str(dir)])
         .status();
     grep.expect("grep runs").success()
 }
 
-fn exported(lane: &Lane) -> String {
-    String::from_utf8_lossy(&run(&["export", path_str(&lane.dir)]).stdout).into_owned()
+fn export_journal(lane: &Lane) -> String {
+    String::from_utf8_lossy(&run_lanemesh(&["export", path_str(&lane.dir)]).stdout).into_owned()
 }
 
 async fn refusal(lane: &Lane, words: &str) -> Refusal {
@@ -51,7 +53,8 @@ fn soap(name: &str, price: &str) -> String {
     format!("item_id,description,department,price,tax\nX1,{name},grocery,{price},none\n")
 }
 
-/// Returns a variant of every API command for each of its text fields, with `secret` in that field.
+/// Returns variants of every API command, one for each of its text fields. Each variant has `secret` in that
+/// field.
 fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
     let (mut all, item) = (Vec::new(), &plain_items(1)[0]);
     for schema in description["components"]["schemas"]["Command"]["oneOf"]
@@ -100,7 +103,7 @@ fn card_data_is_never_stored_and_files_are_private() {
         let mut store = Store::start(1, true).await;
         let lane = &store.lanes[0];
         let number = format!("4{}", "1".repeat(15));
-        let description = lane.client.json("/v1/openapi.json").await.unwrap();
+        let description = lane.client.get_json("/v1/openapi.json").await.unwrap();
         let secrets = [number.clone(), format!(";{number}=30121010000?")];
         let commands = secrets
             .map(|secret| commands_with(&secret, &description))
@@ -125,7 +128,7 @@ fn card_data_is_never_stored_and_files_are_private() {
             id: Some(number.clone()),
             command: command("cash"),
         };
-        lane.client.command(&request).await.unwrap().unwrap();
+        lane.client.execute(&request).await.unwrap().unwrap();
         assert!(!import_succeeds(&lane.client, "items", &soap(&number, "1.00")).await);
         assert!(
             !import_succeeds(
@@ -137,22 +140,22 @@ fn card_data_is_never_stored_and_files_are_private() {
         );
         assert!(
             lane.client
-                .json(&format!("/v1/customers/{number}"))
+                .get_json(&format!("/v1/customers/{number}"))
                 .await
                 .is_err()
         );
-        store.wait_complete().await;
-        assert!(!exported(lane).contains(&number));
+        store.wait_uploaded().await;
+        assert!(!export_journal(lane).contains(&number));
         assert!(!is_stored(store.dir.path(), &number));
 
         store.lanes[0].stop();
-        let folder = store.lane_dir(1);
+        let dir = store.lane_dir(1);
         let mode = |path: &Path| fs::metadata(path).map_or(0, |data| data.permissions().mode());
-        for path in paths(&folder) {
+        for path in paths(&dir) {
             fs::set_permissions(&path, fs::Permissions::from_mode(mode(&path) | 0o044)).unwrap();
         }
-        store.lanes[0] = Lane::start(&folder).await;
-        for path in [paths(&folder), paths(&store.hq_dir())].concat() {
+        store.lanes[0] = Lane::start(&dir).await;
+        for path in [paths(&dir), paths(&store.hq_dir())].concat() {
             assert_eq!(mode(&path) & 0o077, 0, "{path:?}");
         }
     });
@@ -164,7 +167,7 @@ fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
         let store = Store::start(1, true).await;
         let lane = &store.lanes[0];
         let dir = path_str(&lane.dir);
-        let client = |authorization| lane.client.clone().authorized(authorization);
+        let client = |authorization| lane.client.clone().with_authorization(authorization);
         let cashier = Authorization::Manager("301".into(), Pin("1357".to_owned()));
         for authorization in [
             Authorization::None,
@@ -176,7 +179,9 @@ fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
         }
         assert_eq!(run_json(&["invite", dir]).0, 1);
         assert!(import_succeeds(&lane.client, "items", &soap("Soap", "2.00")).await);
-        let (_, issued) = run_json(&as_manager(&["token", dir, "erp", "--scope", "catalog"]));
+        let (_, issued) = run_json(&with_manager_auth(&[
+            "token", dir, "erp", "--scope", "catalog",
+        ]));
         let token = issued["secret"].as_str().unwrap();
         let program = client(Authorization::Token(token.to_owned()));
         assert!(import_succeeds(&program, "items", &soap("Soap", "0.01")).await);
@@ -184,16 +189,16 @@ fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
         assert!(!import_succeeds(&program, "employees", promoted).await);
         assert!(program.invite().await.is_err());
         assert!(import_succeeds(&lane.client, "employees", promoted).await);
-        run(&as_manager(&["token", dir, "erp", "--revoke"]));
+        run_lanemesh(&with_manager_auth(&["token", dir, "erp", "--revoke"]));
         assert!(!import_succeeds(&program, "items", &soap("Soap", "2.00")).await);
 
         let customer = &demo::sample::customers()[0];
         let search = format!("/v1/customers?search={}", customer.id);
-        assert!(lane.client.json(&search).await.is_err());
+        assert!(lane.client.get_json(&search).await.is_err());
         lane.sign_in().await;
-        lane.client.json(&search).await.unwrap();
-        store.wait_complete().await;
-        let journal = exported(lane);
+        lane.client.get_json(&search).await.unwrap();
+        store.wait_uploaded().await;
+        let journal = export_journal(lane);
         for words in [
             [
                 "program: erp",
@@ -230,13 +235,13 @@ fn pins_badges_and_store_credits_cannot_be_guessed() {
         for _ in 0..8 {
             errors += &lane
                 .client
-                .retire(own, "102", "0000")
+                .retire_lane(own, "102", "0000")
                 .await
                 .unwrap_err()
                 .to_string();
         }
         assert!(errors.contains("Too many wrong PINs"), "{errors}");
-        let issue = as_manager(&["badge", path_str(&lane.dir), "102"]);
+        let issue = with_manager_auth(&["badge", path_str(&lane.dir), "102"]);
         let [lost, badge] =
             [(); 2].map(|()| run_json(&issue).1["secret"].as_str().unwrap().to_owned());
         assert_eq!(
@@ -248,8 +253,8 @@ fn pins_badges_and_store_credits_cannot_be_guessed() {
             pin: Pin(badge.clone()),
         }))
         .await;
-        store.settle().await;
-        let exceptions = lane.client.json("/v1/exceptions").await.unwrap();
+        store.wait_replicated().await;
+        let exceptions = lane.client.get_json("/v1/exceptions").await.unwrap();
         assert_eq!(exceptions[0]["kind"], "wrong-pins");
         assert!(!is_stored(store.dir.path(), &badge));
 
@@ -268,7 +273,7 @@ fn pins_badges_and_store_credits_cannot_be_guessed() {
         lane.execute(command(&format!("return {} 1", sold.barcode())))
             .await;
         lane.execute(command("with credit -")).await;
-        let found = lane.client.json("/v1/receipts/1-000002").await.unwrap();
+        let found = lane.client.get_json("/v1/receipts/1-000002").await.unwrap();
         assert!(
             found["tenders"].to_string().contains("\"C1-000002\""),
             "{found}"
@@ -301,10 +306,10 @@ fn an_exception_is_settled_once_and_records_the_manager() {
         for _ in 0..3 {
             refusal(first, "in 301 0000").await;
         }
-        store.settle().await;
+        store.wait_replicated().await;
         assert_eq!(second.status().await.exceptions, 1);
         let settle = |lane: &Lane, decision| {
-            run_json(&as_manager(&[
+            run_json(&with_manager_auth(&[
                 "exceptions",
                 path_str(&lane.dir),
                 "--settle",
@@ -317,10 +322,10 @@ fn an_exception_is_settled_once_and_records_the_manager() {
         let (_, again) = settle(first, "Nobody knows");
         assert!(again["error"].to_string().contains("It was Nia"), "{again}");
         first
-            .wait("the exception is settled", |status| status.exceptions == 0)
+            .wait_for_status("the exception is settled", |status| status.exceptions == 0)
             .await;
         let (_, all) = run_json(&["exceptions", path_str(&first.dir), "--all"]);
         assert_eq!(all["exceptions"][0]["settled"]["by"], "101");
-        assert!(exported(second).contains("It was Nia"));
+        assert!(export_journal(second).contains("It was Nia"));
     });
 }

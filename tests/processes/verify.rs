@@ -1,5 +1,5 @@
-//! Runs `lanemesh verify` and `lanemesh export` on intact stores, and on stores with one injected fault each.
-//! The fault must be found, with no false positives.
+//! Runs `lanemesh verify` and `lanemesh export` on intact stores and on stores that each have one injected
+//! fault. Every fault must be detected, with no false positives.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -13,13 +13,13 @@ use storage::{Journal, OfflineState};
 mod export;
 mod fixture;
 
-use fixture::{LANES, StoreFixture, overwrite};
+use fixture::{LANE_COUNT, StoreFixture, overwrite};
 
 const DIRECTORIES: &str = "lane data directories of one store";
 const FILES: &str = "database files without damage";
 const CHAINS: &str = "journal entries in unbroken hash chains";
-const SAME: &str = "entries compared with another replica";
-const WHOLE: &str = "journals at least as long as their replicas";
+const REPLICAS_MATCH: &str = "entries compared with another replica";
+const JOURNALS_COMPLETE: &str = "journals at least as long as their replicas";
 const APPLIED: &str = "applied entries without a gap";
 const RECEIPTS: &str = "receipts counted once";
 const TOTALS: &str = "day totals equal to their receipts";
@@ -95,12 +95,12 @@ impl VerifyResult {
         assert_eq!((self.code, &self.json["ok"]), (0, &Value::Bool(true)));
     }
 
-    /// Asserts that exactly these problems were found. Each is given as the check, a substring of the
-    /// location, and a substring of the message.
+    /// Asserts that exactly these problems were found. Each expected problem consists of the check's name, a
+    /// substring of the location, and a substring of the message.
     fn assert_found(&self, expected: &[[&str; 3]]) {
         let problems = self.problems();
-        let is_expected = |found: &[&str; 3], [what, location, message]: &[&str; 3]| {
-            found[0] == *what && found[1].contains(location) && found[2].contains(message)
+        let is_expected = |found: &[&str; 3], [check_name, location, message]: &[&str; 3]| {
+            found[0] == *check_name && found[1].contains(location) && found[2].contains(message)
         };
         for found in &problems {
             let known = expected.iter().any(|e| is_expected(found, e));
@@ -116,25 +116,26 @@ impl VerifyResult {
 
 /// Injects a fault into an intact store, and asserts that verification finds exactly these problems.
 fn check(inject: impl FnOnce(&StoreFixture), expected: &[[&str; 3]]) {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     inject(&store);
     verify_all(&store).assert_found(expected);
 }
 
 #[test]
 fn an_intact_store_passes_and_everything_is_checked() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     let result = verify_all(&store);
     result.assert_ok();
     let entries = store.entries.len() as u64;
-    let (lanes, sales) = (LANES as u64, entries - LANES as u64);
+    let (lanes, sales) = (LANE_COUNT as u64, entries - LANE_COUNT as u64);
     let expected = BTreeMap::from([
         (DIRECTORIES, lanes),
         (FILES, 3 * lanes),
         (CHAINS, lanes * entries),
-        // Each entry is held by three state databases, three journals and head office.
-        (SAME, 6 * entries),
-        (WHOLE, lanes),
+        // Each entry has seven copies (three state databases, three journals and head office), which makes
+        // six comparisons.
+        (REPLICAS_MATCH, 6 * entries),
+        (JOURNALS_COMPLETE, lanes),
         (APPLIED, lanes * entries),
         (RECEIPTS, lanes * sales),
         (TOTALS, lanes * lanes),
@@ -159,13 +160,13 @@ fn human_output(store: &StoreFixture) -> String {
 
 #[test]
 fn the_text_report_lists_the_checks_and_what_to_do() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     let text = human_output(&store);
     assert!(
         text.starts_with("Checked:\n  ok         3  lane data directories"),
         "{text}"
     );
-    store.remove(1, 0, 2);
+    store.remove_entry(1, 0, 2);
     let text = human_output(&store);
     for part in [
         "  NO        35  journal entries in unbroken hash chains",
@@ -178,7 +179,7 @@ fn the_text_report_lists_the_checks_and_what_to_do() {
 }
 
 /// Changes one byte inside a string, so that the entry still decodes.
-fn flip(bytes: &[u8]) -> Vec<u8> {
+fn flip_byte(bytes: &[u8]) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
     let at = bytes.windows(5).position(|w| w == b"Apple").unwrap();
     bytes[at] = b'a';
@@ -188,21 +189,29 @@ fn flip(bytes: &[u8]) -> Vec<u8> {
 #[test]
 fn detects_a_changed_byte_in_a_journal() {
     check(
-        |store| store.replace(0, 0, 2, &flip(&store.entries_of(0)[1].bytes)),
+        |store| store.replace_entry(0, 0, 2, &flip_byte(&store.entries_of(0)[1].bytes)),
         &[
             [CHAINS, "lane-1/journal.db", "Entry 3 of lane 1 (11111111)"],
-            [SAME, "lane-1/journal.db", "Entry 2 of lane 1 (11111111)"],
+            [
+                REPLICAS_MATCH,
+                "lane-1/journal.db",
+                "Entry 2 of lane 1 (11111111)",
+            ],
         ],
     );
     check(
-        |store| store.replace(2, 0, 2, &[0xff; 40]),
+        |store| store.replace_entry(2, 0, 2, &[0xff; 40]),
         &[
             [
                 CHAINS,
                 "lane-3/journal.db",
                 "Entry 2 of lane 1 (11111111) cannot be read",
             ],
-            [SAME, "lane-3/journal.db", "Entry 2 of lane 1 (11111111)"],
+            [
+                REPLICAS_MATCH,
+                "lane-3/journal.db",
+                "Entry 2 of lane 1 (11111111)",
+            ],
         ],
     );
 }
@@ -210,7 +219,7 @@ fn detects_a_changed_byte_in_a_journal() {
 #[test]
 fn detects_a_missing_journal_entry() {
     check(
-        |store| store.remove(1, 0, 2),
+        |store| store.remove_entry(1, 0, 2),
         &[[
             CHAINS,
             "lane-2/journal.db",
@@ -219,8 +228,8 @@ fn detects_a_missing_journal_entry() {
     );
     check(
         |store| {
-            store.remove(1, 1, 2);
-            store.remove(1, 1, 3);
+            store.remove_entry(1, 1, 2);
+            store.remove_entry(1, 1, 3);
         },
         &[[
             CHAINS,
@@ -229,21 +238,21 @@ fn detects_a_missing_journal_entry() {
         ]],
     );
     check(
-        |store| store.remove(0, 0, store.last_seq(0)),
-        &[[WHOLE, "lane-1/journal.db", "ends with entry 3"]],
+        |store| store.remove_entry(0, 0, store.last_seq(0)),
+        &[[JOURNALS_COMPLETE, "lane-1/journal.db", "ends with entry 3"]],
     );
     // A replica may be shorter than the original journal.
-    let store = StoreFixture::built(1);
-    store.remove(1, 0, store.last_seq(0));
+    let store = StoreFixture::create(1);
+    store.remove_entry(1, 0, store.last_seq(0));
     verify_all(&store).assert_ok();
 }
 
 #[test]
 fn detects_two_entries_with_the_same_number() {
     check(
-        |store| store.replace(1, 0, store.last_seq(0), &store.forked_last_entry(0).bytes),
+        |store| store.replace_entry(1, 0, store.last_seq(0), &store.forked_last_entry(0).bytes),
         &[[
-            SAME,
+            REPLICAS_MATCH,
             "lane-2/journal.db",
             "Entry 4 of lane 1 (11111111) differs between replicas",
         ]],
@@ -257,7 +266,7 @@ fn detects_a_gap_in_the_applied_entries() {
         |store| {
             let key = 3_u64.to_be_bytes();
             let sql = "DELETE FROM kv WHERE tbl = 2 AND key = ?1";
-            store.sql(&store.state(1), sql, [&key[..]]);
+            store.execute_sql(&store.state_path(1), sql, [&key[..]]);
         },
         &[
             [APPLIED, "lane-2/store.db", "Entry 3 in the store's order"],
@@ -273,7 +282,7 @@ fn detects_a_gap_in_the_applied_entries() {
         |store| {
             let key = (store.entries.len() as u64).to_be_bytes();
             let sql = "DELETE FROM kv WHERE tbl = 2 AND key = ?1";
-            store.sql(&store.state(1), sql, [&key[..]]);
+            store.execute_sql(&store.state_path(1), sql, [&key[..]]);
         },
         &[
             [APPLIED, "lane-2/store.db", "Entry 12 in the store's order"],
@@ -294,7 +303,8 @@ fn detects_a_gap_in_the_applied_entries() {
     );
 }
 
-/// Returns the row with the first lane's day total, increased by one cent.
+/// Returns the key and value of the row that holds the first lane's daily total, with the total increased by
+/// one cent.
 fn one_cent_more(store: &StoreFixture) -> (Vec<u8>, Vec<u8>) {
     let state = OfflineState::open(&store.dir(0)).unwrap();
     let rows = state.tables().scan(Table::Total, &[], 1).unwrap();
@@ -316,7 +326,7 @@ fn detects_a_wrong_total() {
     };
     // All lanes have the same wrong total, as they would after a bug in the ledger's rules.
     check(
-        wrong(0..LANES),
+        wrong(0..LANE_COUNT),
         &[
             [TOTALS, "lane-1/store.db", message],
             [TOTALS, "lane-2/store.db", message],
@@ -355,13 +365,13 @@ fn detects_a_modified_state_row() {
 
 #[test]
 fn detects_disagreement_between_lanes_at_different_indexes() {
-    let mut store = StoreFixture::built(1);
+    let mut store = StoreFixture::create(1);
     let before = store.entries.len();
     // Item 4712 exists only in the state of lane 3.
     store.write_state(2, Table::Item, b"4712", b"x");
     store.sell(0);
     for lane in 0..2 {
-        store.apply(lane, &store.entries[before..]);
+        store.apply_entries(lane, &store.entries[before..]);
     }
     store.write_journal(0, &store.entries[before..]);
     verify(&store.dirs(), &[]).assert_found(&[[AGREEMENT, "lane-3/store.db", "lane-1/store.db"]]);
@@ -369,17 +379,17 @@ fn detects_disagreement_between_lanes_at_different_indexes() {
 
 #[test]
 fn accepts_a_lane_that_is_behind() {
-    let mut store = StoreFixture::built(1);
+    let mut store = StoreFixture::create(1);
     let before = store.entries.len();
     store.sell(0);
     store.sell(1);
     for lane in 0..2 {
         store.write_journal(lane, &store.entries[before..]);
-        store.apply(lane, &store.entries[before..]);
+        store.apply_entries(lane, &store.entries[before..]);
     }
-    store.send(store.entries.len());
+    store.send_to_hq(store.entries.len());
     verify_all(&store).assert_ok();
-    // Verifying only that lane also finds no problem.
+    // Verifying only the lane that is behind also finds no problem.
     let hq = store.hq_dir().display().to_string();
     let result = verify(&store.dirs()[2..], &["--hq", &hq]);
     result.assert_ok();
@@ -393,7 +403,7 @@ fn accepts_a_lane_that_is_behind() {
 
 #[test]
 fn unreplicated_entries_are_noted_and_fail_only_the_head_office_check() {
-    let mut store = StoreFixture::built(1);
+    let mut store = StoreFixture::create(1);
     let before = store.entries.len();
     store.record(1, Fact::LaneClosed);
     store.sell(1);
@@ -416,7 +426,7 @@ fn detects_an_entry_missing_at_head_office() {
         |store| {
             let sql = "DELETE FROM entry WHERE seq = 2 AND lane = \
                        (SELECT id FROM lane WHERE number = 1)";
-            store.sql(&store.hq_dir().join("hq.db"), sql, []);
+            store.execute_sql(&store.hq_dir().join("hq.db"), sql, []);
         },
         &[
             [HQ, "head office", "Entry 2 of lane 1 (11111111) is missing"],
@@ -427,7 +437,7 @@ fn detects_an_entry_missing_at_head_office() {
         |store| {
             let sql = "DELETE FROM entry WHERE seq = 4 AND lane = \
                        (SELECT id FROM lane WHERE number = 1)";
-            store.sql(&store.hq_dir().join("hq.db"), sql, []);
+            store.execute_sql(&store.hq_dir().join("hq.db"), sql, []);
         },
         &[
             [HQ, "head office", "Entry 4 of lane 1 (11111111) is missing"],
@@ -448,10 +458,14 @@ fn detects_a_different_entry_at_head_office() {
             let sql = "UPDATE entry SET bytes = ?1, hash = ?2 WHERE seq = 4 AND lane = \
                        (SELECT id FROM lane WHERE number = 1)";
             let values = (&other.bytes[..], &other.hash().0[..]);
-            store.sql(&store.hq_dir().join("hq.db"), sql, values);
+            store.execute_sql(&store.hq_dir().join("hq.db"), sql, values);
         },
         &[
-            [SAME, "head office", "Entry 4 of lane 1 (11111111)"],
+            [
+                REPLICAS_MATCH,
+                "head office",
+                "Entry 4 of lane 1 (11111111)",
+            ],
             [
                 HQ,
                 "head office",
@@ -464,11 +478,15 @@ fn detects_a_different_entry_at_head_office() {
         |store| {
             let sql = "UPDATE entry SET bytes = ?1 WHERE seq = 2 AND lane = \
                        (SELECT id FROM lane WHERE number = 1)";
-            let values = [flip(&store.entries_of(0)[1].bytes)];
-            store.sql(&store.hq_dir().join("hq.db"), sql, values);
+            let values = [flip_byte(&store.entries_of(0)[1].bytes)];
+            store.execute_sql(&store.hq_dir().join("hq.db"), sql, values);
         },
         &[
-            [SAME, "head office", "Entry 2 of lane 1 (11111111)"],
+            [
+                REPLICAS_MATCH,
+                "head office",
+                "Entry 2 of lane 1 (11111111)",
+            ],
             [
                 HQ,
                 "head office",
@@ -487,7 +505,7 @@ fn detects_a_different_entry_at_head_office() {
 fn reports_entries_that_head_office_quarantined() {
     check(
         |store| {
-            let mut batch = store.batch(store.entries.len());
+            let mut batch = store.hq_batch(store.entries.len());
             let last = batch.entries.last_mut().unwrap();
             last.entry = store.forked_last_entry(2);
             store.send_batch(batch);
@@ -502,7 +520,7 @@ fn reports_entries_that_head_office_quarantined() {
 
 #[test]
 fn accepts_entries_from_a_later_release() {
-    let store = StoreFixture::built_after(|store| {
+    let store = StoreFixture::create_with(|store| {
         store.record_with_version(LATER_VERSION, 0, Fact::LaneClosed);
         store.sell(0);
     });
@@ -518,9 +536,9 @@ fn accepts_entries_from_a_later_release() {
 
 #[test]
 fn detects_a_duplicate_receipt() {
-    let store = StoreFixture::built_after(|store| {
-        let again = fixture::receipt(store.lane(1), "2-000001", 201);
-        store.record(1, fixture::sold(again));
+    let store = StoreFixture::create_with(|store| {
+        let again = fixture::receipt(store.lane_id(1), "2-000001", 201);
+        store.record(1, fixture::sale_fact(again));
     });
     let message = "Receipt 2-000001";
     verify_all(&store).assert_found(&[
@@ -533,14 +551,18 @@ fn detects_a_duplicate_receipt() {
 
 #[test]
 fn detects_directories_that_do_not_belong_together() {
-    let store = StoreFixture::built(1);
-    let other = StoreFixture::built(2);
+    let store = StoreFixture::create(1);
+    let other = StoreFixture::create(2);
     let with = |more: PathBuf| {
         let mut dirs = vec![more];
         dirs.extend(store.dirs());
         verify(&dirs, &[])
     };
-    with(other.dir(0)).assert_found(&[[DIRECTORIES, "lane-1", "belongs to store 02020202"]]);
+    with(other.dir(0)).assert_found(&[[
+        DIRECTORIES,
+        "lane-1",
+        "belongs to a different store, 02020202",
+    ]]);
     with(store.dir(2)).assert_found(&[[DIRECTORIES, "lane-3", "the same lane as in"]]);
     with(store.root().to_owned()).assert_found(&[[DIRECTORIES, "", "not a lane's data directory"]]);
     with(store.root().join("nowhere")).assert_found(&[[
@@ -567,7 +589,7 @@ fn reports_an_unreadable_lane_file() {
 
 #[test]
 fn accepts_a_lane_that_was_never_started() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     for file in fs::read_dir(store.dir(2)).unwrap() {
         let path = file.unwrap().path();
         if !path.ends_with("lane.toml") {
@@ -598,7 +620,7 @@ fn detects_damaged_database_files() {
         );
     }
     check(
-        |store| fs::remove_file(store.journal(1)).unwrap(),
+        |store| fs::remove_file(store.journal_path(1)).unwrap(),
         &[[FILES, "lane-2/journal.db", "unable to open database file"]],
     );
     check(
@@ -609,9 +631,9 @@ fn detects_damaged_database_files() {
 
 #[test]
 fn verifies_a_running_lane() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     // Lock the journal as a running lane would.
-    let disk = store.disk(&store.dir(0));
+    let disk = store.lock_disk(&store.dir(0));
     let (_journal, _) = Journal::open(disk, store.store).unwrap();
     verify_all(&store).assert_ok();
 }
@@ -655,7 +677,7 @@ impl RunningHq {
 
 #[test]
 fn verifies_head_office_over_http() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     let hq = RunningHq::start(&store);
     let token_file = RunningHq::token_file(&store);
     let known = ["--hq", &hq.url, "--hq-token-file", &token_file];
@@ -679,7 +701,7 @@ fn verifies_head_office_over_http() {
 
 #[test]
 fn waits_for_a_running_store_to_finish_uploading() {
-    let mut store = StoreFixture::built(1);
+    let mut store = StoreFixture::create(1);
     let before = store.entries.len();
     store.sell(1);
     store.write_journal(1, &store.entries[before..]);
@@ -693,7 +715,7 @@ fn waits_for_a_running_store_to_finish_uploading() {
     );
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let verifying = command.spawn().unwrap();
-    hq.upload(&store.batch(store.entries.len()));
+    hq.upload(&store.hq_batch(store.entries.len()));
     let result = parse_result(&verifying.wait_with_output().unwrap());
     result.assert_ok();
     assert_eq!(result.counts()[HQ], store.entries.len() as u64);
@@ -705,8 +727,8 @@ fn check_names_are_unique() {
         DIRECTORIES,
         FILES,
         CHAINS,
-        SAME,
-        WHOLE,
+        REPLICAS_MATCH,
+        JOURNALS_COMPLETE,
         APPLIED,
         RECEIPTS,
         TOTALS,

@@ -13,7 +13,7 @@ use lane_http::LaneClient;
 use tempfile::TempDir;
 use testkit::display::HeadlessDisplay;
 
-use crate::common::{Store, TIMEOUT, lanemesh, path_str, plain_items, runtime, stop};
+use crate::common::{Store, TIMEOUT, lanemesh_command, path_str, plain_items, runtime, stop};
 
 /// The minimum time that a person takes between two touches.
 const PAUSE: Duration = Duration::from_millis(400);
@@ -50,7 +50,7 @@ impl Screen {
     }
 
     /// Like `new`, but also starts a window manager.
-    fn managed() -> Option<Screen> {
+    fn with_window_manager() -> Option<Screen> {
         let mut screen = Screen::new()?;
         let manager = Command::new("openbox")
             .env("DISPLAY", &screen.display)
@@ -79,8 +79,8 @@ impl Screen {
     }
 
     /// Starts a lane with its window on this screen.
-    fn register(&self, dir: &Path, more: &[&str]) -> Process {
-        let mut program = lanemesh();
+    fn start_register(&self, dir: &Path, more: &[&str]) -> Process {
+        let mut program = lanemesh_command();
         program
             .env("DISPLAY", &self.display)
             .args(["lane", path_str(dir), "--window", "--fullscreen", "--json"])
@@ -88,9 +88,9 @@ impl Screen {
         Process::start(program, &dir.with_extension("out")).expect("the binary runs")
     }
 
-    /// Waits until the register's `nth` window (counting from 0) has keyboard focus, and returns its process
-    /// id.
-    fn window(&self, register: &Process, nth: usize) -> u64 {
+    /// Waits until the register's `nth` window (counting from 0) has keyboard focus, and returns the window's
+    /// process id.
+    fn wait_for_window(&self, register: &Process, nth: usize) -> u64 {
         let started = Instant::now();
         loop {
             let focus = Command::new("xdotool")
@@ -98,7 +98,7 @@ impl Screen {
                 .args(["getwindowfocus", "-f", "getwindowpid"])
                 .output()
                 .expect("xdotool is installed");
-            if let Some(pid) = register.windows().get(nth)
+            if let Some(pid) = register.window_pids().get(nth)
                 && String::from_utf8_lossy(&focus.stdout).trim() == pid.to_string()
             {
                 sleep(PAUSE);
@@ -133,7 +133,11 @@ impl Screen {
 }
 
 /// Waits until the view of the lane in `dir` satisfies `condition`.
-async fn wait_for_view(dir: &Path, what: &str, condition: impl Fn(&LaneView) -> bool) -> LaneView {
+async fn wait_for_view(
+    dir: &Path,
+    description: &str,
+    condition: impl Fn(&LaneView) -> bool,
+) -> LaneView {
     let started = Instant::now();
     loop {
         if let Ok(client) = LaneClient::from_dir(dir)
@@ -142,7 +146,10 @@ async fn wait_for_view(dir: &Path, what: &str, condition: impl Fn(&LaneView) -> 
         {
             return view;
         }
-        assert!(started.elapsed() < TIMEOUT, "timed out waiting for {what}");
+        assert!(
+            started.elapsed() < TIMEOUT,
+            "timed out waiting for {description}"
+        );
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
@@ -156,26 +163,26 @@ fn a_new_store_sells_without_a_window_manager() {
 
 #[test]
 fn a_new_store_sells_under_a_window_manager() {
-    if let Some(screen) = Screen::managed() {
+    if let Some(screen) = Screen::with_window_manager() {
         sell_by_keys_and_by_touch(&screen);
     }
 }
 
-/// Sets up a store from an empty directory and makes four sales: cash and card using only the keyboard, then
-/// using only touch.
+/// Sets up a store from an empty directory and makes four sales. One cash sale and one card sale use only the
+/// keyboard, and the other two use only touch.
 fn sell_by_keys_and_by_touch(screen: &Screen) {
     let here = TempDir::new().expect("a temporary folder");
     let dir = here.path().join("register");
     let approves: PaymentScript = Box::new(|_| PaymentBehavior::Approve);
     let terminal = Simulator::start(0, approves).expect("a free port");
     let at = format!("POI-1@{}", terminal.address());
-    let mut process = screen.register(&dir, &["--terminal", &at]);
-    screen.window(&process, 0);
-    // Choose English, a new store, Germany, Ada as the manager, and the sample items.
+    let mut process = screen.start_register(&dir, &["--terminal", &at]);
+    screen.wait_for_window(&process, 0);
+    // Complete the setup forms: English, a new store in Germany, Ada as the manager, and the sample items.
     screen.enter(&["1", "1", "Corner Shop", "5", "Ada", "1234", "2"]);
     let runtime = runtime();
-    let wait = |what: &str, condition: &dyn Fn(&LaneView) -> bool| {
-        runtime.block_on(wait_for_view(&dir, what, condition))
+    let wait = |description: &str, condition: &dyn Fn(&LaneView) -> bool| {
+        runtime.block_on(wait_for_view(&dir, description, condition))
     };
     let view = wait("the store", &|view| view.register.cashier.is_some());
     assert_eq!(view.store_name, "Corner Shop");
@@ -188,7 +195,8 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     screen.xdotool(&["key", "F11"]);
     wait("the card sale by keys", &|view| view.register.receipts == 2);
 
-    // A screen ignores touches just after it appears, and on a busy machine it appears late, so retry.
+    // A screen ignores touches for a moment after it appears. On a busy machine the screen may appear late,
+    // so retry the touches.
     let touch_until = |places: &[[u32; 2]], condition: &dyn Fn(&LaneView) -> bool| {
         let mut tries = (0..15).map(|_| {
             places.iter().for_each(|place| screen.touch(*place));
@@ -223,8 +231,8 @@ fn a_register_joins_a_store_at_its_window() {
         .flat_map(|address| ["--peer", address])
         .collect();
     let dir = store.lane_dir(2);
-    let mut register = screen.register(&dir, &peers);
-    screen.window(&register, 0);
+    let mut register = screen.start_register(&dir, &peers);
+    screen.wait_for_window(&register, 0);
     screen.enter(&["1", "2", &invitation.code, "Bakery"]);
     let view = runtime.block_on(wait_for_view(&dir, "the store's items", |view| {
         view.status.items > 0
@@ -248,7 +256,7 @@ fn cart(view: &LaneView) -> Vec<String> {
         .collect()
 }
 
-/// Types twenty keys per second while first the leader and then the lane itself are killed. Finally, the
+/// Types twenty keys per second while the test kills the leader and then the window's own lane. Finally, the
 /// window is killed too.
 #[test]
 fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
@@ -257,18 +265,18 @@ fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
     };
     let runtime = runtime();
     let mut store = runtime.block_on(Store::start(3, false));
-    let leader = runtime.block_on(store.leader());
+    let leader = runtime.block_on(store.leader_index());
     let own = &mut store.lanes[(leader + 1) % 3];
     runtime.block_on(own.sign_in());
     own.stop();
     let dir = own.dir.clone();
-    let mut register = screen.register(&dir, &[]);
+    let mut register = screen.start_register(&dir, &[]);
     let lines = |count: usize| {
         let has_them = |view: &LaneView| cart(view).len() >= count;
         cart(&runtime.block_on(wait_for_view(&dir, &format!("line {count}"), has_them)))
     };
     lines(0);
-    let window = screen.window(&register, 0);
+    let window = screen.wait_for_window(&register, 0);
     let items = plain_items(25);
     let keys = items[..24].join("\r") + "\r";
     std::thread::scope(|scope| {
@@ -276,13 +284,13 @@ fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
         lines(3);
         store.lanes[leader].process.kill();
         lines(8);
-        let address = std::fs::read(dir.join(api::API_FILE)).expect("the lane runs");
+        let address = std::fs::read(dir.join(api::API_ADDRESS_FILE)).expect("the lane runs");
         let address: api::ApiAddress = serde_json::from_slice(&address).expect("an address");
         kill(address.pid.into());
     });
     lines(24);
     kill(window);
-    screen.window(&register, 1);
+    screen.wait_for_window(&register, 1);
     screen.enter(&[&items[24]]);
     let typed: Vec<String> = items.iter().map(|item| format!("1 {item}")).collect();
     assert_eq!(lines(25), typed);

@@ -1,5 +1,5 @@
-//! Plays a day through the real view on real lanes, without a display. `window_day.txt` has the steps and the
-//! expected screen contents.
+//! Runs through a business day using the real UI and real lanes, but without a display. `window_day.txt`
+//! contains the steps and the expected screen contents.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -23,18 +23,18 @@ use ui::{Event, Key, Modifiers};
 use crate::common::{Lane, Store, TIMEOUT, path_str, runtime};
 
 /// The names of the commands and queries that have succeeded.
-type Succeeded = Rc<RefCell<BTreeSet<&'static str>>>;
+type SucceededNames = Rc<RefCell<BTreeSet<&'static str>>>;
 
-/// A connection from the window to a lane that blocks until each response arrives.
+/// A blocking connection from the window to a lane. Each request waits for its response.
 struct BlockingLink {
     stream: TcpStream,
     updates: Receiver<Update>,
     received: Vec<Update>,
-    succeeded: Succeeded,
+    succeeded: SucceededNames,
 }
 
 impl BlockingLink {
-    fn connect(dir: &Path, succeeded: Succeeded) -> anyhow::Result<BlockingLink> {
+    fn connect(dir: &Path, succeeded: SucceededNames) -> anyhow::Result<BlockingLink> {
         let mut address: Value = serde_json::from_slice(&std::fs::read(dir.join("window.json"))?)?;
         let mut stream = TcpStream::connect(format!("127.0.0.1:{}", address["port"]))?;
         stream.write_all(&from_value::<Vec<u8>>(address["window_secret"].take())?)?;
@@ -71,18 +71,18 @@ impl BlockingLink {
 }
 
 impl LanePort for BlockingLink {
-    fn submit(&mut self, ticket: RequestId, command: Command) {
+    fn submit(&mut self, request_id: RequestId, command: Command) {
         self.request(
             command.name(),
-            &json!({ "command": [ticket, { "command": command }] }),
+            &json!({ "command": [request_id, { "command": command }] }),
         );
     }
 
-    fn query(&mut self, ticket: RequestId, query: Query) {
-        self.request(query.name(), &json!({ "query": [ticket, query] }));
+    fn send_query(&mut self, request_id: RequestId, query: Query) {
+        self.request(query.name(), &json!({ "query": [request_id, query] }));
     }
 
-    fn poll(&mut self) -> Vec<Update> {
+    fn poll_updates(&mut self) -> Vec<Update> {
         self.received
             .drain(..)
             .chain(self.updates.try_iter())
@@ -92,7 +92,7 @@ impl LanePort for BlockingLink {
 
 type Screen = Harness<'static, Option<Checkout>>;
 
-fn screen(lane: &Lane, succeeded: &Succeeded) -> Screen {
+fn screen(lane: &Lane, succeeded: &SucceededNames) -> Screen {
     let show = |ui: &mut egui::Ui, checkout: &mut Option<Checkout>| match checkout {
         Some(checkout) => checkout.show(ui),
         None => ui::theme::install(ui.ctx()),
@@ -139,7 +139,7 @@ fn record_barcodes(screen: &Screen, [receipt_code, note, gift]: &mut [String; 3]
         .and_then(|checkout| checkout.model().receipt.as_ref())
     {
         *receipt_code = receipt.barcode();
-        *gift = receipt.gift_code();
+        *gift = receipt.gift_barcode();
         for tender in &receipt.tenders {
             if let model::Tender::StoreCredit { number, .. } = tender {
                 number.expose().clone_into(note);
@@ -177,8 +177,8 @@ fn play(screen: &mut Screen, step: &str) {
     screen.run_steps(2);
 }
 
-/// Starts a terminal that declines the first card, loses its response for the second, and stops responding at
-/// the fourth.
+/// Starts a terminal that declines the first card, disconnects after charging the second, and stops
+/// responding on the fourth card.
 fn faulty_terminal() -> Simulator {
     static CARDS: AtomicUsize = AtomicUsize::new(0);
     let terminal = Simulator::start(
@@ -201,7 +201,7 @@ fn every_path_works_on_real_lanes() {
     let terminal = faulty_terminal();
     let (terminal_at, printer_file) = (
         format!("POI-1@{}", terminal.address()),
-        store.dir.path().join("papers.txt"),
+        store.dir.path().join("printouts.txt"),
     );
     // The first lane's printer is turned off.
     let devices: [&[&str]; 2] = [
@@ -218,7 +218,7 @@ fn every_path_works_on_real_lanes() {
         "Name;Wieviel\nQuince jelly;3,40\n",
     )
     .expect("a file");
-    let succeeded = Succeeded::default();
+    let succeeded = SucceededNames::default();
     let mut screens = [0, 1].map(|lane| screen(&store.lanes[lane], &succeeded));
     let day = std::fs::read_to_string(concat!(
         env!("CARGO_MANIFEST_DIR"),
@@ -257,7 +257,7 @@ fn every_path_works_on_real_lanes() {
                     .expect("an import");
             }
         }
-        runtime.block_on(store.settle());
+        runtime.block_on(store.wait_replicated());
     }
     untried.retain(|name| !succeeded.borrow().contains(name));
     assert!(untried.is_empty(), "never executed: {untried:?}");
@@ -269,17 +269,17 @@ fn the_first_run_ends_when_staff_are_imported() {
     let (runtime, here) = (runtime(), tempfile::tempdir().expect("a folder"));
     let dir = here.path().join("lane");
     assert!(
-        crate::common::run(&["store", "create", path_str(&dir)])
+        crate::common::run_lanemesh(&["store", "create", path_str(&dir)])
             .status
             .success()
     );
     let lane = runtime.block_on(Lane::start(&dir));
-    runtime.block_on(lane.wait("the lane serves windows", |status| {
+    runtime.block_on(lane.wait_for_status("the lane serves windows", |status| {
         status.is_leader && dir.join("window.json").exists()
     }));
-    let mut screen = screen(&lane, &Succeeded::default());
+    let mut screen = screen(&lane, &SucceededNames::default());
     wait_for(&mut screen, "Welcome");
-    let staff = demo::sample::text_of("employees").into();
+    let staff = demo::sample::file_text("employees").into();
     runtime
         .block_on(lane.client.import(None, staff, &mut |_| ()))
         .expect("an import");

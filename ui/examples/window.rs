@@ -1,7 +1,6 @@
 //! Runs the checkout window on an in-memory lane, so that every screen can be tried without a node:
 //!
-//!     cargo run -p ui --example window -- [partial|offline|stopped|slow|card-waits|de|fr|es] [--fullscreen]
-//! [SECONDS]
+//!     cargo run -p ui --example window -- [partial|offline|stopped|slow|card-waits|de|fr|es] [--fullscreen] [SECONDS]
 //!
 //! If SECONDS is given, the window closes itself after that time, as it does when a node shuts down. Sign in
 //! as cashier 101 with PIN 1234, or as supervisor 201 with PIN 2222. PLU 4011 is sold by weight, and item
@@ -26,8 +25,8 @@ fn main() -> Result<(), ui::WindowError> {
         fullscreen: has("--fullscreen"),
         ..ui::WindowOptions::default()
     };
-    let (lane, handle) = support::lane();
-    handle.set(|state| {
+    let (lane, handle) = support::fake_lane();
+    handle.update_state(|state| {
         if has("partial") {
             state.mode = Mode::Partial {
                 reachable: 2,

@@ -20,7 +20,8 @@ pub enum CustomerScreen {
     Missing,
 }
 
-/// If there is no window manager, makes the window fill the first monitor and gives it keyboard focus.
+/// If there is no window manager, resizes the window to fill the first monitor and gives the window keyboard
+/// focus.
 pub fn claim_screen(window: &Window) -> Option<CustomerScreen> {
     let window = match window.window_handle().ok()?.as_raw() {
         RawWindowHandle::Xlib(handle) => u32::try_from(handle.window).ok()?,
@@ -49,7 +50,7 @@ pub fn claim_screen(window: &Window) -> Option<CustomerScreen> {
                 vec2(at.width.into(), at.height.into()),
             ))
         });
-    // A running window manager sets this property on the root window (EWMH).
+    // A running window manager sets `_NET_SUPPORTING_WM_CHECK` on the root window (EWMH).
     let check = connection.intern_atom(false, b"_NET_SUPPORTING_WM_CHECK");
     let check = check.ok()?.reply().ok()?.atom;
     let manager = connection.get_property(false, screen.root, check, AtomEnum::WINDOW, 0, 1);

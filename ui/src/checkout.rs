@@ -1,6 +1,6 @@
-//! Combines the model, update and view into one lane's checkout, independent of any OS window.
+//! Combines the model, `update` and `view` into the checkout for one lane, independent of any OS window.
 //!
-//! The owner of the frame, either the real window or a test, calls [`Checkout::show`].
+//! Either the real window or a test drives the checkout by calling [`Checkout::show`] for each frame.
 
 use std::time::Duration;
 
@@ -12,11 +12,12 @@ use crate::keys;
 use crate::message::{Effect, Message};
 use crate::saved_state::SavedScreenState;
 use crate::sound::Speaker;
-use crate::state::{Appearance, Model, RETRY_MS, SLOW_MS};
+use crate::state::{Appearance, Model, RETRY_DELAY_MS, SLOW_COMMAND_MS};
 use crate::update::update;
 use crate::view::view;
 
-/// The maximum number of times that the lane is polled in a row, in case it responds immediately.
+/// The maximum number of consecutive polls of the lane. Polling repeats because the lane may respond to a
+/// request immediately.
 const POLLS_MAX: usize = 64;
 
 pub struct Checkout {
@@ -26,7 +27,6 @@ pub struct Checkout {
     truncated: Vec<String>,
     /// The number of sale lines in the last frame, or `None` before the first frame.
     drawn_lines: Option<usize>,
-    /// The window title.
     title: String,
 }
 
@@ -75,13 +75,13 @@ impl Checkout {
     /// Applies the lane's updates and advances the clock. Works without a visible window.
     pub fn poll(&mut self, ctx: &Context) {
         let open_s = ctx.input(|input| input.time);
-        self.handle(ctx, Message::Clock((open_s * 1000.0) as u64));
+        self.handle_message(ctx, Message::Clock((open_s * 1000.0) as u64));
         self.poll_lane(ctx);
         self.update_title(ctx);
         self.schedule_repaint(ctx);
     }
 
-    /// Keeps the title current, because a store can be renamed while its lanes are running.
+    /// Updates the window title, which changes if the store is renamed while its lanes are running.
     fn update_title(&mut self, ctx: &Context) {
         let view = self.model.view.as_ref();
         let title = view.map(|view| format!("{} · {}", view.lane_name, view.store_name));
@@ -96,10 +96,10 @@ impl Checkout {
         let ctx = ui.ctx().clone();
         self.poll(&ctx);
         for event in ctx.input(|input| input.events.clone()) {
-            for input in keys::inputs(&event) {
-                if let Some(message) = keys::message(input) {
+            for input in keys::decode_event(&event) {
+                if let Some(message) = keys::message_for_input(input) {
                     self.model.by_touch = false;
-                    self.handle(&ctx, message);
+                    self.handle_message(&ctx, message);
                 }
             }
         }
@@ -114,7 +114,7 @@ impl Checkout {
         for message in touched {
             if self.model.is_intentional_touch(&message) {
                 self.model.by_touch = true;
-                self.handle(&ctx, message);
+                self.handle_message(&ctx, message);
             }
         }
         self.poll_lane(&ctx);
@@ -122,11 +122,11 @@ impl Checkout {
     }
 
     /// Passes a message to `update` and performs the resulting effects.
-    pub fn handle(&mut self, ctx: &Context, message: Message) {
+    pub fn handle_message(&mut self, ctx: &Context, message: Message) {
         for effect in update(&mut self.model, message) {
             match effect {
                 Effect::Submit { ticket, command } => self.lane.submit(ticket, command),
-                Effect::Query { ticket, query } => self.lane.query(ticket, query),
+                Effect::Query { ticket, query } => self.lane.send_query(ticket, query),
                 Effect::Sound(sound) => self.speaker.play(sound),
                 Effect::ToggleFullscreen => {
                     let is_full = ctx.input(|input| input.viewport().fullscreen.unwrap_or(false));
@@ -139,12 +139,12 @@ impl Checkout {
 
     fn poll_lane(&mut self, ctx: &Context) {
         for _ in 0..POLLS_MAX {
-            let updates = self.lane.poll();
+            let updates = self.lane.poll_updates();
             if updates.is_empty() {
                 return;
             }
             for update in updates {
-                self.handle(ctx, Message::Lane(update));
+                self.handle_message(ctx, Message::Lane(update));
             }
         }
         ctx.request_repaint();
@@ -156,12 +156,12 @@ impl Checkout {
         if let Some(ms) = self.model.ms_to_next_minute() {
             later(ms);
         }
-        if self.model.in_flight.is_some() && !self.model.is_slow() {
-            later(SLOW_MS);
+        if self.model.in_flight.is_some() && !self.model.is_lane_slow() {
+            later(SLOW_COMMAND_MS);
         }
         let retries = self.model.lane_down.is_some() && !self.model.outbox.is_empty();
         if retries || self.model.tiles_version_to_load().is_some() {
-            later(RETRY_MS);
+            later(RETRY_DELAY_MS);
         }
     }
 }

@@ -69,7 +69,7 @@ pub enum Action {
     Help,
     Find,
     Quantity,
-    /// Voids the selected line. Pressing it again restores the line.
+    /// Voids the selected line. Repeating the action restores the line.
     VoidLine,
     Customer,
     Price,
@@ -79,7 +79,7 @@ pub enum Action {
     More,
     PriceCheck,
     Card,
-    /// Shows the total. Pressing it again takes exact cash.
+    /// Shows the total. Repeating the action tenders the exact amount in cash.
     Total,
     OtherTenders,
     Lock,
@@ -157,7 +157,7 @@ pub enum Action {
     ReturnWithoutReceipt,
     BottleReturn,
     VoidReceipt,
-    /// Returns the items that are selected on a receipt.
+    /// Processes a return for the items selected on a receipt.
     ReturnItems,
 }
 
@@ -241,12 +241,13 @@ pub struct CommandInfo {
     pub icon: Icon,
     pub available_in: &'static [ScreenState],
     pub menus: &'static [Menu],
-    /// The message id of the help text that explains what the key does after typed input or when pressed
-    /// again.
+    /// The message id for extra help text. The text explains what the key does when it is pressed after
+    /// typing something, or pressed twice.
     pub help_id: Option<&'static str>,
     /// The minimum role required under the default store settings.
     pub role: Role,
-    /// Whether the action is hidden from lower roles because it cannot be approved on their behalf.
+    /// Whether the action is hidden from employees whose role is below `role`. This is set for actions that
+    /// such employees cannot perform even with approval from a higher role.
     pub is_restricted: bool,
     /// The names of the lane commands and queries that this action can send.
     pub sends: &'static [&'static str],
@@ -399,7 +400,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Voucher, "do-voucher", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
     row(Action::StoreCredit, "do-credit-note", Icon::Receipt).in_menus(&[Menu::Pay]).sends(&["tender"]),
     row(Action::Account, "do-account", Icon::UserCheck).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::Check, "do-cheque", Icon::PenLine).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::Check, "do-check", Icon::PenLine).in_menus(&[Menu::Pay]).sends(&["tender"]),
     row(Action::ForeignCash, "do-foreign-cash", Icon::Globe).in_menus(&[Menu::Pay]).sends(&["tender"]),
     row(Action::Ebt, "do-food-stamps", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
     row(Action::PriceForTender, "do-price-with", Icon::Tag).in_menus(&[Menu::Pay]).sends(&["quote"]),
@@ -428,13 +429,13 @@ pub const COMMANDS: &[CommandInfo] = &[
 ];
 
 /// Returns the command table row for an action.
-pub fn info(action: Action) -> &'static CommandInfo {
+pub fn command_info(action: Action) -> &'static CommandInfo {
     let row = COMMANDS.iter().find(|row| row.action == action);
     row.unwrap_or(&COMMANDS[0])
 }
 
 /// Returns the action bound to a key.
-pub fn action_for(key: Key) -> Option<Action> {
+pub fn action_for_key(key: Key) -> Option<Action> {
     let row = COMMANDS.iter().find(|row| row.key == Some(key));
     row.map(|row| row.action)
 }
@@ -456,8 +457,8 @@ mod tests {
 
     #[test]
     fn escape_works_on_every_screen() {
-        let back = info(Action::Back);
+        let back = command_info(Action::Back);
         assert_eq!(back.available_in, EVERYWHERE);
-        assert_eq!(action_for(Key::Escape), Some(Action::Back));
+        assert_eq!(action_for_key(Key::Escape), Some(Action::Back));
     }
 }

@@ -1,14 +1,15 @@
-//! The input line and how its text is parsed: as a code, `3*code`, a weight or a number.
+//! The input line and its parser. The text can be a code, a quantity and a code (`3*code`), a weight or a
+//! number.
 //!
-//! A scanner sends keystrokes like a fast typist and ends with Enter. Regardless of what the screen asks for,
-//! text that can only be a barcode is never treated as a number.
+//! A scanner sends keystrokes like a fast typist, followed by Enter. Text that can only be a barcode is never
+//! treated as a number, regardless of what the screen asks for.
 
 use std::fmt;
 
 use crate::numbers::normalize_number;
 
-/// The maximum length of the input in characters. It exceeds the length of any code, so overlong input is
-/// refused instead of being truncated to a valid code.
+/// The maximum length of the input, in characters. The limit is longer than any valid code, so truncating
+/// overlong input can never produce a valid code.
 pub const ENTRY_CHARS_MAX: usize = 200;
 
 /// The length of the shortest GTIN. Input with at least this many digits is a barcode, not an amount or a
@@ -35,7 +36,7 @@ impl EntryText {
         self.0.extend(printable.take(remaining));
     }
 
-    pub fn erase(&mut self) {
+    pub fn erase_last_char(&mut self) {
         self.0.pop();
     }
 
@@ -70,7 +71,7 @@ pub enum ItemEntry {
 }
 
 /// Parses `code`, `3*code`, `0.455*code` and `3 x code`. The `x` needs a space on at least one side.
-pub fn parse(text: &str) -> ItemEntry {
+pub fn parse_item_entry(text: &str) -> ItemEntry {
     let text = text.trim();
     if text.is_empty() {
         return ItemEntry::Empty;
@@ -120,7 +121,7 @@ mod tests {
                 code: code.to_owned(),
                 quantity: quantity.map(str::to_owned),
             };
-            assert_eq!(parse(text), expected, "{text}");
+            assert_eq!(parse_item_entry(text), expected, "{text}");
         };
         check("4011", None, "4011");
         check(" 4011 ", None, "4011");
@@ -137,11 +138,11 @@ mod tests {
         check("*4011", None, "*4011");
         check("1.2.3*4011", None, "1.2.3*4011");
         check("4006381333931", None, "4006381333931");
-        assert_eq!(parse("  "), ItemEntry::Empty);
+        assert_eq!(parse_item_entry("  "), ItemEntry::Empty);
         let three = ItemEntry::QuantityOnly {
             quantity: "3".to_owned(),
         };
-        assert_eq!(parse("3*"), three);
+        assert_eq!(parse_item_entry("3*"), three);
     }
 
     #[test]

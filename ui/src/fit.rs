@@ -13,13 +13,13 @@ pub const PORTRAIT_SIZE_MIN: Vec2 = vec2(740.0, 1180.0);
 const LAYOUT_SIZE_MAX: Vec2 = vec2(1536.0, 864.0);
 
 /// The size of a bank card, in millimeters (ISO/IEC 7810, ID-1).
-pub const CARD_MM: Vec2 = vec2(85.6, 53.98);
-/// The size of a point on a calibrated screen, in millimeters. A 44-point button is then 12 mm high, and the
-/// capital letters of an item name subtend 16 arc minutes at a distance of 80 cm (ISO 9241-3).
-pub const POINT_MM: f32 = 0.275;
+pub const BANK_CARD_SIZE_MM: Vec2 = vec2(85.6, 53.98);
+/// The size of a point on a calibrated screen, in millimeters. At this size, a 44-point button is 12 mm high,
+/// and the capital letters in an item name appear 16 arc minutes tall from 80 cm away (ISO 9241-3).
+pub const POINT_SIZE_MM: f32 = 0.275;
 
 /// Returns the zoom factor for a window whose `size` is given in points at zoom 1.
-pub fn zoom(size: Vec2, appearance: Appearance) -> f32 {
+pub fn zoom_for_size(size: Vec2, appearance: Appearance) -> f32 {
     let (least, most) = if size.x >= size.y {
         (LAYOUT_SIZE_MIN, LAYOUT_SIZE_MAX)
     } else {
@@ -36,7 +36,7 @@ pub fn zoom(size: Vec2, appearance: Appearance) -> f32 {
     };
     let preferred = preferred
         * match appearance.card_width {
-            Some(width) => f32::from(width) / CARD_MM.x * POINT_MM,
+            Some(width) => f32::from(width) / BANK_CARD_SIZE_MM.x * POINT_SIZE_MM,
             None => (size / most).min_elem().max(1.0),
         };
     if largest.is_finite() && largest > 0.0 {
@@ -48,9 +48,9 @@ pub fn zoom(size: Vec2, appearance: Appearance) -> f32 {
 }
 
 /// Adjusts the zoom factor to the window size, starting with the next frame.
-pub fn fit(context: &Context, appearance: Appearance) {
+pub fn fit_zoom_to_window(context: &Context, appearance: Appearance) {
     let now = context.zoom_factor();
-    let fitting = zoom(context.content_rect().size() * now, appearance);
+    let fitting = zoom_for_size(context.content_rect().size() * now, appearance);
     if (fitting - now).abs() > 0.001 {
         context.set_zoom_factor(fitting);
         context.request_repaint();
@@ -64,14 +64,17 @@ mod tests {
     #[test]
     fn zoom_leaves_enough_space_for_the_layout() {
         let check = |size: [f32; 2], scale, expected: f32| {
-            let zoom = zoom(
+            let actual = zoom_for_size(
                 size.into(),
                 Appearance {
                     scale,
                     ..Appearance::default()
                 },
             );
-            assert!((zoom - expected).abs() < 1e-3, "{size:?} {scale:?}: {zoom}");
+            assert!(
+                (actual - expected).abs() < 1e-3,
+                "{size:?} {scale:?}: {actual}"
+            );
         };
         check([1280.0, 800.0], TextScale::Normal, 1.0);
         check([1024.0, 768.0], TextScale::Normal, 0.931);

@@ -13,7 +13,7 @@ use model::{
 use money::{Currency, Money};
 
 use crate::numbers::{denominations, format_total, normalize_number, parse_date};
-use crate::texts::{localize, localize_with};
+use crate::texts::{localize, localize_with_args};
 use api::{InitialCatalog, Query};
 
 /// The action that a form collects input for.
@@ -31,7 +31,7 @@ pub enum FormKind {
     Price {
         line: u32,
     },
-    /// The reason for a price override or discount whose price or percentage was already typed.
+    /// Asks for the reason for a price override or discount. The price or percentage has already been typed.
     PriceReason {
         line: u32,
         typed: String,
@@ -86,7 +86,8 @@ pub enum FormKind {
         has_customer: bool,
     },
     RefundToOtherTender,
-    /// An override for a command that the other lanes cannot confirm.
+    /// Asks for a reason when the other lanes cannot confirm a command. The command then runs at the store's
+    /// own risk.
     AtRisk {
         command: Box<Command>,
     },
@@ -107,8 +108,8 @@ pub enum FormKind {
         command: Command,
     },
     Stock,
-    /// Approval of a command at this lane by someone with a higher role. Other lanes are asked at the same
-    /// time.
+    /// Asks an employee with a higher role to approve a command at this lane. The approval request is also
+    /// sent to the other lanes.
     Approval {
         command: Box<Command>,
     },
@@ -120,12 +121,12 @@ pub enum FormKind {
     /// A manager's decision on an exception.
     ResolveException(api::OpenException),
     CloseWindow,
-    /// The first setup step: choose the language, and whether to create a store or join one.
+    /// The first setup step. The user picks a language and chooses between creating a store and joining one.
     Welcome {
         can_join: bool,
     },
     NewStore {
-        /// Whether to ask for the rate of a sales tax that is added to prices.
+        /// Whether to ask for a sales tax rate. This applies where tax is added on top of prices.
         asks_tax: bool,
     },
     JoinStore,
@@ -213,16 +214,16 @@ impl FieldBuilder {
         self.field(text, FieldKind::Text)
     }
 
-    fn optional(self, text: &'static str, ask: FieldKind) -> Field {
+    fn optional(self, text: &'static str, kind: FieldKind) -> Field {
         Field {
             optional: true,
-            ..self.field(text, ask)
+            ..self.field(text, kind)
         }
     }
 
     /// A choice between localized texts, where each label is also the value.
-    fn one_of(self, text: &'static str, of: &[&'static str]) -> Field {
-        let choices = of.iter().map(|id| {
+    fn one_of(self, text: &'static str, option_ids: &[&'static str]) -> Field {
+        let choices = option_ids.iter().map(|id| {
             let label = localize(self.0, id).to_owned();
             Choice {
                 value: label.clone(),
@@ -233,8 +234,8 @@ impl FieldBuilder {
     }
 
     /// A choice between options given as pairs of message id and value.
-    fn choice(self, text: &'static str, of: &[(&'static str, &str)]) -> Field {
-        let choices = of.iter().map(|(id, value)| Choice {
+    fn choice(self, text: &'static str, options: &[(&'static str, &str)]) -> Field {
+        let choices = options.iter().map(|(id, value)| Choice {
             label: localize(self.0, id).to_owned(),
             value: (*value).to_owned(),
         });
@@ -250,8 +251,8 @@ impl FieldBuilder {
         self.field("first-speak", FieldKind::Choice(choices.into()))
     }
 
-    fn reason(self, of: &[&'static str]) -> Field {
-        self.one_of("ask-reason", of)
+    fn reason(self, reason_ids: &[&'static str]) -> Field {
+        self.one_of("ask-reason", reason_ids)
     }
 }
 
@@ -267,7 +268,7 @@ const GENERAL_REASONS: &[&str] = &["why-asked", "why-mistake", "why-work", "why-
 const DRAWER_REASONS: &[&str] = &["why-coins", "why-look", "why-work", "why-other"];
 const MONEY_REASONS: &[&str] = &["why-coins", "why-bill", "why-goods", "why-other"];
 const COUNT_REASONS: &[&str] = &["why-miscounted", "why-more", "why-fewer", "why-other"];
-/// The return reasons, each with whether the item can be restocked.
+/// The return reasons, each paired with a flag that says whether the item can be restocked.
 pub const RETURN_REASONS: [(&str, bool); 4] = [
     ("why-changed-mind", true),
     ("why-wrong-item", true),
@@ -355,7 +356,7 @@ impl FormKind {
             FormKind::GiftCard => "do-gift-card",
             FormKind::Voucher => "do-voucher",
             FormKind::StoreCredit => "do-credit-note",
-            FormKind::Check => "do-cheque",
+            FormKind::Check => "do-check",
             FormKind::Ebt => "do-food-stamps",
             FormKind::ConfirmDate => "do-confirm-date",
             FormKind::ForeignCash { .. } => "do-foreign-cash",
@@ -400,8 +401,8 @@ impl FormKind {
         )
     }
 
-    /// Returns whether the user must type a number or touch an option, so that a stray Enter cannot confirm
-    /// the form.
+    /// Returns whether the user must type a number or touch an option. This prevents a stray Enter from
+    /// confirming the form.
     pub fn requires_explicit_choice(&self) -> bool {
         matches!(
             self,
@@ -446,7 +447,7 @@ impl FormKind {
     }
 
     fn sale_fields(&self, f: FieldBuilder) -> Option<Vec<Field>> {
-        let back = RETURN_REASONS.map(|(id, _)| id);
+        let return_reasons = RETURN_REASONS.map(|(id, _)| id);
         Some(match self {
             FormKind::Quantity { .. } => vec![f.number("ask-quantity")],
             FormKind::QuantityReason { .. } => vec![f.reason(COUNT_REASONS)],
@@ -464,12 +465,12 @@ impl FormKind {
             FormKind::Reference => vec![f.text("ask-reference")],
             FormKind::VoidSale => vec![f.reason(VOID_REASONS)],
             FormKind::VoidReceipt { .. } => vec![f.reason(RECEIPT_REASONS)],
-            FormKind::Return { .. } => vec![f.reason(&back)],
+            FormKind::Return { .. } => vec![f.reason(&return_reasons)],
             FormKind::ReturnWithoutReceipt => vec![
                 f.text("ask-item"),
                 f.optional("ask-quantity", FieldKind::Number),
                 f.optional("ask-document", FieldKind::Text),
-                f.reason(&back),
+                f.reason(&return_reasons),
             ],
             FormKind::BottleReturn => vec![f.text("ask-empties")],
             FormKind::Receipt => vec![f.text("ask-receipt")],
@@ -493,7 +494,7 @@ impl FormKind {
             FormKind::GiftCard => vec![f.text("ask-gift-card"), amount()],
             FormKind::Voucher => vec![f.text("ask-voucher"), amount()],
             FormKind::StoreCredit => vec![f.text("ask-credit-note")],
-            FormKind::Check => vec![f.text("ask-cheque"), amount()],
+            FormKind::Check => vec![f.text("ask-check"), amount()],
             FormKind::ForeignCash { currencies } => {
                 let codes = currencies.iter().map(|code| Choice {
                     label: code.to_string(),
@@ -585,9 +586,9 @@ impl FormKind {
         })
     }
 
-    /// Converts the entered values to a result. Returns `None` if they are invalid, which field validation
-    /// prevents.
-    pub fn finish(&self, values: &[String], language: Language) -> Option<FormResult> {
+    /// Converts the entered values to a result. Returns `None` if the values are invalid, which should not
+    /// happen because each field is validated on entry.
+    pub fn build_result(&self, values: &[String], language: Language) -> Option<FormResult> {
         let command = match self {
             FormKind::PriceCheck => {
                 let code = text(values, 0);
@@ -851,7 +852,7 @@ impl Form {
     }
 
     /// Returns whether the current field asks the user to choose a new PIN.
-    pub fn is_new_pin(&self) -> bool {
+    pub fn is_choosing_new_pin(&self) -> bool {
         let place = match self.kind {
             FormKind::NewStore { asks_tax } => 3 + usize::from(asks_tax),
             _ => return false,
@@ -902,7 +903,6 @@ fn new_store_query(values: &[String], language: Language, asks_tax: bool) -> Que
     }
 }
 
-/// Returns whether a command already includes a reason.
 pub fn has_reason(command: &Command) -> bool {
     command
         .reason()
@@ -932,7 +932,7 @@ fn optional_value(values: &[String], place: usize) -> Option<String> {
 
 /// Splits `3*code` into the quantity and the code.
 fn split_quantity(typed: &str) -> (Option<String>, String) {
-    match crate::entry::parse(typed) {
+    match crate::entry::parse_item_entry(typed) {
         crate::entry::ItemEntry::Code { code, quantity } => (quantity, code),
         _ => (None, typed.to_owned()),
     }
@@ -973,7 +973,7 @@ fn return_commands(
     language: Language,
 ) -> Vec<Command> {
     let restock = can_restock(reason, language);
-    let back = lines.iter().map(|(line, quantity)| {
+    let commands = lines.iter().map(|(line, quantity)| {
         Command::Return(ReturnCommand::Return {
             receipt: receipt.to_owned(),
             line: *line,
@@ -983,7 +983,7 @@ fn return_commands(
             serial: None,
         })
     });
-    back.collect()
+    commands.collect()
 }
 
 fn can_restock(reason: &str, language: Language) -> bool {
@@ -1017,20 +1017,20 @@ fn stock_operation(name: &str, note: String) -> StockOperation {
 
 /// The tenders other than cash that are counted in a drawer. Each is entered as a single total.
 const NON_CASH_TENDERS: [(&str, &str); 2] =
-    [("count-cheques", "check"), ("count-vouchers", "voucher")];
+    [("count-checks", "check"), ("count-vouchers", "voucher")];
 
 fn count_fields(f: FieldBuilder, currency: Currency, foreign: &[Currency]) -> Vec<Field> {
     let cash = denominations(currency).into_iter().map(|value| {
         let value = format_total(Money::from_minor(value, currency), f.0);
         Field {
-            label: localize_with(f.0, "count-pieces", &[("value", &value)]),
+            label: localize_with_args(f.0, "count-pieces", &[("value", &value)]),
             kind: FieldKind::Count,
             optional: true,
         }
     });
     let non_cash = NON_CASH_TENDERS.map(|(text, _)| f.optional(text, FieldKind::Number));
     let foreign = foreign.iter().map(|of| Field {
-        label: localize_with(f.0, "count-foreign", &[("value", of.code())]),
+        label: localize_with_args(f.0, "count-foreign", &[("value", of.code())]),
         kind: FieldKind::Number,
         optional: true,
     });

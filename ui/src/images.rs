@@ -18,8 +18,8 @@ const fn from_emoji(asset: &PngTwemojiAsset) -> ItemImage {
     }
 }
 
-/// Word prefixes in English, German, French and Spanish. If a word matches several entries, the first one
-/// wins.
+/// Pairs each image with the word prefixes that select it. The prefixes cover English, German, French and
+/// Spanish. If a word matches several entries, the first entry wins.
 #[rustfmt::skip]
 static KEYWORDS: &[(ItemImage, &[&str])] = &[
     (from_emoji(&U_1F4B3), &["gift-card", "giftcard", "geschenkkarte"]),
@@ -127,25 +127,26 @@ static KEYWORDS: &[(ItemImage, &[&str])] = &[
 ];
 
 /// Returns the image for an item name, or `None` if no word in it is recognized.
-pub fn image_for(name: &str) -> Option<ItemImage> {
+pub fn image_for_item(name: &str) -> Option<ItemImage> {
     let name = name
         .to_lowercase()
         .replace("ice cream", "ice-cream")
         .replace("gift card", "gift-card");
-    // The text after a comma only describes the variety.
+    // Try the text before the comma first, because the text after it usually just describes the variety.
     let (main, rest) = name.split_once(',').unwrap_or((&name, ""));
-    find(main).or_else(|| find(rest))
+    match_last_keyword(main).or_else(|| match_last_keyword(rest))
 }
 
 /// Matches the last recognized word, so "potato chip" gets the image for chips.
-fn find(words: &str) -> Option<ItemImage> {
+fn match_last_keyword(words: &str) -> Option<ItemImage> {
     let words = words.split(|c: char| !c.is_alphanumeric() && c != '-');
     words
         .rev()
         .filter(|word| !word.is_empty())
         .find_map(|word| {
             let fits = |prefix: &&str| match prefix.chars().count() {
-                // Short prefixes must match a whole word, because they would match too many other words.
+                // A short prefix must match the whole word. Otherwise, it would match too many unrelated
+                // words.
                 0..=3 => word.trim_end_matches('s') == *prefix || word == *prefix,
                 _ => word.starts_with(*prefix),
             };
@@ -172,7 +173,7 @@ mod tests {
     #[test]
     fn items_get_the_expected_image() {
         let check = |name: &str, expected: &str| {
-            let found = image_for(name).map(|image| image.name);
+            let found = image_for_item(name).map(|image| image.name);
             assert_eq!(found, Some(expected), "{name}");
         };
         check("Bananas, organic", "🍌");
@@ -185,7 +186,7 @@ mod tests {
         check("Watermelon", "🍉");
         check("Peanut Butter, creamy", "🧈");
         check("Coffee beans 500 g", "🫘");
-        assert_eq!(image_for("Kettle 1.7 l"), None);
+        assert_eq!(image_for_item("Kettle 1.7 l"), None);
         assert_eq!(initials("Kettle 1.7 l"), "K1");
     }
 }

@@ -5,7 +5,7 @@
 
 use egui::{Event, ImeEvent};
 
-use crate::commands::{Key, action_for};
+use crate::commands::{Key, action_for_key};
 use crate::message::Message;
 
 /// Keyboard input decoded from an egui event.
@@ -16,7 +16,7 @@ pub enum KeyInput {
 }
 
 /// Decodes one event. Text with line breaks, such as a pasted list, becomes several inputs.
-pub fn inputs(event: &Event) -> Vec<KeyInput> {
+pub fn decode_event(event: &Event) -> Vec<KeyInput> {
     match event {
         Event::Text(text) | Event::Ime(ImeEvent::Commit(text)) => {
             vec![KeyInput::Text(text.clone())]
@@ -49,25 +49,26 @@ pub fn inputs(event: &Event) -> Vec<KeyInput> {
 }
 
 /// Returns the message for an input, if it has one.
-pub fn message(input: KeyInput) -> Option<Message> {
+pub fn message_for_input(input: KeyInput) -> Option<Message> {
     match input {
         KeyInput::Text(text) => Some(Message::Typed(text)),
-        KeyInput::Key(key) => action_for(key).map(Message::Do),
+        KeyInput::Key(key) => action_for_key(key).map(Message::Do),
     }
 }
 
 fn split_pasted_text(text: &str) -> Vec<KeyInput> {
-    let mut inputs = Vec::new();
+    let mut decoded = Vec::new();
     for line in text.split_inclusive('\n') {
-        inputs.push(KeyInput::Text(line.trim_end().to_owned()));
+        decoded.push(KeyInput::Text(line.trim_end().to_owned()));
         if line.ends_with('\n') {
-            inputs.push(KeyInput::Key(Key::Enter));
+            decoded.push(KeyInput::Key(Key::Enter));
         }
     }
-    inputs
+    decoded
 }
 
-/// Only navigation keys and Backspace auto-repeat, so holding a key down can never pay twice.
+/// Returns whether a key auto-repeats. Only navigation keys and Backspace do, so holding a key down can never
+/// cause a double payment.
 fn may_repeat(key: Key) -> bool {
     matches!(
         key,
@@ -141,7 +142,8 @@ mod tests {
 
     #[test]
     fn events_become_inputs() {
-        let check = |event: Event, expected: &[KeyInput]| assert_eq!(inputs(&event), expected);
+        let check =
+            |event: Event, expected: &[KeyInput]| assert_eq!(decode_event(&event), expected);
         let text = |text: &str| KeyInput::Text(text.to_owned());
         let none = Modifiers::NONE;
         check(Event::Text("4".to_owned()), &[text("4")]);

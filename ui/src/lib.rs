@@ -1,13 +1,15 @@
 //! The checkout window.
 //!
-//! It has three independent parts: [`model`] holds the state, [`update`](mod@update) changes it in response
-//! to messages (neither depends on egui), and [`view`](mod@view) draws it without changing it. A single
-//! command table ([`commands`]) drives buttons, keys and help. Any action that needs further input uses a
-//! [`form`]. All colors and sizes are defined in [`theme`], and all localized text is looked up through
-//! [`texts`].
+//! It has three independent parts: [`state`] holds the state, [`update`](mod@update) changes the state in
+//! response to messages, and [`view`](mod@view) draws the state without changing it. Of the three, only the
+//! view depends on egui.
+//!
+//! A single command table ([`commands`]) drives buttons, keys and help. Any action that needs further input
+//! uses a [`form`]. All colors and sizes are defined in [`theme`], and all localized text is looked up
+//! through [`texts`].
 //!
 //! The sale is owned by the lane, which the window reaches through [`api::LanePort`]. This crate never reads
-//! the wall clock or uses the network, and the only file it reads holds this screen's display settings.
+//! the wall clock or uses the network. The only file it reads holds this screen's display settings.
 
 mod bare_x11;
 pub mod checkout;

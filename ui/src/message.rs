@@ -17,13 +17,15 @@ pub enum Message {
     Do(Action),
     /// A line of the sale was touched.
     SelectLine(u32),
-    /// A button on the newest line was pressed. It applies to that line even if another line is selected.
+    /// A button on the newest line was pressed. The action applies to the newest line even if another line is
+    /// selected.
     NewestLineAction(Action),
     /// The content was scrolled by this many points.
     Scroll(f32),
     /// A list row, form choice or menu entry was touched. The value is its index.
     Pick(usize),
-    /// Returns the selected items of a receipt. The value is the index of the return reason.
+    /// The user confirmed the return of the items selected on a receipt. The value is the index of the return
+    /// reason.
     ReturnItems(usize),
     /// Adds the unknown item with this code to the catalog.
     AddItem(String),

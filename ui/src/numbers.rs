@@ -7,9 +7,11 @@ use money::{Currency, Money};
 /// The typographic minus sign, shown before amounts owed to the customer.
 const MINUS: char = '\u{2212}';
 
-/// Normalizes a typed number to use a decimal point, or returns `None` if the text is not a number. Both
-/// comma and point are accepted as the decimal separator. If there are several, the last one is the decimal
-/// separator and the others separate thousands.
+/// Normalizes a typed number so that its decimal separator is `.`. Returns `None` if the text is not a
+/// number.
+///
+/// Both `,` and `.` are accepted as the decimal separator. If the text has several separators, the last is
+/// the decimal separator and the rest are thousands separators.
 pub fn normalize_number(text: &str) -> Option<String> {
     let text = text.trim();
     let is_separator = |c: char| matches!(c, '.' | ',');
@@ -40,7 +42,7 @@ pub fn format_amount(money: Money, language: Language) -> String {
     }
 }
 
-/// Formats an amount with its currency symbol, as in a total: `$21.24` or `21,24 €`.
+/// Formats an amount with its currency symbol, as used for totals: `$21.24` or `21,24 €`.
 pub fn format_total(money: Money, language: Language) -> String {
     let formatted = format_amount(money, language);
     let sign = currency_symbol(money.currency());
@@ -68,11 +70,13 @@ fn currency_symbol(currency: Currency) -> String {
     sign.to_owned()
 }
 
-/// Returns the cash amounts that a customer is likely to hand over: the next multiples of 5, 10, 20, 50 and
-/// 100 above `due`, ascending and without duplicates. The steps are scaled up for currencies with large
-/// denominations.
-pub fn suggested_cash(due: Money) -> Vec<Money> {
-    let unit = due.currency().roughly_dollars(1);
+/// Returns the cash amounts that a customer is likely to hand over, in ascending order and without
+/// duplicates.
+///
+/// The amounts are the next multiples of 5, 10, 20, 50 and 100 above `due`. These steps are scaled up for
+/// currencies with large denominations.
+pub fn suggested_cash_amounts(due: Money) -> Vec<Money> {
+    let unit = due.currency().approx_minor_for_usd(1);
     let mut amounts: Vec<i64> = [5, 10, 20, 50, 100]
         .into_iter()
         .map(|step| step * unit)
@@ -103,7 +107,7 @@ pub fn denominations(currency: Currency) -> Vec<i64> {
             10_000, 5_000, 2_000, 1_000, 500, 200, 100, 50, 20, 10, 5, 2, 1,
         ],
     };
-    let cent = currency.roughly_dollars(1) / 100;
+    let cent = currency.approx_minor_for_usd(1) / 100;
     if cent > 1 {
         return hundredths.iter().map(|value| value * cent).collect();
     }
@@ -114,7 +118,7 @@ pub fn denominations(currency: Currency) -> Vec<i64> {
 }
 
 /// Returns the cash that the customer receives: change plus any cash refund.
-pub fn cash_returned(receipt: &Receipt) -> Money {
+pub fn cash_due_to_customer(receipt: &Receipt) -> Money {
     let cash = receipt
         .tenders
         .iter()
@@ -128,14 +132,14 @@ pub fn cash_returned(receipt: &Receipt) -> Money {
 /// Breaks an amount down into bills and coins, as pairs of count and denomination.
 pub fn change_breakdown(amount: Money) -> Vec<(i64, Money)> {
     let mut left = amount.minor().max(0);
-    let mut given = Vec::new();
+    let mut breakdown = Vec::new();
     for value in denominations(amount.currency()) {
         if left >= value {
-            given.push((left / value, Money::from_minor(value, amount.currency())));
+            breakdown.push((left / value, Money::from_minor(value, amount.currency())));
             left %= value;
         }
     }
-    given
+    breakdown
 }
 
 /// Parses a date typed as `31.12.1999`, `12/31/1999` or `1999-12-31` and returns it in ISO 8601 format.
@@ -199,7 +203,7 @@ mod tests {
     #[test]
     fn suggests_round_cash_amounts() {
         let check = |due: &str, code: &str, expected: &[&str]| {
-            let shown: Vec<String> = suggested_cash(money(due, code))
+            let shown: Vec<String> = suggested_cash_amounts(money(due, code))
                 .iter()
                 .map(Money::to_string)
                 .collect();

@@ -20,7 +20,7 @@ pub enum Panel {
         title: &'static str,
         text: String,
     },
-    /// A code shown in large type for the user to copy, with an explanation.
+    /// A code and an explanation of it. The code is shown in large type for the user to copy.
     Code {
         code: String,
         explanation: String,
@@ -35,7 +35,7 @@ pub enum Panel {
 
 impl Panel {
     /// Returns the command awaiting approval, if this panel is an approval form.
-    pub fn approval(&self) -> Option<&model::Command> {
+    pub fn command_to_approve(&self) -> Option<&model::Command> {
         match self {
             Panel::Form(Form {
                 kind: FormKind::Approval { command },
@@ -52,8 +52,8 @@ pub enum ListKind {
     Items {
         /// The quantity typed before the search, as in `3*`.
         quantity: Option<String>,
-        /// Whether the list opened automatically while a name was typed, in which case the text may still
-        /// turn out to be a code.
+        /// Whether the list opened automatically while the cashier was typing. If so, the typed text may
+        /// still turn out to be an item code instead of a name.
         auto_opened: bool,
     },
     Customers,
@@ -96,13 +96,13 @@ impl ListKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListPanel {
     pub kind: ListKind,
-    /// The ticket of the query in flight. Replies to earlier queries are ignored.
+    /// The request id of the query in flight. Replies to earlier queries are ignored.
     pub ticket: Option<RequestId>,
     /// The most recent search text.
     pub search_text: String,
     pub rows: Vec<ListRow>,
     pub selected: usize,
-    /// Whether a single result is picked automatically.
+    /// Whether to pick the result automatically if there is only one.
     pub auto_pick_single: bool,
 }
 
@@ -149,7 +149,7 @@ pub enum RowAction {
     ShowText(String),
 }
 
-/// A receipt from which items are being selected for return.
+/// A receipt and the items on it that have been selected for return.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReturnSelection {
     pub found: ReceiptLookup,
@@ -159,7 +159,7 @@ pub struct ReturnSelection {
 }
 
 impl ReturnSelection {
-    /// If only a single unit on the receipt is returnable, it is preselected.
+    /// Starts a selection. If only a single unit on the receipt is returnable, that unit is preselected.
     pub fn new(found: ReceiptLookup) -> ReturnSelection {
         let mut left = found
             .returns
@@ -178,8 +178,8 @@ impl ReturnSelection {
         }
     }
 
-    /// Selects one more unit of a line for return, wrapping around to none after the last. A weighed line
-    /// toggles between all and nothing.
+    /// Selects one more unit of a line for return. If all units are already selected, clears the line's
+    /// selection. A weighed line toggles between its full quantity and nothing.
     pub fn cycle_quantity(&mut self, index: usize) {
         let Some(line) = self.found.returns.get(index).copied() else {
             return;
@@ -193,16 +193,16 @@ impl ReturnSelection {
         } else {
             line.returnable_milli
         };
-        let back = self.quantities.get(&line.line).copied().unwrap_or(0) + step;
-        if back > line.returnable_milli || line.returnable_milli == 0 {
+        let new_quantity = self.quantities.get(&line.line).copied().unwrap_or(0) + step;
+        if new_quantity > line.returnable_milli || line.returnable_milli == 0 {
             self.quantities.remove(&line.line)
         } else {
-            self.quantities.insert(line.line, back)
+            self.quantities.insert(line.line, new_quantity)
         };
     }
 
-    /// Returns the index of a line with this code that still has an unselected quantity.
-    pub fn index_of(&self, code: &str) -> Option<usize> {
+    /// Returns the index of a line that has this code and is not yet fully selected for return.
+    pub fn selectable_line_index(&self, code: &str) -> Option<usize> {
         self.found.returns.iter().position(|left| {
             let has_code = self.found.receipt.lines.iter().any(|line| {
                 line.number == left.line
@@ -214,7 +214,7 @@ impl ReturnSelection {
     }
 
     /// Returns the selected lines. The quantity is `None` if the whole returnable quantity is selected.
-    pub fn lines(&self) -> Vec<(u32, Option<String>)> {
+    pub fn selected_lines(&self) -> Vec<(u32, Option<String>)> {
         let left = |line: u32| self.found.returns.iter().find(|of| of.line == line);
         let lines = self.quantities.iter().map(|(line, milli)| {
             let is_all = left(*line).is_some_and(|of| of.returnable_milli == *milli);

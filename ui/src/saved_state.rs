@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::state::{Appearance, Model};
 
-const FILE: &str = "screen.json";
+const FILE_NAME: &str = "screen.json";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedScreenState {
@@ -29,14 +29,14 @@ impl SavedScreenState {
             locked: true,
             ..SavedScreenState::default()
         };
-        std::fs::read(dir.join(FILE))
+        std::fs::read(dir.join(FILE_NAME))
             .map(|bytes| serde_json::from_slice(&bytes).unwrap_or(locked))
             .unwrap_or_default()
     }
 
     pub fn write(self, dir: &Path) {
         let bytes = serde_json::to_vec(&self).expect("plain data always encodes");
-        if let Err(error) = std::fs::write(dir.join(FILE), bytes) {
+        if let Err(error) = std::fs::write(dir.join(FILE_NAME), bytes) {
             tracing::warn!(%error, "failed to save the window's appearance and lock state");
         }
     }

@@ -105,7 +105,7 @@ impl Screen {
     }
 
     /// Runs one frame and shows it.
-    pub fn frame(&mut self, show: impl FnMut(&mut Ui)) -> Result<(), WindowError> {
+    pub fn run_frame(&mut self, show: impl FnMut(&mut Ui)) -> Result<(), WindowError> {
         let Screen {
             context,
             window,

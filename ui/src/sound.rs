@@ -8,8 +8,7 @@ use std::thread;
 
 use crate::message::Sound;
 
-/// The sample rate, in hertz.
-const SAMPLE_RATE: u32 = 16_000;
+const SAMPLE_RATE_HZ: u32 = 16_000;
 /// The maximum number of queued tones. Any more would play too late to be useful.
 const QUEUED_TONES_MAX: usize = 2;
 
@@ -54,7 +53,7 @@ fn play(samples: &[u8]) -> std::io::Result<()> {
             "-c",
             "1",
             "-r",
-            &SAMPLE_RATE.to_string(),
+            &SAMPLE_RATE_HZ.to_string(),
         ])
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
@@ -79,12 +78,12 @@ fn notes(sound: Sound) -> &'static [(u32, u32)] {
 fn samples(sound: Sound) -> Vec<u8> {
     let mut samples = Vec::new();
     for (hertz, ms) in notes(sound) {
-        let count = SAMPLE_RATE * ms / 1000;
+        let count = SAMPLE_RATE_HZ * ms / 1000;
         samples.extend((0..count).map(|at| {
             // Fade in and out to avoid clicks.
             let edge =
-                at.min(count - at).min(SAMPLE_RATE / 200) as f32 / (SAMPLE_RATE / 200) as f32;
-            let angle = at as f32 * *hertz as f32 * std::f32::consts::TAU / SAMPLE_RATE as f32;
+                at.min(count - at).min(SAMPLE_RATE_HZ / 200) as f32 / (SAMPLE_RATE_HZ / 200) as f32;
+            let angle = at as f32 * *hertz as f32 * std::f32::consts::TAU / SAMPLE_RATE_HZ as f32;
             (128.0 + 90.0 * edge * angle.sin()) as u8
         }));
     }

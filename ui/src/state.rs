@@ -22,27 +22,26 @@ use crate::panel::{ListKind, Panel};
 use crate::texts::localize;
 
 /// The maximum number of jobs waiting for the lane. Further scans are refused with an error notice.
-pub const OUTBOX_MAX: usize = 500;
+pub const OUTBOX_JOBS_MAX: usize = 500;
 
 /// The maximum number of refused scans that are kept on screen.
-pub const REFUSED_MAX: usize = 20;
+pub const REFUSED_SCANS_MAX: usize = 20;
 
 /// The maximum number of recent employees offered on the sign-in screen.
 pub const RECENT_EMPLOYEES_MAX: usize = 8;
 
-/// How long a command may go unanswered before the cashier is told, in milliseconds.
-pub const SLOW_MS: u64 = 400;
+/// How long a command may go unanswered before the window shows that the lane is slow, in milliseconds.
+pub const SLOW_COMMAND_MS: u64 = 400;
 
 /// The delay before retrying when the lane is unavailable, in milliseconds.
-pub const RETRY_MS: u64 = 1_000;
+pub const RETRY_DELAY_MS: u64 = 1_000;
 
-/// How long touches are ignored after the controls under the finger have changed, in milliseconds.
+/// How long to ignore touches after the on-screen controls change, in milliseconds.
 pub const TOUCH_DEBOUNCE_MS: u64 = 250;
 
-/// The most search results shown.
+/// The maximum number of search results shown.
 pub const SEARCH_RESULTS_MAX: usize = 50;
 
-/// The severity of a notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoticeKind {
     /// Information only.
@@ -53,15 +52,15 @@ pub enum NoticeKind {
     Failed,
 }
 
-/// A message for the cashier that needs no response. It is shown in the input line until something replaces
-/// it.
+/// A message that the cashier does not need to respond to. It is shown in the input line until something
+/// replaces it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
     pub kind: NoticeKind,
     pub message: String,
     pub hint: String,
-    /// Inputs with a sequence number up to this one do not clear the notice, because the cashier had not seen
-    /// it yet.
+    /// The sequence number of the cashier's last input before the notice appeared. Only later inputs clear
+    /// the notice.
     pub input_seq: u64,
 }
 
@@ -79,12 +78,13 @@ pub struct RefusedScan {
 pub enum Job {
     Send(Command),
     Query(Query),
-    /// A key press whose meaning depends on earlier input, together with the text typed before it.
+    /// A key press and the text that was typed before it. It is queued because its meaning depends on the
+    /// result of earlier input.
     Press {
         action: Action,
         typed: String,
     },
-    /// Restores a line that was just voided by selling it again.
+    /// Restores a just-voided line by selling its item again.
     Restore {
         line: u32,
     },
@@ -111,7 +111,7 @@ pub struct InFlightCommand {
     pub at_ms: u64,
 }
 
-/// The lane is not accepting commands because it is starting or shutting down.
+/// The state of a lane that is not accepting commands because it is starting or shutting down.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LaneDown {
     pub message: String,
@@ -158,7 +158,8 @@ pub struct PendingApproval {
     pub reason: String,
     /// The id of the approval request, or `None` until the lane has assigned one.
     pub id: Option<String>,
-    /// Whether another command has been sent since. That withdraws the request, so it must be sent again.
+    /// Whether the approval request must be sent again. This can happen because the lane withdraws the
+    /// request when it receives any other command.
     pub needs_resend: bool,
     /// Whether the command is being approved at this lane.
     pub approved_locally: bool,
@@ -223,7 +224,7 @@ pub struct Model {
     pub signing_in: Option<String>,
     /// The number and name of each employee who has signed in since the window opened, most recent first.
     pub recent_employees: Vec<(String, String)>,
-    /// The employees whose IDs and PINs the sign-in screen lists. Empty except in the demo.
+    /// The employees to list on the sign-in screen, along with their IDs and PINs. Empty except in the demo.
     pub demo_employees: Vec<DemoEmployee>,
     pub locked: bool,
     /// Whether the payment screen is shown.
@@ -235,9 +236,11 @@ pub struct Model {
     pub panels: Vec<Panel>,
     pub notice: Option<Notice>,
     pub refused_scans: Vec<RefusedScan>,
-    /// Whether the cashier has been warned about refused scans, so that the next attempt to pay proceeds.
+    /// Whether the cashier has been warned about refused scans. Once warned, the cashier's next attempt to
+    /// pay proceeds.
     pub warned: bool,
-    /// A job awaiting confirmation. It is queued if the given action is triggered next.
+    /// A job awaiting confirmation, and the action that confirms it. The job is queued only if that action is
+    /// the next input.
     pub confirm: Option<(Action, Job)>,
     /// The line voided by the last key press. Pressing the same key again restores it.
     pub just_voided_line: Option<u32>,
@@ -260,7 +263,7 @@ pub struct Model {
     pub tender_page: usize,
     /// The details of the sale's customer.
     pub customer: Option<Box<CustomerProfile>>,
-    /// The amount saved by adding the customer to the sale, kept until it has been shown.
+    /// The discount that resulted from adding the customer to the sale. It is cleared once it has been shown.
     pub customer_saving: Option<Money>,
     /// The items without a barcode, grouped by department.
     pub tiles: Vec<(String, Vec<ItemMatch>)>,
@@ -271,8 +274,8 @@ pub struct Model {
     /// The page of tiles that is shown, or `None` for the keypad.
     pub page: Option<usize>,
     pub appearance: Appearance,
-    /// When the current panel appeared, in milliseconds since the window opened. `field_shown_ms` is the
-    /// corresponding time for its current field.
+    /// When the current panel appeared, in milliseconds since the window opened. Likewise, `field_shown_ms`
+    /// is when the current form field appeared.
     pub panel_shown_ms: u64,
     pub field_shown_ms: u64,
     /// Whether the last input was a touch, in which case the user may have no keyboard.
@@ -280,11 +283,11 @@ pub struct Model {
     /// Whether the on-screen keyboard shows capitals and symbols for the next key.
     pub shifted: bool,
     pub outbox: VecDeque<QueuedJob>,
-    /// While a job is running, the position in `outbox` where its follow-up jobs are inserted, ahead of all
-    /// later input.
+    /// The position in `outbox` where the running job inserts its follow-up jobs. Inserting them there makes
+    /// them run before any later input. `None` if no job is running.
     pub insert_at: Option<usize>,
     pub in_flight: Option<InFlightCommand>,
-    /// The ticket of the query whose reply will open a panel.
+    /// The request id of the query whose reply will open a panel.
     pub awaited_reply: Option<RequestId>,
     /// Set while the lane is unavailable.
     pub lane_down: Option<LaneDown>,
@@ -317,13 +320,13 @@ impl Model {
         self.view.as_ref()?.register.cart.as_ref()
     }
 
-    pub fn signed_in(&self) -> bool {
+    pub fn is_signed_in(&self) -> bool {
         let view = self.view.as_ref();
         view.is_some_and(|view| view.register.cashier.is_some())
     }
 
     /// Returns the role of the signed-in employee.
-    pub fn role(&self) -> Option<catalog::Role> {
+    pub fn signed_in_role(&self) -> Option<catalog::Role> {
         Some(self.view.as_ref()?.register.cashier.as_ref()?.role)
     }
 
@@ -345,8 +348,8 @@ impl Model {
             .unwrap_or_default()
     }
 
-    /// Returns the line that is shown enlarged below the others: the most recently changed line, or else the
-    /// last one.
+    /// Returns the line that is shown enlarged below the others. This is the most recently changed line if
+    /// there is one, and the last line otherwise.
     pub fn newest_line(&self) -> Option<&Line> {
         let lines = self.lines();
         let fresh = lines
@@ -357,7 +360,7 @@ impl Model {
 
     /// Groups the lines into display rows. Consecutive scans of the same item share a row, except while a
     /// line is selected.
-    pub fn rows(&self) -> Vec<Vec<&Line>> {
+    pub fn display_rows(&self) -> Vec<Vec<&Line>> {
         let is_plain = |line: &Line| {
             line.quantity.pieces().is_some_and(|pieces| pieces > 0)
                 && line.price_override.is_none()
@@ -374,8 +377,8 @@ impl Model {
     }
 
     /// Returns the row that contains a line.
-    pub fn row_of(&self, line: u32) -> Vec<&Line> {
-        self.rows()
+    pub fn row_containing(&self, line: u32) -> Vec<&Line> {
+        self.display_rows()
             .into_iter()
             .find(|row| row.iter().any(|of| of.number == line))
             .unwrap_or_default()
@@ -389,7 +392,7 @@ impl Model {
     }
 
     /// Returns the total due for the open cart.
-    pub fn due(&self) -> Option<Money> {
+    pub fn total_due(&self) -> Option<Money> {
         let view = self.view.as_ref()?;
         match view.register.cart.as_ref()?.phase {
             CartPhase::Paying { due, .. } => Some(due),
@@ -399,8 +402,8 @@ impl Model {
 
     /// Returns the balance still due. It is negative if money is owed to the customer.
     pub fn balance_due(&self) -> Option<Money> {
-        let due = self.due()?;
-        let paid = self.cart()?.paid();
+        let due = self.total_due()?;
+        let paid = self.cart()?.amount_paid();
         Some(paid.map_or(due, |paid| due - paid))
     }
 
@@ -421,7 +424,7 @@ impl Model {
             _ if self.setup.is_some() && !self.panels.is_empty() => ScreenState::FirstRun,
             _ if self.setup.is_some() => ScreenState::Starting,
             None => ScreenState::Starting,
-            Some(_) if !self.signed_in() => ScreenState::SignIn,
+            Some(_) if !self.is_signed_in() => ScreenState::SignIn,
             Some(_) if self.locked => ScreenState::Locked,
             Some(_) if self.prompt.is_some() => ScreenState::Prompt,
             Some(_) if !self.panels.is_empty() => ScreenState::Panel,
@@ -431,8 +434,8 @@ impl Model {
         }
     }
 
-    /// Returns whether a touch was meant for the control now on screen, and not for one that was there a
-    /// moment ago.
+    /// Returns whether a touch was meant for the control that is now on screen. A touch just after the screen
+    /// changed was probably aimed at the previous control.
     pub fn is_intentional_touch(&self, message: &Message) -> bool {
         let since_ms = match message {
             Message::Pick(_) | Message::ReturnItems(_) => self.field_shown_ms,
@@ -459,13 +462,14 @@ impl Model {
         matches!(top, Some(Panel::List(list)) if matches!(list.kind, ListKind::Items { .. }))
     }
 
-    /// Returns the pending approval requests, starting with this lane's oldest.
-    pub fn approvals(&self) -> &[ApprovalRequest] {
+    /// Returns the pending approval requests. This lane's requests come first.
+    pub fn approval_requests(&self) -> &[ApprovalRequest] {
         let view = self.view.as_ref();
         view.map_or(&[], |view| &view.approvals)
     }
 
-    /// Returns the receipt that print and email actions apply to: the one on screen, or else the last one.
+    /// Returns the receipt that print and email actions apply to: the receipt on screen, or else the most
+    /// recent receipt.
     pub fn current_receipt(&self) -> Option<&Receipt> {
         if let Some(Panel::Receipt(of)) = self.panels.last() {
             return Some(&of.found.receipt);
@@ -474,9 +478,9 @@ impl Model {
         self.receipt.as_deref().or(register.last_receipt.as_deref())
     }
 
-    /// Returns the lane's name for the current receipt. The number alone is ambiguous, because a receipt from
-    /// another store may have the same number.
-    pub fn receipt_name(&self) -> Option<String> {
+    /// Returns the text that identifies the current receipt in requests to the lane. The receipt number alone
+    /// is ambiguous, because a receipt from another store may have the same number.
+    pub fn receipt_lookup_key(&self) -> Option<String> {
         match self.panels.last() {
             Some(Panel::Receipt(of)) => Some(of.found.name.clone()),
             _ => self.current_receipt().map(|receipt| receipt.id.to_string()),
@@ -485,8 +489,8 @@ impl Model {
 
     /// Returns the language of the window, which the lane also uses for messages and printing.
     pub fn language(&self) -> Language {
-        if let Some(opening) = &self.setup {
-            return opening.language;
+        if let Some(setup) = &self.setup {
+            return setup.language;
         }
         let view = self.view.as_ref();
         view.map(|view| view.language).unwrap_or_default()
@@ -524,19 +528,21 @@ impl Model {
         codes.collect()
     }
 
-    /// Returns the current price book version if the tiles belong to a different one.
+    /// Returns the current price book version if the item tiles have not been requested for that version yet.
+    /// Otherwise, returns `None`.
     pub fn tiles_version_to_load(&self) -> Option<u64> {
         Some(self.view.as_ref()?.status.book_version)
             .filter(|book| self.tiles_version != Some(*book))
     }
 
-    /// Returns whether a command has been in flight long enough to tell the cashier.
-    pub fn is_slow(&self) -> bool {
+    /// Returns whether a command has been in flight for at least [`SLOW_COMMAND_MS`].
+    pub fn is_lane_slow(&self) -> bool {
         let sent = self.in_flight.as_ref();
-        sent.is_some_and(|sent| self.clock_ms.saturating_sub(sent.at_ms) >= SLOW_MS)
+        sent.is_some_and(|sent| self.clock_ms.saturating_sub(sent.at_ms) >= SLOW_COMMAND_MS)
     }
 
-    /// Returns the store's current time: the time in the last view plus the time elapsed since.
+    /// Returns the store's current time. This is the time reported in the latest view, plus the time elapsed
+    /// since that view arrived.
     pub fn now(&self) -> Option<LocalTime> {
         let view = self.view.as_ref()?;
         Some(LocalTime {

@@ -3,7 +3,7 @@
 use api::{LaneView, Mode, PrinterStatus};
 use model::ApprovalRequest;
 
-use crate::texts::{localize, localize_with};
+use crate::texts::{localize, localize_with_args};
 
 /// How much attention a status needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,15 +26,15 @@ pub struct StatusText {
 
 pub fn status_text(view: &LaneView) -> StatusText {
     let language = view.language;
-    let words = |level, headline, detail| StatusText {
+    let make_text = |level, headline, detail| StatusText {
         level,
         headline,
         detail,
     };
     let plain = |id| localize(language, id).to_owned();
     match &view.status.mode {
-        Mode::Connected => words(StatusLevel::Good, plain("state-together"), String::new()),
-        Mode::Partial { reachable, lanes } if reachable == lanes => words(
+        Mode::Connected => make_text(StatusLevel::Good, plain("state-together"), String::new()),
+        Mode::Partial { reachable, lanes } if reachable == lanes => make_text(
             StatusLevel::Notice,
             plain("state-catching-up"),
             String::new(),
@@ -42,9 +42,9 @@ pub fn status_text(view: &LaneView) -> StatusText {
         Mode::Partial { reachable, lanes } => {
             let (reachable, lanes) = (reachable.to_string(), lanes.to_string());
             let with = [("reachable", reachable.as_str()), ("lanes", lanes.as_str())];
-            words(
+            make_text(
                 StatusLevel::Notice,
-                localize_with(language, "state-partial", &with),
+                localize_with_args(language, "state-partial", &with),
                 String::new(),
             )
         }
@@ -52,15 +52,15 @@ pub fn status_text(view: &LaneView) -> StatusText {
             unreplicated,
             since,
         } => {
-            let since = since.map_or_else(String::new, |at| at.hour_minute());
-            let headline = localize_with(language, "state-alone", &[("since", &since)]);
+            let since = since.map_or_else(String::new, |at| at.format_time());
+            let headline = localize_with_args(language, "state-alone", &[("since", &since)]);
             let count = unreplicated.to_string();
-            let detail = localize_with(language, "state-alone-detail", &[("count", &count)]);
-            words(StatusLevel::Offline, headline, detail)
+            let detail = localize_with_args(language, "state-alone-detail", &[("count", &count)]);
+            make_text(StatusLevel::Offline, headline, detail)
         }
         Mode::Stopped { reason } => {
             let detail = format!("{reason} {}", localize(language, "stop-hint"));
-            words(StatusLevel::Stopped, plain("state-stop"), detail)
+            make_text(StatusLevel::Stopped, plain("state-stop"), detail)
         }
     }
 }
@@ -68,10 +68,10 @@ pub fn status_text(view: &LaneView) -> StatusText {
 /// Returns the printer warning for the cashier, or `None` if the printer is working.
 pub fn printer_warning(view: &LaneView, printer: &PrinterStatus) -> Option<String> {
     let count = printer.waiting.to_string();
-    let waiting = localize_with(view.language, "papers-wait", &[("count", &count)]);
+    let waiting = localize_with_args(view.language, "print-jobs-waiting", &[("count", &count)]);
     match (&printer.error, &printer.name) {
-        // The remedy comes first. The cause is only of interest to support staff.
-        (Some(fault), _) => Some(format!("{waiting} {}", remedy_first(fault))),
+        // Show the remedy first, because the cause only matters to support staff.
+        (Some(fault), _) => Some(format!("{waiting} {}", move_remedy_to_front(fault))),
         (None, None) if printer.waiting > 0 => Some(format!(
             "{waiting} {}",
             localize(view.language, "no-printer")
@@ -80,7 +80,8 @@ pub fn printer_warning(view: &LaneView, printer: &PrinterStatus) -> Option<Strin
     }
 }
 
-/// Returns a label and a status text for each warning, each lane, head office and the printer.
+/// Returns the status rows as pairs of label and text. There is a row for each warning and each lane, plus
+/// rows for head office and the printer.
 pub fn status_rows(view: &LaneView) -> Vec<(String, String)> {
     let language = view.language;
     let plain = |id| localize(language, id).to_owned();
@@ -98,15 +99,15 @@ pub fn status_rows(view: &LaneView) -> Vec<(String, String)> {
     }
     let hq = &view.status.hq;
     if hq.configured {
-        let behind = hq.lag_entries.to_string();
+        let lag = hq.lag_entries.to_string();
         let description = match (&hq.problem, hq.lag_entries) {
-            (Some(problem), _) => localize_with(
+            (Some(problem), _) => localize_with_args(
                 language,
                 "hq-away",
-                &[("count", &behind), ("problem", problem)],
+                &[("count", &lag), ("problem", problem)],
             ),
             (None, 0) => plain("hq-up-to-date"),
-            (None, _) => localize_with(language, "hq-behind", &[("count", &behind)]),
+            (None, _) => localize_with_args(language, "hq-behind", &[("count", &lag)]),
         };
         rows.push((plain("head-office"), description));
     }
@@ -117,8 +118,9 @@ pub fn status_rows(view: &LaneView) -> Vec<(String, String)> {
     rows
 }
 
-/// Moves the remedy at the end of a fault message, as in `…: put a new roll in`, to the front.
-fn remedy_first(fault: &str) -> String {
+/// Reorders a fault message so that the remedy comes first. The remedy is the part after the last colon, as
+/// in `…: put a new roll in`.
+fn move_remedy_to_front(fault: &str) -> String {
     let (before, remedy) = fault.rsplit_once(": ").unwrap_or(("", fault));
     let mut chars = remedy.chars();
     let first = chars.next().into_iter().flat_map(char::to_uppercase);
@@ -144,7 +146,7 @@ mod tests {
 
     #[test]
     fn the_remedy_comes_first() {
-        let check = |fault: &str, expected: &str| assert_eq!(remedy_first(fault), expected);
+        let check = |fault: &str, expected: &str| assert_eq!(move_remedy_to_front(fault), expected);
         check(
             "the printer is out of paper: load a new roll",
             "Load a new roll (the printer is out of paper)",

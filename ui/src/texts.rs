@@ -1,4 +1,4 @@
-//! Looks up the window's texts by message id in the store's language.
+//! Looks up the window's localized text by message id, using the store's language.
 
 use catalog::Language;
 use i18n::Texts;
@@ -12,7 +12,7 @@ pub static TEXTS: Texts = Texts::new([
 ]);
 
 /// The name of the argument that selects the plural form.
-const COUNT: &str = "count";
+const COUNT_ARG: &str = "count";
 
 /// Returns the text for a message id, or the id itself if there is no such message.
 pub fn localize(language: Language, id: &'static str) -> &'static str {
@@ -20,13 +20,13 @@ pub fn localize(language: Language, id: &'static str) -> &'static str {
 }
 
 /// Returns the text for a message id with its arguments filled in.
-pub fn localize_with(
+pub fn localize_with_args(
     language: Language,
     id: &'static str,
     args: &[(&'static str, &str)],
 ) -> String {
     let args = args.iter().map(|(name, value)| {
-        let number = value.parse::<f64>().ok().filter(|_| *name == COUNT);
+        let number = value.parse::<f64>().ok().filter(|_| *name == COUNT_ARG);
         let value = number.map_or_else(|| i18n::text(value), i18n::number);
         (*name, value)
     });

@@ -1,4 +1,4 @@
-//! The design tokens. Every color, size, spacing and font of the window is defined here.
+//! The design tokens. Every color, size, spacing and font that the window uses is defined here.
 
 use std::sync::Arc;
 
@@ -12,8 +12,8 @@ const fn rgb(hex: u32) -> Color32 {
     Color32::from_rgb((hex >> 16) as u8, (hex >> 8) as u8, hex as u8)
 }
 
-/// The colors of a scheme. Text has a contrast ratio of at least 7:1 against its background, and control
-/// borders at least 3:1.
+/// The colors of a scheme. Text has a contrast ratio of at least 7:1 against its background. Control borders
+/// have a ratio of at least 3:1.
 #[derive(Debug)]
 pub struct Palette {
     /// The window background.
@@ -147,19 +147,19 @@ pub const SPACE_S: f32 = 8.0;
 pub const SPACE_M: f32 = 12.0;
 pub const SPACE_L: f32 = 16.0;
 pub const SPACE_XL: f32 = 24.0;
-pub const RADIUS: f32 = 10.0;
-pub const RADIUS_SMALL: f32 = 4.0;
+pub const CORNER_RADIUS: f32 = 10.0;
+pub const CORNER_RADIUS_SMALL: f32 = 4.0;
 /// The width of the outline around the element that takes input.
-pub const FOCUS_WIDTH: f32 = 2.5;
+pub const FOCUS_RING_WIDTH: f32 = 2.5;
 
-pub const SIZE_KEY: f32 = 12.0;
-pub const SIZE_SMALL: f32 = 15.0;
-pub const SIZE_BODY: f32 = 17.0;
-pub const SIZE_NAME: f32 = 20.0;
-pub const SIZE_LARGE: f32 = 30.0;
-pub const SIZE_PRICE: f32 = 42.0;
-pub const SIZE_TOTAL: f32 = 78.0;
-pub const SIZE_CHANGE: f32 = 260.0;
+pub const FONT_SIZE_KEY: f32 = 12.0;
+pub const FONT_SIZE_SMALL: f32 = 15.0;
+pub const FONT_SIZE_BODY: f32 = 17.0;
+pub const FONT_SIZE_NAME: f32 = 20.0;
+pub const FONT_SIZE_LARGE: f32 = 30.0;
+pub const FONT_SIZE_PRICE: f32 = 42.0;
+pub const FONT_SIZE_TOTAL: f32 = 78.0;
+pub const FONT_SIZE_CHANGE: f32 = 260.0;
 
 const STRONG: &str = "strong";
 const ICONS: &str = "icons";
@@ -168,15 +168,15 @@ pub fn text(size: f32) -> FontId {
     FontId::new(size, FontFamily::Proportional)
 }
 
-pub fn strong(size: f32) -> FontId {
+pub fn bold_font(size: f32) -> FontId {
     FontId::new(size, FontFamily::Name(STRONG.into()))
 }
 
-pub fn mono(size: f32) -> FontId {
+pub fn mono_font(size: f32) -> FontId {
     FontId::new(size, FontFamily::Monospace)
 }
 
-pub fn icons(size: f32) -> FontId {
+pub fn icon_font(size: f32) -> FontId {
     FontId::new(size, FontFamily::Name(ICONS.into()))
 }
 
@@ -191,7 +191,7 @@ pub fn install(ctx: &Context) {
         style.animation_time = 0.0;
         style.scroll_animation = ScrollAnimation::none();
     });
-    // A scanner that sends Ctrl must not zoom the window.
+    // Some scanners send Ctrl key combinations, which must not zoom the window.
     ctx.options_mut(|options| options.zoom_with_keyboard = false);
 }
 
@@ -226,8 +226,10 @@ fn fonts() -> FontDefinitions {
     fonts
         .families
         .insert(FontFamily::Name(STRONG.into()), led_by("Roboto Medium"));
-    let icons = FontFamily::Name(ICONS.into());
-    fonts.families.insert(icons, vec!["Lucide".to_owned()]);
+    let icon_family = FontFamily::Name(ICONS.into());
+    fonts
+        .families
+        .insert(icon_family, vec!["Lucide".to_owned()]);
     fonts
 }
 
@@ -256,7 +258,7 @@ mod tests {
     fn all_schemes_have_sufficient_contrast() {
         for scheme in [ColorScheme::Light, ColorScheme::Dark, ColorScheme::Contrast] {
             let p = palette(scheme);
-            let words = [
+            let color_pairs = [
                 (p.text, p.canvas),
                 (p.text, p.surface),
                 (p.text, p.newest),
@@ -271,7 +273,7 @@ mod tests {
                 (p.on_stop, p.stop),
                 (p.on_training, p.training),
             ];
-            for (ink, under) in words {
+            for (ink, under) in color_pairs {
                 assert!(
                     contrast(ink, under) >= 7.0,
                     "{scheme:?}: {ink:?} on {under:?}: {}",

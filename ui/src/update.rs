@@ -1,7 +1,8 @@
 //! Applies a message to the model and returns the resulting effects. This module does not depend on egui.
 //!
-//! Invariant: the cashier's input reaches the lane in the order it was entered, one command at a time. A scan
-//! that needs more input (age, weight) blocks everything entered after it, so nothing is lost or reordered.
+//! Invariant: the cashier's input reaches the lane in the order it was entered, one command at a time. If a
+//! scan needs more input, such as an age or a weight, everything entered after it waits. This ensures that
+//! nothing is lost or reordered.
 
 mod actions;
 mod enter;
@@ -15,20 +16,21 @@ mod replies;
 use api::{Query, RequestId};
 use model::{Command, ItemCommand, Refusal, SessionCommand, TenderCommand};
 
-use crate::commands::{Action, ScreenState, info};
+use crate::commands::{Action, ScreenState, command_info};
 use crate::form::{FieldKind, Form, FormKind};
 use crate::message::{Effect, Message, Sound};
 use crate::panel::Panel;
 use crate::state::{
-    InFlightCommand, Job, Model, Notice, NoticeKind, OUTBOX_MAX, QueuedJob, RECENT_EMPLOYEES_MAX,
-    RETRY_MS,
+    InFlightCommand, Job, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob,
+    RECENT_EMPLOYEES_MAX, RETRY_DELAY_MS,
 };
-use crate::texts::localize_with;
+use crate::texts::localize_with_args;
 
 /// The number of rows that Page Up and Page Down move by.
 const PAGE_ROWS: isize = 6;
 
-/// The width of a bank card on screens with 60, 96 and 270 points per inch.
+/// The minimum, default and maximum widths of the on-screen bank card used for calibration, in points. They
+/// correspond to screens with 60, 96 and 270 points per inch.
 const CARD_WIDTH_MIN: u16 = 200;
 const CARD_WIDTH_DEFAULT: u16 = 324;
 const CARD_WIDTH_MAX: u16 = 910;
@@ -58,21 +60,21 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
             handle_action(model, action);
         }
         Message::Scroll(by) => model.scroll_offset = (model.scroll_offset + by).max(0.0),
-        Message::Pick(place) => enter::pick(model, place),
+        Message::Pick(place) => enter::pick_option(model, place),
         Message::ReturnItems(reason) => {
             enter::return_items(model);
             if matches!(model.panels.last(), Some(Panel::Form(_))) {
-                enter::pick(model, reason);
+                enter::pick_option(model, reason);
             }
         }
         Message::Sell(code) => enter::sell_tile(model, code),
         Message::Page(page) => model.page = page,
         Message::AddItem(code) => actions::open_add_item_form(model, code),
         Message::Cash(amount) => pay::handle_cash_button(model, amount),
-        Message::Void(part) => pay::void(model, part),
+        Message::Void(part) => pay::void_target(model, part),
         Message::Shift => model.shifted = !model.shifted,
         Message::NextTenderPage => model.tender_page += 1,
-        Message::Dismiss(place) => dismiss(model, place),
+        Message::Dismiss(place) => dismiss_refused_scan(model, place),
         Message::SignInAs(number) => model.signing_in = Some(number),
         Message::CloseRequested => open_form(model, FormKind::CloseWindow),
         Message::CustomerDisplayClosed => model.appearance.customer_display = false,
@@ -88,7 +90,8 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
         .tiles_version_to_load()
         .filter(|_| model.clock_ms >= model.tiles_refresh_at_ms)
     {
-        (model.tiles_version, model.tiles_refresh_at_ms) = (Some(book), model.clock_ms + RETRY_MS);
+        (model.tiles_version, model.tiles_refresh_at_ms) =
+            (Some(book), model.clock_ms + RETRY_DELAY_MS);
         send_query(model, Query::Tiles);
     }
     run_queued_jobs(model);
@@ -102,7 +105,8 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     std::mem::take(&mut model.effects)
 }
 
-/// Identifies the open panel and how many of its fields are filled in, so that changes can be detected.
+/// Returns a value that identifies the open panel and the number of fields filled in. It is used to detect
+/// changes.
 fn panel_fingerprint(model: &Model) -> ((ScreenState, usize), usize) {
     let answers = match model.panels.last() {
         Some(Panel::Form(form)) => form.values.len(),
@@ -135,7 +139,8 @@ fn run_queued_jobs(model: &mut Model) {
     }
 }
 
-/// Scans wait while a card payment is in progress, because the sale must not change.
+/// Returns whether the next job is a scan that must wait for a card payment to finish. The sale must not
+/// change during the payment.
 fn waits_for_card(model: &Model) -> bool {
     let next = model.outbox.front().map(|queued| &queued.job);
     let is_scan = matches!(
@@ -159,21 +164,23 @@ fn ends_card_payment(command: &Command) -> bool {
     }
 }
 
-/// Returns whether the typed text belongs to a key press that is still queued, like the 3 in F3, 3, Enter.
+/// Returns whether the typed text is the argument of a key press that is still queued. For example, the
+/// cashier presses F3 and types 3 before the quantity form has opened.
 fn is_typed_ahead(model: &Model) -> bool {
     let Some(Job::Press { action, typed }) = model.outbox.back().map(|queued| &queued.job) else {
         return false;
     };
-    let asks = matches!(action, Action::Price | Action::Submit)
+    let expects_input = matches!(action, Action::Price | Action::Submit)
         || (matches!(action, Action::Quantity | Action::Total) && typed.is_empty());
-    asks && model.prompt.is_none()
+    expects_input
+        && model.prompt.is_none()
         && model.panels.is_empty()
         && !model.locked
         && !crate::entry::is_barcode(model.entry.text())
 }
 
-/// Discards queued line actions that were meant for a refused item, so that they do not change the previous
-/// line.
+/// Discards queued line actions that were meant for an item that was then refused. Otherwise, the actions
+/// would apply to the previous line.
 fn discard_line_actions(model: &mut Model) {
     while let Some(Job::Press {
         action: Action::Quantity | Action::VoidLine | Action::Price | Action::Submit,
@@ -191,25 +198,25 @@ fn handle_lane_update(model: &mut Model, update: api::Update) {
         ScreenState::Sale | ScreenState::Paying | ScreenState::ChangeDue
     );
     let typing = sells.then(|| model.entry.clone());
-    lane_updates::apply(model, update);
-    if let Some(typing) = typing.filter(|_| model.signed_in()) {
+    lane_updates::apply_update(model, update);
+    if let Some(typing) = typing.filter(|_| model.is_signed_in()) {
         model.entry = typing;
     }
 }
 
-/// Runs a key press that was queued while the lane was busy, preserving any text typed since.
+/// Runs a key press that was queued while the lane was busy, preserving any text typed in the meantime.
 fn run_queued_press(model: &mut Model, action: Action, typed: &str) {
-    let meanwhile = model.entry.take();
+    let typed_since = model.entry.take();
     model.entry.push(typed);
     match action {
         Action::VoidLine => actions::void_or_restore_line(model, None),
         Action::Submit => enter::submit(model),
-        _ => actions::perform(model, action),
+        _ => actions::perform_action(model, action),
     }
     if model.entry.text() == typed {
         model.entry.clear();
     }
-    model.entry.push(&meanwhile);
+    model.entry.push(&typed_since);
 }
 
 fn submit(model: &mut Model, command: Command, input_seq: u64) {
@@ -223,8 +230,8 @@ fn submit(model: &mut Model, command: Command, input_seq: u64) {
         (Some(pending), _) => pending.needs_resend = true,
         (None, _) => {}
     }
-    if let Some(back) = pay::cash_to_return(model, &command) {
-        model.cash_to_return = Some(back);
+    if let Some(cash) = pay::cash_to_return(model, &command) {
+        model.cash_to_return = Some(cash);
     }
     model.effects.push(Effect::Submit {
         ticket,
@@ -254,7 +261,7 @@ fn send_query(model: &mut Model, query: Query) -> RequestId {
 /// Queues a job after everything that was entered before it.
 fn queue(model: &mut Model, job: Job) {
     model.input_seq += 1;
-    if model.outbox.len() >= OUTBOX_MAX {
+    if model.outbox.len() >= OUTBOX_JOBS_MAX {
         let (message, hint) = (
             model.localize("told-full"),
             model.localize("told-full-hint"),
@@ -297,14 +304,15 @@ fn notify(model: &mut Model, kind: NoticeKind, message: &str, hint: &str) {
     });
 }
 
-/// Shows an informational notice, given message ids and their arguments.
+/// Shows an informational notice. `message` and `hint` are message ids, and `args` are the arguments to fill
+/// in.
 fn show_info(
     model: &mut Model,
     message: &'static str,
-    with: &[(&'static str, &str)],
+    args: &[(&'static str, &str)],
     hint: &'static str,
 ) {
-    let message = localize_with(model.language(), message, with);
+    let message = localize_with_args(model.language(), message, args);
     let hint = if hint.is_empty() {
         ""
     } else {
@@ -314,14 +322,14 @@ fn show_info(
 }
 
 /// Capitalizes the first letter, because error messages from other crates start in lowercase.
-fn capitalize(words: &str) -> String {
-    let mut chars = words.chars();
+fn capitalize(text: &str) -> String {
+    let mut chars = text.chars();
     chars.next().map_or(String::new(), |first| {
         first.to_uppercase().chain(chars).collect()
     })
 }
 
-/// Shows a refusal that the window detected itself, using the same text that the lane would.
+/// Shows a refusal that came from the window instead of the lane. Both kinds of refusal use the same text.
 fn refuse(model: &mut Model, refusal: &Refusal) {
     let (message, hint) = refusal.localize(model.language());
     notify(model, NoticeKind::Refused, &message, hint);
@@ -349,15 +357,15 @@ fn handle_action(model: &mut Model, action: Action) {
     if let Some((_, job)) = confirmed {
         return queue(model, job);
     }
-    let place = model.screen_state();
-    if !info(action).available_in.contains(&place) {
-        let why = match place {
+    let screen = model.screen_state();
+    if !command_info(action).available_in.contains(&screen) {
+        let reason_id = match screen {
             ScreenState::Starting | ScreenState::FirstRun => return,
             ScreenState::SignIn => "not-signed-in",
             ScreenState::Locked => "not-locked",
             _ => "not-answered",
         };
-        let message = model.localize(why);
+        let message = model.localize(reason_id);
         return notify(model, NoticeKind::Refused, message, "");
     }
     let is_busy = model.in_flight.is_some() || !model.outbox.is_empty();
@@ -373,9 +381,9 @@ fn handle_action(model: &mut Model, action: Action) {
     }
     match action {
         Action::Submit => enter::submit(model),
-        Action::Back => back(model),
+        Action::Back => go_back(model),
         Action::Erase => {
-            model.entry.erase();
+            model.entry.erase_last_char();
             lists::refresh_search(model);
         }
         Action::Clear => {
@@ -389,7 +397,7 @@ fn handle_action(model: &mut Model, action: Action) {
         Action::First => move_selection(model, isize::MIN),
         Action::Last => move_selection(model, isize::MAX),
         Action::VoidLine => actions::void_or_restore_line(model, voided_line),
-        _ => actions::perform(model, action),
+        _ => actions::perform_action(model, action),
     }
 }
 
@@ -405,12 +413,15 @@ fn open_form(model: &mut Model, kind: FormKind) {
     open_panel(model, Panel::Form(Form::new(kind)));
 }
 
-/// Closes one approval form. Other pending ones, such as those for further lines of a return, stay open.
-fn close_approval(model: &mut Model, done: &Command) {
+/// Closes the approval form for the given command. Other approval forms stay open, such as the forms for the
+/// remaining lines of a return.
+fn close_approval(model: &mut Model, approved: &Command) {
     model.entry.clear();
-    model
-        .panels
-        .retain(|panel| panel.approval().is_some_and(|command| command != done));
+    model.panels.retain(|panel| {
+        panel
+            .command_to_approve()
+            .is_some_and(|command| command != approved)
+    });
 }
 
 /// Closes all panels, returning to the item tiles.
@@ -420,17 +431,18 @@ fn close_panels(model: &mut Model) {
 }
 
 /// Goes back exactly one step.
-fn back(model: &mut Model) {
-    let place = model.screen_state();
+fn go_back(model: &mut Model) {
+    let screen = model.screen_state();
     if !model.entry.is_empty() {
         model.entry.clear();
         return lists::refresh_search(model);
     }
-    match place {
+    match screen {
         ScreenState::Starting => {}
-        // Toggle between asking for the cashier's PIN and asking for a supervisor's number.
+        // On the lock screen, toggle between asking for the cashier's PIN and asking for a supervisor's
+        // employee number.
         ScreenState::Locked => model.signing_in = model.signing_in.is_none().then(String::new),
-        ScreenState::FirstRun => first_run::back(model),
+        ScreenState::FirstRun => first_run::go_back(model),
         ScreenState::SignIn => model.signing_in = None,
         ScreenState::Prompt => skip_item(model),
         ScreenState::Panel => {
@@ -442,8 +454,8 @@ fn back(model: &mut Model) {
             }
             model.panels.pop();
         }
-        ScreenState::ChangeDue => enter::next_customer(model),
-        ScreenState::Paying => pay::back(model),
+        ScreenState::ChangeDue => enter::start_next_sale(model),
+        ScreenState::Paying => pay::go_back(model),
         ScreenState::Sale => back_in_sale(model),
     }
 }
@@ -467,19 +479,13 @@ fn back_in_sale(model: &mut Model) {
 
 /// Cancels the open prompt and skips its item.
 fn skip_item(model: &mut Model) {
-    if let Some(question) = model.prompt.take() {
+    if let Some(prompt) = model.prompt.take() {
         discard_line_actions(model);
-        show_info(
-            model,
-            "told-left-out",
-            &[("item", &question.description)],
-            "",
-        );
+        show_info(model, "told-left-out", &[("item", &prompt.description)], "");
     }
 }
 
-/// Removes a refused scan from the screen.
-fn dismiss(model: &mut Model, place: usize) {
+fn dismiss_refused_scan(model: &mut Model, place: usize) {
     if place < model.refused_scans.len() {
         model.refused_scans.remove(place);
     }

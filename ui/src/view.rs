@@ -36,7 +36,7 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
     let truncated = RefCell::default();
     let mut canvas = Canvas::new(ui, model, out, &truncated);
     let c = &mut canvas;
-    c.fill(full, 0.0, c.palette.canvas);
+    c.fill_rect(full, 0.0, c.palette.canvas);
     let layout = ScreenLayout::new(full);
     bar::show(c, &layout);
     match model.screen_state() {
@@ -44,11 +44,11 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
         ScreenState::Starting => {
             let text = c.localize("starting");
             let color = c.palette.text_muted;
-            c.label(
+            c.draw_label(
                 layout.body,
                 Align2::CENTER_CENTER,
                 text,
-                theme::text(theme::SIZE_LARGE),
+                theme::text(theme::FONT_SIZE_LARGE),
                 color,
             );
         }

@@ -13,7 +13,7 @@ use egui_winit::winit::window::WindowId;
 use crate::DemoEmployee;
 use crate::bare_x11::{self, CustomerScreen};
 use crate::checkout::Checkout;
-use crate::fit::fit;
+use crate::fit::fit_zoom_to_window;
 use crate::keys;
 use crate::message::Message;
 use crate::saved_state::SavedScreenState;
@@ -34,7 +34,7 @@ pub struct WindowOptions {
     pub fullscreen: bool,
     /// The directory where the window's appearance and lock state are saved across restarts.
     pub dir: Option<PathBuf>,
-    /// The employees whose IDs and PINs the sign-in screen lists. Empty except in the demo.
+    /// The employees to list on the sign-in screen, along with their IDs and PINs. Empty except in the demo.
     pub demo_employees: Vec<DemoEmployee>,
 }
 
@@ -49,7 +49,8 @@ impl Default for WindowOptions {
     }
 }
 
-/// An error opening or running the window. The lane is not affected and can still sell through its API.
+/// An error that occurred while opening or running the window. The lane is not affected and can still sell
+/// through its API.
 #[derive(Debug, thiserror::Error)]
 pub enum WindowError {
     #[error(
@@ -77,12 +78,13 @@ fn reason(error: &str) -> String {
 
 /// Opens the window and runs it until it is closed. Call this at most once, on the main thread.
 ///
-/// `make_lane` receives the window's context and should keep a clone. The window sleeps while idle, so the
-/// lane must call `context.request_repaint()`, from any thread, whenever [`LanePort::poll`] has new updates.
-/// The same context can be passed to [`close`].
+/// `make_lane` receives the window's context and should keep a clone of it. The window sleeps while idle, so
+/// the lane must call `context.request_repaint()` whenever [`LanePort::poll_updates`] has new updates. That call is
+/// safe from any thread. The same context can be passed to [`close`].
 ///
-/// `on_shown` is called once the first frame is on screen. It is called again whenever the number of sale
-/// lines changes, until it returns `None`. The events that it returns are injected as keyboard input.
+/// `on_shown` is called once the first frame is on screen, and again whenever the number of sale lines
+/// changes. The events that it returns are injected as keyboard input. Once it returns `None`, it is not
+/// called again.
 pub fn run(
     options: WindowOptions,
     make_lane: impl FnOnce(Context) -> Box<dyn LanePort>,
@@ -106,8 +108,8 @@ pub fn run(
     app.result
 }
 
-/// Returns the id of the flag that lets the window close. A user's close request must be confirmed before the
-/// flag is set.
+/// Returns the egui id under which the "may close" flag is stored. If the user asks to close the window, the
+/// flag is set only after they confirm.
 fn close_flag_id() -> Id {
     Id::unique("may-close")
 }
@@ -123,7 +125,8 @@ type OpenWindows<'a> =
     Box<dyn FnOnce(&ActiveEventLoop) -> Result<CheckoutWindows, WindowError> + 'a>;
 
 struct App<'a> {
-    /// Windows can be opened only once the event loop runs.
+    /// Opens the windows. The call is deferred because windows can be opened only while the event loop is
+    /// running.
     open: Option<OpenWindows<'a>>,
     windows: Option<CheckoutWindows>,
     result: Result<(), WindowError>,
@@ -164,7 +167,7 @@ impl ApplicationHandler<Wake> for App<'_> {
             .next_repaint()
             .is_some_and(|due| due <= Instant::now())
         {
-            self.result = windows.frame(events);
+            self.result = windows.run_frame(events);
         }
         events.set_control_flow(
             windows
@@ -187,13 +190,13 @@ struct CheckoutWindows {
     checkout: Checkout,
     cashier: Screen,
     customer: Option<Screen>,
-    /// `None` until the cashier's window is on screen.
+    /// Where the customer display is shown, or `None` until the cashier's window is on screen.
     customer_screen: Option<CustomerScreen>,
     waker: EventLoopProxy<Wake>,
     dir: Option<PathBuf>,
     /// The most recently saved state.
     saved_state: SavedScreenState,
-    /// `None` once the callback no longer wants to be called.
+    /// The callback passed to [`run`], or `None` once it has returned `None`.
     on_shown: Option<ShownCallback>,
     /// The number of lines last reported to `on_shown`.
     reported_lines: Option<usize>,
@@ -217,8 +220,9 @@ impl CheckoutWindows {
         cashier
             .context
             .set_request_repaint_callback(move |request| {
-                // Delayed repaints are scheduled from the frame's output. Sending fails if the event loop has
-                // ended.
+                // Wake the event loop only for immediate repaints, because delayed repaints are scheduled
+                // from the frame's output. Sending fails only if the event loop has ended, so the error can
+                // be ignored.
                 if request.delay.is_zero() {
                     let _ = wake.send_event(Wake::Repaint);
                 }
@@ -262,14 +266,14 @@ impl CheckoutWindows {
         };
         screen.handle_event(event);
         if matches!(event, WindowEvent::CloseRequested) {
-            self.checkout.handle(&self.cashier.context, closed);
+            self.checkout.handle_message(&self.cashier.context, closed);
         }
     }
 
-    fn frame(&mut self, events: &ActiveEventLoop) -> Result<(), WindowError> {
-        self.cashier.frame(|ui| {
+    fn run_frame(&mut self, events: &ActiveEventLoop) -> Result<(), WindowError> {
+        self.cashier.run_frame(|ui| {
             self.checkout.show(ui);
-            fit(ui.ctx(), self.checkout.model().appearance);
+            fit_zoom_to_window(ui.ctx(), self.checkout.model().appearance);
         })?;
         if self.on_shown.is_some()
             && self.checkout.drawn_lines() != self.reported_lines
@@ -278,10 +282,10 @@ impl CheckoutWindows {
             self.report_shown();
         }
         // A failure of the customer display must not stop the cashier's window.
-        if let Err(error) = self.customer_frame(events) {
+        if let Err(error) = self.run_customer_frame(events) {
             tracing::warn!(%error, "the customer display is unavailable");
             self.checkout
-                .handle(&self.cashier.context, Message::NoSecondScreen);
+                .handle_message(&self.cashier.context, Message::NoSecondScreen);
             self.cashier.repaint_at = Some(Instant::now());
         }
         let saved_state = SavedScreenState::from_model(self.checkout.model());
@@ -305,7 +309,7 @@ impl CheckoutWindows {
         }
     }
 
-    fn customer_frame(&mut self, events: &ActiveEventLoop) -> Result<(), WindowError> {
+    fn run_customer_frame(&mut self, events: &ActiveEventLoop) -> Result<(), WindowError> {
         let (model, open) = (self.checkout.model(), self.customer.take());
         let viewport = ViewportBuilder::default()
             .with_title(model.localize("do-customer-display"))
@@ -327,7 +331,7 @@ impl CheckoutWindows {
         };
         let screen = open.map_or_else(|| Screen::open(events, &self.waker, viewport), Ok)?;
         let mut typed = Vec::new();
-        self.customer.insert(screen).frame(|ui| {
+        self.customer.insert(screen).run_frame(|ui| {
             customer_view(model, ui);
             ui.input(|input| typed.extend(input.events.iter().cloned()));
             let surplus = (ui.ctx().content_rect().size() / CUSTOMER_SIZE).min_elem();
@@ -335,8 +339,9 @@ impl CheckoutWindows {
                 ui.ctx().set_zoom_factor(ui.ctx().zoom_factor() * surplus);
             }
         })?;
-        // The window manager may have given keyboard focus, and thus scanner input, to the customer display.
-        typed.retain(|event| !keys::inputs(event).is_empty());
+        // Forward keyboard input to the cashier's window. The window manager may have focused the customer
+        // display, which would then receive the scanner's input.
+        typed.retain(|event| !keys::decode_event(event).is_empty());
         self.cashier.inject_events(typed);
         Ok(())
     }

@@ -1,6 +1,6 @@
-//! Tests that, without a display, the window returns a readable error. The test runs as its own process
-//! because a window needs the main thread. It clears the display variables because the test machine may have
-//! a display.
+//! Tests that opening the window without a display returns a readable error. The test runs as its own process
+//! because a window needs the main thread. It clears the display-related environment variables because the
+//! test machine may have a display.
 
 use std::process::{self, ExitCode};
 
@@ -14,9 +14,9 @@ struct NoopLane;
 impl LanePort for NoopLane {
     fn submit(&mut self, _: RequestId, _: Command) {}
 
-    fn query(&mut self, _: RequestId, _: Query) {}
+    fn send_query(&mut self, _: RequestId, _: Query) {}
 
-    fn poll(&mut self) -> Vec<Update> {
+    fn poll_updates(&mut self) -> Vec<Update> {
         Vec::new()
     }
 }

@@ -18,7 +18,7 @@ use providers::{Clock, SharedDisk, StreamClass};
 use storage::{FileDisk, StateDb, StateReader};
 use tokio::runtime::Handle;
 
-/// The real clock. Workers run on their own threads but sleep on the timer of the test's runtime.
+/// The real clock. Workers run on their own threads, but use the test runtime's timer to sleep.
 pub struct MachineClock {
     started: Instant,
     runtime: Handle,
@@ -36,10 +36,10 @@ impl MachineClock {
 
 impl Clock for MachineClock {
     fn wall_ms(&self) -> u64 {
-        self.monotonic().as_millis() as u64
+        self.monotonic_time().as_millis() as u64
     }
 
-    fn monotonic(&self) -> Duration {
+    fn monotonic_time(&self) -> Duration {
         self.started.elapsed()
     }
 
@@ -62,7 +62,7 @@ struct State {
 impl Links {
     /// Isolates each of `nodes` from all other nodes, replacing any previous partition.
     pub fn isolate(&self, nodes: &[NodeId]) {
-        self.0.lock().unwrap().isolated = nodes.iter().map(|node| peer(*node)).collect();
+        self.0.lock().unwrap().isolated = nodes.iter().map(|node| peer_name(*node)).collect();
     }
 
     fn find(&self, from: &str, to: &str) -> Option<Consensus> {
@@ -89,7 +89,7 @@ impl Transport for LinkTransport {
         let unreachable = || TransportError::Unreachable(to.peer.clone());
         let node = self.links.find(&self.from, &to.peer);
         let node = node.ok_or_else(unreachable)?;
-        let answer = tokio::time::timeout(limit, node.handle(class, request)).await;
+        let answer = tokio::time::timeout(limit, node.handle_request(class, request)).await;
         let answer = answer.map_err(|_| TransportError::Timeout)?;
         // Drop the response if the node was killed or partitioned in the meantime.
         self.links
@@ -119,14 +119,14 @@ impl Applier for KeyValue {
     }
 }
 
-pub fn peer(node: NodeId) -> String {
+pub fn peer_name(node: NodeId) -> String {
     format!("peer-{node}")
 }
 
 pub fn member(node: NodeId) -> Member {
     Member {
         lane: LaneId([node as u8; 16]),
-        peer: peer(node),
+        peer: peer_name(node),
         name: format!("Lane {node}"),
     }
 }
@@ -142,7 +142,6 @@ pub struct Store {
     pub recover_as: Mutex<Option<Member>>,
 }
 
-/// A running node.
 pub struct Node {
     pub id: NodeId,
     pub consensus: Consensus,
@@ -163,11 +162,12 @@ impl Store {
         }
     }
 
-    pub fn folder(&self, node: NodeId) -> PathBuf {
+    pub fn data_dir(&self, node: NodeId) -> PathBuf {
         self.folder.join(format!("lane-{node}"))
     }
 
-    /// Starts a node in its data directory, waiting until the previous owner has released the directory.
+    /// Starts a node. If another node was using its data directory, waits for the directory to be released
+    /// first.
     pub async fn start(&self, id: NodeId) -> Result<Node, ConsensusError> {
         let disk = self.disk(id).await;
         let mut config = ConsensusConfig::new("a store".to_owned(), id);
@@ -180,13 +180,13 @@ impl Store {
             .lock()
             .unwrap()
             .take()
-            .filter(|member| member.peer == peer(id));
+            .filter(|member| member.peer == peer_name(id));
         let (state, _) = StateDb::open(disk.clone())?;
         let reader = state.reader();
         let proposals = Arc::new(AtomicU64::new(0));
         let transport = LinkTransport {
             links: self.links.clone(),
-            from: peer(id),
+            from: peer_name(id),
         };
         let consensus = Consensus::start(
             config,
@@ -200,7 +200,7 @@ impl Store {
         )
         .await?;
         let mut links = self.links.0.lock().unwrap();
-        links.nodes.insert(peer(id), consensus.clone());
+        links.nodes.insert(peer_name(id), consensus.clone());
         Ok(Node {
             id,
             consensus,
@@ -212,7 +212,7 @@ impl Store {
 
     async fn disk(&self, id: NodeId) -> SharedDisk {
         loop {
-            match FileDisk::new(self.folder(id)) {
+            match FileDisk::new(self.data_dir(id)) {
                 Ok(disk) => return Arc::new(disk),
                 Err(error) if error.source.kind() == std::io::ErrorKind::ResourceBusy => {
                     tokio::time::sleep(Duration::from_millis(5)).await;
@@ -226,7 +226,12 @@ impl Store {
 impl Node {
     /// Stops the node abruptly, without transferring leadership or notifying other nodes.
     pub fn kill(self) {
-        self.links.0.lock().unwrap().nodes.remove(&peer(self.id));
+        self.links
+            .0
+            .lock()
+            .unwrap()
+            .nodes
+            .remove(&peer_name(self.id));
     }
 
     pub fn value(&self, key: &str) -> Option<String> {

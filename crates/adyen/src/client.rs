@@ -95,7 +95,7 @@ impl AdyenTransport {
 
 impl TerminalTransport for AdyenTransport {
     fn exchange(&self, to: &TerminalSettings, request: &Value) -> io::Result<Value> {
-        let sent = dialect::request(request)?;
+        let sent = dialect::to_adyen_request(request)?;
         let sealed = self.key.seal(REQUEST, &sent, random_bytes()?)?;
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -108,12 +108,12 @@ impl TerminalTransport for AdyenTransport {
         }
         let body: Value = serde_json::from_slice(&body).unwrap_or_default();
         if let Some(received) = self.key.open(RESPONSE, &body) {
-            return dialect::response(request, &sent, &received);
+            return dialect::from_adyen_response(request, &sent, &received);
         }
         // An unsigned rejection is only reported as an error. It never determines the outcome of a payment.
         let event = self.key.open(REQUEST, &body).unwrap_or(body);
         let details = event[REQUEST]["EventNotification"]["EventDetails"].as_str();
-        let reason = details.and_then(|form| dialect::field(form, "message"));
+        let reason = details.and_then(|form| dialect::form_field(form, "message"));
         let reason =
             reason.unwrap_or_else(|| "the response is not signed with the shared key".to_owned());
         Err(io::Error::new(io::ErrorKind::PermissionDenied, reason))
@@ -131,8 +131,9 @@ fn root_cause(mut error: &dyn Error) -> io::Error {
     io::Error::other(reason)
 }
 
-/// Verifies a terminal's certificate. A terminal is reached by IP address, and its certificate identifies it
-/// only in the common name, which standard verification ignores.
+/// Verifies a terminal's certificate. Standard verification does not work here: a terminal is reached by IP
+/// address, and its certificate names the terminal only in the common name field, which standard verification
+/// ignores.
 #[derive(Debug)]
 struct TerminalVerifier {
     roots: RootCertStore,

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::{REQUEST, RESPONSE, random_bytes};
 
-pub(crate) fn request(plain: &Value) -> io::Result<Value> {
+pub(crate) fn to_adyen_request(plain: &Value) -> io::Result<Value> {
     let mut body = plain[REQUEST].clone();
     let mut header = body["MessageHeader"].take();
     header["ProtocolVersion"] = json!("3.0");
@@ -19,8 +19,8 @@ pub(crate) fn request(plain: &Value) -> io::Result<Value> {
         header["MessageCategory"] = json!("Diagnosis");
         body = json!({ "DiagnosisRequest": { "HostDiagnosisFlag": false } });
     }
-    // A terminal rejects any id that it has seen in the last 48 hours. Only payments are looked up by id, so
-    // other requests get a random one.
+    // A terminal rejects any request id that it has seen in the last 48 hours. Only payments are looked up by
+    // id, so all other requests get a random id.
     if header["MessageCategory"] != "Payment" {
         let letters = random_bytes()?.map(|byte| char::from(b'A' + byte % 26));
         header["ServiceID"] = json!(String::from_iter(&letters[..10]));
@@ -29,11 +29,15 @@ pub(crate) fn request(plain: &Value) -> io::Result<Value> {
     Ok(json!({ REQUEST: body }))
 }
 
-/// Converts the terminal's response to `sent` into a response to the original request, `plain`.
-pub(crate) fn response(plain: &Value, sent: &Value, received: &Value) -> io::Result<Value> {
+/// Converts the terminal's response to standard nexo. `plain` is the original nexo request, and `sent` is its
+/// Adyen translation.
+pub(crate) fn from_adyen_response(
+    plain: &Value,
+    sent: &Value,
+    received: &Value,
+) -> io::Result<Value> {
     let mut body = received[RESPONSE].clone();
-    let matches =
-        |field: &str| body["MessageHeader"][field] == sent[REQUEST]["MessageHeader"][field];
+    let matches = |key: &str| body["MessageHeader"][key] == sent[REQUEST]["MessageHeader"][key];
     if !["ServiceID", "SaleID", "MessageCategory"]
         .into_iter()
         .all(matches)
@@ -46,39 +50,40 @@ pub(crate) fn response(plain: &Value, sent: &Value, received: &Value) -> io::Res
     if body["MessageHeader"]["MessageCategory"] == "Login" {
         body["LoginResponse"] = body["DiagnosisResponse"].take();
     }
-    translate(&mut body);
+    decode_form_fields(&mut body);
     Ok(json!({ RESPONSE: body }))
 }
 
-/// Decodes the form-encoded slips and reasons. Only the reason is kept from the additional response data.
-pub(crate) fn translate(value: &mut Value) {
-    // These terminals do not support store-and-forward at the lane's request, so the card must not be treated
-    // as stored.
+/// Decodes the form-encoded slips and failure reasons in place. Everything in `AdditionalResponse` except the
+/// failure reason is discarded.
+pub(crate) fn decode_form_fields(value: &mut Value) {
+    // A lane cannot ask an Adyen terminal to store a payment and forward it later. Remove the transaction id
+    // so that the lane does not treat the payment as stored.
     if value["Response"]["ErrorCondition"] == "UnreachableHost" {
         value["POIData"] = Value::Null;
     }
     if let Some(form) = value["AdditionalResponse"].as_str() {
         value["AdditionalResponse"] =
-            json!(field(form, "refusalReason").or_else(|| field(form, "message")));
+            json!(form_field(form, "refusalReason").or_else(|| form_field(form, "message")));
     }
     if let Some(form) = value["Text"]
         .as_str()
-        .filter(|form| field(form, "key").is_some())
+        .filter(|form| form_field(form, "key").is_some())
     {
         let parts: Vec<String> = ["name", "value"]
             .into_iter()
-            .filter_map(|name| field(form, name))
+            .filter_map(|name| form_field(form, name))
             .collect();
         value["Text"] = json!(parts.join(" "));
     }
     match value {
-        Value::Array(values) => values.iter_mut().for_each(translate),
-        Value::Object(fields) => fields.values_mut().for_each(translate),
+        Value::Array(values) => values.iter_mut().for_each(decode_form_fields),
+        Value::Object(fields) => fields.values_mut().for_each(decode_form_fields),
         _ => {}
     }
 }
 
-pub(crate) fn field(form: &str, name: &str) -> Option<String> {
+pub(crate) fn form_field(form: &str, name: &str) -> Option<String> {
     form_urlencoded::parse(form.as_bytes())
         .find_map(|(key, value)| (key == name).then(|| value.into_owned()))
 }

@@ -41,8 +41,8 @@ impl SharedKey {
         }
     }
 
-    /// Encrypts and signs a message. `kind` is the name of its only field, which marks it as a request or a
-    /// response.
+    /// Encrypts and signs a message. `kind` is the name of the message's only top-level field, which marks
+    /// the message as a request or a response.
     pub fn seal(&self, kind: &str, message: &Value, nonce: [u8; 16]) -> io::Result<Value> {
         let mut blob = serde_json::to_vec(message)?;
         let signature = hmac::sign(&self.hmac_key(), &blob);
@@ -64,7 +64,7 @@ impl SharedKey {
         }}))
     }
 
-    /// Decrypts a message. Returns `None` unless it was sealed with this key and is unaltered. The outer
+    /// Decrypts a message. Returns `None` if it was sealed with another key or has been altered. The outer
     /// header is not signed, so it is ignored.
     pub fn open(&self, kind: &str, sealed: &Value) -> Option<Value> {
         let bytes = |field: &Value| BASE64_STANDARD.decode(field.as_str()?).ok();

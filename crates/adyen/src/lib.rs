@@ -11,7 +11,7 @@ mod simulator;
 mod tests;
 
 pub use client::{AdyenConfig, AdyenTransport};
-pub use simulator::simulate;
+pub use simulator::start_simulated_terminal;
 
 const REQUEST: &str = "SaleToPOIRequest";
 const RESPONSE: &str = "SaleToPOIResponse";

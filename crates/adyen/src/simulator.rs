@@ -18,7 +18,7 @@ use crate::{AdyenConfig, MESSAGE_BYTES_MAX, REQUEST, RESPONSE, random_bytes};
 
 /// Starts a terminal called `name` on loopback. Returns it along with the configuration that a lane needs to
 /// connect.
-pub fn simulate(
+pub fn start_simulated_terminal(
     port: u16,
     name: &str,
     script: PaymentScript,
@@ -36,8 +36,8 @@ pub fn simulate(
         seen: Mutex::default(),
     };
     // Errors are ignored, because the client sees the failed connection.
-    let simulator = Simulator::start_with_transport(port, script, move |stream, answer| {
-        drop(server.serve(stream, answer))
+    let simulator = Simulator::start_with_transport(port, script, move |stream, handler| {
+        drop(server.serve(stream, handler))
     })?;
     Ok((simulator, config))
 }
@@ -72,14 +72,14 @@ struct Server {
 }
 
 impl Server {
-    fn serve(&self, stream: TcpStream, answer: &dyn Fn(Value) -> Option<Value>) -> io::Result<()> {
+    fn serve(&self, stream: TcpStream, handler: &dyn Fn(Value) -> Option<Value>) -> io::Result<()> {
         let connection = ServerConnection::new(self.tls.clone()).map_err(io::Error::other)?;
         let mut stream = StreamOwned::new(connection, stream);
         let body = match self.key.open(REQUEST, &read_request(&mut stream)?) {
             None => rejection("message=Crypto+error"),
             Some(request) if !self.is_new(&request) => rejection("message=Duplicate+ServiceID"),
             Some(request) if request[REQUEST]["AbortRequest"].is_object() => String::new(),
-            Some(request) => match answer(request) {
+            Some(request) => match handler(request) {
                 Some(response) => self
                     .key
                     .seal(RESPONSE, &response, random_bytes()?)?

@@ -13,7 +13,7 @@ const NAME: &str = "P400Plus-123456789";
 const TIME: &str = "2026-11-27T10:00:00Z";
 
 fn start_simulator() -> (Simulator, AdyenConfig) {
-    simulate(
+    start_simulated_terminal(
         0,
         NAME,
         Box::new(|_| PaymentBehavior::DisconnectAfterCharge),
@@ -67,7 +67,7 @@ fn m22_a_lost_response_over_tls_charges_once() {
             matches!(outcome, PaymentOutcome::Approved(_)),
             "{outcome:?}"
         );
-        terminal.abort(&number).unwrap();
+        terminal.abort_payment(&number).unwrap();
     }
     assert_eq!(simulator.charges().len(), 2);
 }
@@ -128,7 +128,7 @@ fn slips_and_reasons_are_decoded() {
         { "Text": "name=TOTAL&value=%e2%82%ac%2010.99&key=totalAmount" },
         { "AdditionalResponse": "expiryYear=2030&refusalReason=Not%20enough%20balance" },
     ]);
-    dialect::translate(&mut value);
+    dialect::decode_form_fields(&mut value);
     assert_eq!(
         value,
         json!([{ "Text": "TOTAL € 10.99" }, { "AdditionalResponse": "Not enough balance" }])

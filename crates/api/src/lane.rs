@@ -51,7 +51,7 @@ pub enum LaneProblem {
 
 impl LaneProblem {
     /// Wraps a refusal with its localized message and hint.
-    pub fn refused(refusal: Refusal, language: Language) -> LaneProblem {
+    pub fn from_refusal(refusal: Refusal, language: Language) -> LaneProblem {
         let (message, hint) = refusal.localize(language);
         LaneProblem::Refused {
             message,
@@ -60,7 +60,6 @@ impl LaneProblem {
         }
     }
 
-    /// Returns the human-readable error message.
     pub fn message(&self) -> &str {
         match self {
             LaneProblem::Refused { message, .. }
@@ -101,7 +100,7 @@ pub trait LanePort {
     /// Sends a command. The result arrives as an [`Update::CommandResult`] with the same request id.
     fn submit(&mut self, request_id: RequestId, command: Command);
     /// Sends a query. The response arrives as an [`Update::Reply`] with the same request id.
-    fn query(&mut self, request_id: RequestId, query: Query);
+    fn send_query(&mut self, request_id: RequestId, query: Query);
     /// Returns the updates received since the last call, oldest first.
-    fn poll(&mut self) -> Vec<Update>;
+    fn poll_updates(&mut self) -> Vec<Update>;
 }

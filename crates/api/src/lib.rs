@@ -8,14 +8,14 @@ mod query;
 mod status;
 mod view;
 
-pub use address::{API_FILE, ApiAddress, TOKEN_FILE};
+pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 pub use lane::{
     CommandOutput, CommandRequest, CommandResult, LanePort, LaneProblem, RequestId, Update,
 };
 pub use query::{
     CustomerMatch, CustomerProfile, FirstRun, InitialCatalog, ItemImport, ItemMatch, OpenException,
     OpenSaleLocation, PurchaseSummary, Query, QueryReply, ReceiptLookup, ReceiptVariant,
-    ReturnableLine, SuspendedSaleSummary, TenderBalance, price_with_unit,
+    ReturnableLine, SuspendedSaleSummary, TenderBalance, format_unit_price,
 };
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};
 pub use view::LaneView;

@@ -23,7 +23,7 @@ pub enum Query {
     Items {
         text: String,
     },
-    /// Lists a few items without barcodes from each department, for the window's quick keys.
+    /// Lists items for the window's quick keys. Each department contributes a few items that have no barcode.
     Tiles,
     /// Searches for customers by number, phone number, email address or name.
     Customers {
@@ -40,7 +40,7 @@ pub enum Query {
     Receipt {
         receipt: String,
     },
-    /// Lists suspended sales, and open sales at unreachable lanes.
+    /// Lists suspended sales, as well as sales that are open at unreachable lanes.
     SuspendedSales,
     /// Lists the open sales of all other lanes.
     OpenSales,
@@ -62,7 +62,7 @@ pub enum Query {
     Settle {
         number: u64,
         decision: String,
-        /// Whether to apply the head office change that the exception is blocking.
+        /// Whether to apply head office's change, if this exception is blocking one.
         accept_published: bool,
     },
     /// Prints a receipt or a gift receipt.
@@ -196,7 +196,7 @@ pub enum QueryReply {
     Exceptions(Vec<OpenException>),
     Settled,
     Printing,
-    /// The email address that the receipt is queued for.
+    /// The address to which the receipt will be emailed.
     Emailing(String),
     /// A message that says where the print jobs will be printed.
     Redirected(String),
@@ -223,10 +223,10 @@ pub enum QueryReply {
 pub struct ItemImport {
     pub file: String,
     pub dry_run: bool,
-    pub columns: Vec<catalog::ColumnUse>,
+    pub columns: Vec<catalog::ColumnMapping>,
     pub items: u64,
     pub rows_skipped: u64,
-    /// Errors, warnings about lost data, and notes, one sentence each.
+    /// Remarks about the import, one sentence each. These include errors, data loss warnings and notes.
     pub remarks: Vec<String>,
 }
 
@@ -260,14 +260,14 @@ pub struct CustomerMatch {
     pub customer: CustomerId,
     /// The customer's non-empty fields, in the format used by commands.
     pub fields: BTreeMap<CustomerField, String>,
-    /// The amount the open sale's total would drop if this customer were set.
+    /// How much the customer would save on the open sale if they were added to it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub savings: Option<Money>,
 }
 
 impl From<Customer> for CustomerMatch {
     fn from(customer: Customer) -> CustomerMatch {
-        let fields = CustomerField::ALL.map(|field| (field, customer.text(field)));
+        let fields = CustomerField::ALL.map(|field| (field, customer.field_text(field)));
         let fields = fields.into_iter().filter(|(_, text)| !text.is_empty());
         CustomerMatch {
             fields: fields.collect(),
@@ -320,21 +320,22 @@ impl From<Receipt> for PurchaseSummary {
     }
 }
 
-/// A receipt with its returnable quantities and refundable amounts.
+/// A receipt, along with the quantities that can still be returned and the amounts that can still be
+/// refunded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ReceiptLookup {
     #[serde(flatten)]
     pub receipt: Receipt,
-    /// The name to use in commands. It includes the store mark for another store's receipt, and the gift
-    /// prefix if a gift receipt was presented.
+    /// The receipt id to use in commands. For another store's receipt, it ends in the four characters that
+    /// identify that store. If a gift receipt was presented, it starts with `G`.
     pub name: String,
     /// The return status of each sold line.
     pub returns: Vec<ReturnableLine>,
-    /// The refundable amount of each tender, in refund order.
+    /// The refundable amount for each tender, in the order in which the tenders are refunded.
     pub refunds: Vec<TenderBalance>,
 }
 
-/// The returned and still returnable quantities of a line, in thousandths.
+/// How much of a line has been returned and how much can still be returned, in thousandths of a unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ReturnableLine {
     pub line: u32,
@@ -342,21 +343,22 @@ pub struct ReturnableLine {
     pub returnable_milli: i64,
 }
 
-/// The amount of a tender that has not been refunded.
+/// The part of a tender that has not been refunded yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TenderBalance {
     /// The 1-based position among the receipt's tenders.
     pub tender: u32,
-    /// The tender kind used to refund it.
+    /// The tender type used to refund this tender, such as `cash`.
     pub refund_kind: String,
     pub refundable: Money,
 }
 
 impl ReceiptLookup {
-    /// Adjusts the result for the code that was presented. A gift receipt is refunded as store credit.
+    /// Adjusts the result based on the receipt code that the customer presented. Returns with a gift receipt
+    /// are refunded as store credit.
     pub fn for_presented_code(mut self, code: &str) -> ReceiptLookup {
         if model::ReceiptCode::is_gift(code) {
-            self.name = model::ReceiptCode::gift_name(&self.name);
+            self.name = model::ReceiptCode::gift_receipt_id(&self.name);
             for refund in &mut self.refunds {
                 "store-credit".clone_into(&mut refund.refund_kind);
             }
@@ -379,7 +381,7 @@ impl From<&model::SoldReceipt> for ReceiptLookup {
                 refundable: Money::from_minor(with.refundable_minor, receipt.change.currency()),
             });
         ReceiptLookup {
-            name: sold.name().to_string(),
+            name: sold.local_id().to_string(),
             returns: returns
                 .map(|line| ReturnableLine {
                     line: line.number,
@@ -388,13 +390,14 @@ impl From<&model::SoldReceipt> for ReceiptLookup {
                 })
                 .collect(),
             refunds: refunds.collect(),
-            receipt: without_bearer_codes(receipt.clone()),
+            receipt: mask_bearer_codes(receipt.clone()),
         }
     }
 }
 
-/// Masks spendable codes, because anyone can look up a receipt by its sequence number.
-fn without_bearer_codes(mut receipt: Receipt) -> Receipt {
+/// Masks gift card and store credit numbers. Anyone can look up a receipt by its sequence number, and could
+/// otherwise spend those balances.
+fn mask_bearer_codes(mut receipt: Receipt) -> Receipt {
     for tender in &mut receipt.tenders {
         match tender {
             model::Tender::StoreCredit { number, .. } => {
@@ -433,7 +436,8 @@ pub struct SuspendedSaleSummary {
     pub open_at: Option<OpenSaleLocation>,
 }
 
-/// The lane where a sale is open. `lane` and `cart` are the arguments for the `take-over` command.
+/// The lane where a sale is open. Pass `lane` and `cart` to the `take-over` command to continue the sale
+/// here.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OpenSaleLocation {
     pub lane: u32,
@@ -443,14 +447,14 @@ pub struct OpenSaleLocation {
 }
 
 impl SuspendedSaleSummary {
-    pub fn of(ticket: String, cart: &model::Cart) -> SuspendedSaleSummary {
+    pub fn from_cart(ticket: String, cart: &model::Cart) -> SuspendedSaleSummary {
         let (document, customer) = (cart.document.as_ref(), cart.customer.as_ref());
         SuspendedSaleSummary {
             ticket,
             kind: document.map(|document| document.kind),
             until: document.and_then(|document| document.until),
             due: document.map(|document| document.due),
-            paid: cart.paid(),
+            paid: cart.amount_paid(),
             customer: customer.map(|(id, _, _)| id.clone()),
             customer_name: customer.map(|(_, name, _)| name.clone()),
             lines: cart.live_lines().count(),
@@ -465,7 +469,7 @@ impl SuspendedSaleSummary {
 }
 
 /// Formats a price with a unit suffix such as `/kg`. Items sold by the piece get no suffix.
-pub fn price_with_unit(price: Money, unit: Unit) -> String {
+pub fn format_unit_price(price: Money, unit: Unit) -> String {
     match unit {
         Unit::Each => price.to_string(),
         unit => format!("{price} /{}", unit.symbol()),

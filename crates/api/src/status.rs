@@ -12,8 +12,9 @@ use serde::{Deserialize, Serialize};
 pub enum Mode {
     /// The lane is part of a quorum, so its sales are being committed.
     Connected,
-    /// Some lanes are reachable but too few for a quorum, or a quorum exists but this lane has lagged behind
-    /// it for several seconds. The counts include this lane.
+    /// The lane's sales are not being committed, although some peers are reachable. Either there are too few
+    /// for a quorum, or this lane has lagged behind the quorum for several seconds. The counts include this
+    /// lane.
     Partial {
         reachable: u32,
         #[serde(rename = "of_lanes")]
@@ -45,7 +46,7 @@ impl fmt::Display for Mode {
                     "offline: selling, {unreplicated} sales not yet replicated"
                 )?;
                 match since {
-                    Some(since) => write!(f, ", since {}", since.hour_minute()),
+                    Some(since) => write!(f, ", since {}", since.format_time()),
                     None => Ok(()),
                 }
             }
@@ -72,7 +73,7 @@ pub struct HqStatus {
     pub configured: bool,
     /// The number of committed entries that head office has not acknowledged.
     pub lag_entries: u64,
-    /// The latest head office publication in effect at this store, or 0 if there is none.
+    /// The latest head office publication that this store has applied, or 0 if there is none.
     #[serde(default)]
     pub published: u64,
     /// The error from the last attempt, or `None` if it succeeded. Only the leader knows this.
@@ -86,12 +87,12 @@ pub struct PrinterStatus {
     pub name: Option<String>,
     /// The number of queued print jobs.
     pub waiting: u64,
-    /// The current error, if the last job failed, some characters could not be printed, or the drawer did not
-    /// open.
+    /// The current error, if any. It is set when the last job failed, when some characters could not be
+    /// printed, or when the drawer did not open.
     pub error: Option<String>,
 }
 
-/// The status of a lane, of its peers as it sees them, and of head office.
+/// The status of a lane, including its view of its peers and head office.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LaneStatus {
     #[serde(flatten)]
@@ -120,6 +121,7 @@ pub struct LaneStatus {
     /// `None` if the lane has no printer and no queued print jobs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub printer: Option<PrinterStatus>,
-    /// Human-readable warnings about features that do not work on this machine and the fallbacks in use.
+    /// Human-readable warnings about features that do not work on this machine, and about the fallbacks used
+    /// instead.
     pub warnings: Vec<String>,
 }

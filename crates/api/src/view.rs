@@ -20,8 +20,8 @@ pub struct LaneView {
     pub address: Vec<String>,
     /// The text at the end of a receipt. May be empty.
     pub receipt_footer: String,
-    /// The template for a receipt's QR code, in which `{receipt}` is replaced by the receipt number. Empty to
-    /// print no QR code.
+    /// The template for a receipt's QR code. `{receipt}` is replaced with the receipt number. If the template
+    /// is empty, no QR code is printed.
     pub receipt_qr: String,
     /// The language of printed documents.
     #[serde(default)]
@@ -37,17 +37,19 @@ pub struct LaneView {
     /// Promotions that the customer could get by buying a little more, closest first.
     #[serde(default)]
     pub hints: Vec<Hint>,
-    /// Promotions that would apply to the open cart if it were not for their limits.
+    /// Promotions that match the open cart but cannot be applied because of their limits.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unavailable_promotions: Vec<UnavailablePromotion>,
-    /// The open cart's total with the latest prices and promotions, if it uses older ones. The cart is
-    /// repriced automatically at payment if this is lower, and otherwise only on request.
+    /// What the open cart would cost with the latest prices and promotions. Set only if the cart uses older
+    /// prices.
+    ///
+    /// At payment, a lower total is applied automatically. A higher total is applied only on request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub newest_total: Option<Money>,
     /// The card terminal's current prompt, such as "Enter PIN".
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub terminal_prompt: Option<String>,
-    /// Pending approval requests, with this lane's first.
+    /// Pending approval requests. This lane's requests come first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub approvals: Vec<ApprovalRequest>,
     /// The foreign currencies that the store accepts as cash.

@@ -1,6 +1,6 @@
-//! `lanemesh export`: exports the store's journals as held by one lane, including replicas and applied
-//! entries. The output is either every entry as JSON lines, or receipts, suspended and voided sales, and
-//! drawer operations as CSV or ARTS POSLog.
+//! `lanemesh export`: exports the journal entries that one lane holds, including its replicas of other lanes'
+//! entries. The JSON lines format contains every entry. The CSV and ARTS POSLog formats contain receipts,
+//! suspended and voided sales, and drawer operations.
 //!
 //! Only the output file is written. The journal is read from a consistent snapshot, even while the lane is
 //! running. An entry that this release cannot decode is exported as raw bytes in JSON lines, and omitted from
@@ -102,7 +102,7 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
         ExportFormat::JsonLines => write_lines(out, &entries),
         ExportFormat::Csv => write_table(out, &entries, day.as_ref()),
         ExportFormat::Poslog => {
-            let store = Store::of(&args.dir, &identity);
+            let store = Store::load(&args.dir, &identity);
             write_poslog(out, &entries, &store, day.as_ref())
         }
     };
@@ -161,7 +161,7 @@ struct ExportCounts {
 
 fn print_summary(count: &ExportCounts, format: ExportFormat, file: Option<&PathBuf>) {
     let to = file.map_or(String::new(), |file| format!(" to {}", file.display()));
-    let (what, unreadable_note) = match format {
+    let (noun, unreadable_note) = match format {
         ExportFormat::JsonLines => (
             "entries",
             "of them cannot be read by this release and were exported as raw bytes",
@@ -169,7 +169,7 @@ fn print_summary(count: &ExportCounts, format: ExportFormat, file: Option<&PathB
         ExportFormat::Csv => ("receipts, unpaid sales and drawer counts", UNREADABLE_NOTE),
         ExportFormat::Poslog => ("transactions", UNREADABLE_NOTE),
     };
-    eprintln!("{} {what} exported{to}.", count.entries);
+    eprintln!("{} {noun} exported{to}.", count.entries);
     if count.unreadable > 0 {
         eprintln!("{} {unreadable_note}.", count.unreadable);
     }
@@ -197,7 +197,7 @@ struct Store {
 impl Store {
     /// Reads the store's number and name from the lane's state. Falls back to the store id if the state
     /// cannot be read.
-    fn of(dir: &Path, identity: &Identity) -> Store {
+    fn load(dir: &Path, identity: &Identity) -> Store {
         let state = OfflineState::open(dir).ok();
         let settings = state.map(|state| StoreView::new(state.tables()).settings());
         let settings = settings.unwrap_or_default();
@@ -246,7 +246,7 @@ impl RegisterEvent<'_> {
     }
 
     /// Returns the business day that the event belongs to.
-    fn day(&self) -> Option<BusinessDay> {
+    fn business_day(&self) -> Option<BusinessDay> {
         let (at, _) = self.time_and_employee()?;
         let of_sale = match self.event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(&receipt.day),
@@ -286,7 +286,7 @@ impl RegisterEvent<'_> {
             expected: *expected,
         };
         let others = others.iter().map(|(of, pile)| TenderCount {
-            tender: tender_of_pile(of),
+            tender: drawer_tender_kind(of),
             pieces: &pile.pieces,
             counted: pile.counted,
             expected: pile.expected,
@@ -295,7 +295,7 @@ impl RegisterEvent<'_> {
     }
 
     /// Returns the sale that this event suspended or voided, if any.
-    fn unpaid(&self) -> Option<UnpaidSale<'_>> {
+    fn unpaid_sale(&self) -> Option<UnpaidSale<'_>> {
         match self.event {
             Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => Some(UnpaidSale {
                 cart: open,
@@ -325,9 +325,9 @@ struct TenderCount<'a> {
     expected: Money,
 }
 
-/// Returns the kind of tender for a drawer pile other than the store's own cash. Piles of foreign cash are
-/// named by their currency.
-fn tender_of_pile(of: &str) -> &'static str {
+/// Returns the tender type for the name under which a drawer tracks a tender other than local cash. Any name
+/// other than `check` or `voucher` is a foreign currency code.
+fn drawer_tender_kind(of: &str) -> &'static str {
     match of {
         "check" => "check",
         "voucher" => "voucher",
@@ -346,7 +346,7 @@ struct UnpaidSale<'a> {
 
 impl UnpaidSale<'_> {
     /// Returns a line's total, if the sale has stored totals.
-    fn total(&self, line: u32) -> Option<&LineTotal> {
+    fn line_total(&self, line: u32) -> Option<&LineTotal> {
         let totals = &self.cart.document.as_ref()?.totals;
         totals.lines.iter().find(|total| total.line == line)
     }
@@ -373,7 +373,6 @@ fn ignore_broken_pipe(exported: anyhow::Result<ExportCounts>) -> anyhow::Result<
     }
 }
 
-/// Writes a file atomically.
 fn write_atomically(
     file: &Path,
     write: impl FnOnce(&mut dyn Write) -> anyhow::Result<ExportCounts>,
@@ -432,8 +431,8 @@ impl Entries<'_> {
         Ok(())
     }
 
-    /// Calls `each` for a lane's applied entries from `next` on. The journal may lack them, because a lane
-    /// that is gone sends no more replicas.
+    /// Calls `each` for a lane's entries in the store state, from sequence number `next` on. These entries
+    /// may be missing from the local journal if the lane that wrote them left before replicating them here.
     fn for_each_applied(
         &self,
         lane: LaneId,
@@ -486,8 +485,8 @@ impl Entries<'_> {
                             before: register,
                             event,
                         };
-                        let wanted =
-                            day.is_none_or(|day| register_event.day().as_ref() == Some(day));
+                        let wanted = day
+                            .is_none_or(|day| register_event.business_day().as_ref() == Some(day));
                         let exported = wanted && each(&register_event)?;
                         count.entries += u64::from(exported);
                         evolve(register, event);
@@ -522,10 +521,10 @@ fn write_table(
 ) -> anyhow::Result<ExportCounts> {
     let mut table = CsvTable::begin(out).map_err(io::Error::from)?;
     let count = entries.for_each_event(day, |register_event| {
-        let written = table.event(register_event);
+        let written = table.write_event(register_event);
         Ok(written.map_err(io::Error::from)?)
     })?;
-    table.end()?;
+    table.finish()?;
     Ok(count)
 }
 
@@ -543,9 +542,9 @@ fn write_poslog(
             lane: register_event.lane,
             seq: register_event.seq,
         };
-        Ok(log.event(&place, register_event)?)
+        Ok(log.write_event(&place, register_event)?)
     })?;
-    log.end()?.flush()?;
+    log.finish()?.flush()?;
     Ok(count)
 }
 

@@ -1,10 +1,12 @@
 //! `lanemesh verify`: checks that a store has not lost, duplicated or altered any data.
 //!
 //! It writes nothing and contacts no lane. Each database is read directly in one read transaction, even while
-//! the store is running. To avoid false alarms caused by activity between two reads, the sources are read in
-//! the reverse of the order in which entries reach them: head office, then the applied states, then the
-//! journals. Each source must then hold everything that the earlier ones do. If head office has not yet
-//! received a journal's entries, verification waits for them.
+//! the store is running.
+//!
+//! An entry reaches a journal first, then the store state, and then head office. These sources are read in
+//! the opposite order, so each source must hold everything that the sources read before it do. This avoids
+//! false alarms from entries written during verification. If head office has not yet received a journal's
+//! entries, verification waits for them.
 //!
 //! Memory use is one hash per entry, one id per receipt, and one page of everything else.
 
@@ -78,7 +80,9 @@ pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
         } else {
             StoreActivity::Stopped
         };
-        try_head_office(&mut audit, hq, |audit, hq| union::check(audit, hq, store));
+        try_head_office(&mut audit, hq, |audit, hq| {
+            union::check_head_office(audit, hq, store)
+        });
     }
     audit.check_replicas_match();
     Ok(audit.findings)
@@ -96,36 +100,39 @@ fn try_head_office(
         let message = format!("Head office could not be checked: {error:#}.");
         audit
             .findings
-            .problem(AuditCheck::HeadOffice, hq.name(), message);
+            .report_problem(AuditCheck::HeadOffice, hq.name(), message);
     }
     result.is_ok()
 }
 
-/// Checks each state for internal consistency and compares the states with each other. They are all opened
-/// first, so that the lanes of a running store are seen at nearly the same moment.
+/// Checks each lane's copy of the store state for internal consistency, and compares the copies with each
+/// other. All copies are opened first, so that the lanes of a running store are seen at nearly the same
+/// moment.
 fn check_states(audit: &mut Audit, lanes: &[LaneDataDir]) {
     let mut opened: Vec<(String, OfflineState)> = Vec::new();
     for lane in lanes.iter().filter(|lane| lane.state_is_intact) {
         let place = lane.state_location();
         match OfflineState::open(&lane.path) {
             Ok(state) => opened.push((place, state)),
-            Err(error) => audit
-                .findings
-                .problem(AuditCheck::Files, &place, format!("{error}.")),
+            Err(error) => {
+                audit
+                    .findings
+                    .report_problem(AuditCheck::Files, &place, format!("{error}."))
+            }
         }
     }
     let mut states: Vec<(StateSummary, &dyn Tables)> = Vec::new();
     for (place, state) in &opened {
-        match applied::check(audit, place, state.tables()) {
+        match applied::check_state(audit, place, state.tables()) {
             Ok(applied) => states.push((applied, state.tables())),
-            Err(error) => audit.findings.problem(
+            Err(error) => audit.findings.report_problem(
                 AuditCheck::AppliedEntries,
                 place,
                 format!("{error}. {STATE_REMEDY}"),
             ),
         }
     }
-    agreement::check(audit, &states);
+    agreement::check_agreement(audit, &states);
 }
 
 /// Verifies every hash chain in every journal.
@@ -141,11 +148,11 @@ fn check_journals(audit: &mut Audit, lanes: &[LaneDataDir]) {
         let place = lane.journal_location();
         let own = lane.identity.lane;
         let checked = OfflineJournal::open(&lane.path)
-            .and_then(|journal| journals::check(audit, &place, own, &journal));
+            .and_then(|journal| journals::check_journal(audit, &place, own, &journal));
         if let Err(error) = checked {
             audit
                 .findings
-                .problem(AuditCheck::Files, &place, format!("{error}."));
+                .report_problem(AuditCheck::Files, &place, format!("{error}."));
         }
     }
 }

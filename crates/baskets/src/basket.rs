@@ -5,37 +5,37 @@ use money::Money;
 /// The items that a customer brings to the lane, and how the customer behaves.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShoppingTrip {
-    /// Must be unique among all baskets ever rung up on a lane. Used as the receipt's reference.
+    /// The basket's id, which is used as the receipt's reference. It must be unique among all baskets ever
+    /// rung up on a lane.
     pub id: String,
     pub customer: Option<String>,
     pub lines: Vec<TripLine>,
     pub behavior: ShopperBehavior,
 }
 
-/// A shopper's behavior beyond buying the items and paying cash.
+/// What a shopper does other than simply buying the items and paying cash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ShopperBehavior {
     #[default]
     Plain,
     /// Decides not to buy the last item.
     ChangesMind,
-    /// Has the sale suspended and resumes it at another lane.
+    /// Asks the cashier to suspend the sale, and then resumes it at another lane.
     SuspendsSale,
-    /// Pays with any available points and gift card, then a voucher, and the rest in cash.
+    /// Pays with points and a gift card if available, then with a voucher, and pays the rest in cash.
     SplitsTender,
     /// Pays by card, or in cash if the card is declined.
     PaysByCard,
     /// Pays on account.
     PaysOnAccount,
-    /// Finds that the last item's packaging is damaged and gets a discount.
+    /// Finds that the last item's packaging is damaged, and gets a discount on that item.
     FindsDamage,
     /// Returns the first item immediately.
     ReturnsItem,
-    /// Makes a bottle return for a purchased item that has a deposit.
+    /// Returns the empty bottle from one of the purchased items to get the deposit back.
     ReturnsBottles,
 }
 
-/// A line of a basket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TripLine {
     pub code: String,
@@ -46,7 +46,7 @@ pub struct TripLine {
 
 impl TripLine {
     /// Returns the number of pieces, or `None` for a weighed item.
-    pub fn pieces(&self) -> Option<u32> {
+    pub fn piece_count(&self) -> Option<u32> {
         match &self.quantity {
             LineAmount::Pieces(pieces) => Some(*pieces),
             LineAmount::Weighed(_) | LineAmount::InBarcode => None,
@@ -65,12 +65,12 @@ pub enum LineAmount {
     InBarcode,
 }
 
-/// One scan, covering the pieces of a line that share a unit price.
+/// A single scan. It covers all pieces on a line that have the same unit price.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TripScan {
     pub code: String,
     pub quantity: Option<String>,
-    /// The unit price that the line must be sold at.
+    /// The required unit price for this scan, if any.
     pub unit_price: Option<Money>,
 }
 
@@ -80,7 +80,7 @@ impl ShoppingTrip {
         self.lines.iter().flat_map(TripLine::scans).collect()
     }
 
-    /// Returns the basket's total, or `None` unless every line has a known price.
+    /// Returns the basket's total, or `None` if any line's price is unknown.
     pub fn expected_total(&self) -> Option<Money> {
         let mut amounts = self.lines.iter().map(|line| line.extended);
         let first = amounts.next()??;
@@ -89,8 +89,8 @@ impl ShoppingTrip {
 }
 
 impl TripLine {
-    /// Converts the line to scans. If its total does not divide evenly by its pieces, it becomes two scans
-    /// whose unit prices differ by one minor unit, so that the sum is exact.
+    /// Converts the line to scans. If the total is not divisible by the number of pieces, the line becomes
+    /// two scans. Their unit prices differ by one minor unit, so that they add up to the exact total.
     fn scans(&self) -> Vec<TripScan> {
         let scan = |quantity: Option<String>, unit_price| TripScan {
             code: self.code.clone(),
@@ -112,7 +112,8 @@ impl TripLine {
     }
 }
 
-/// Splits `extended` into (pieces, unit price) pairs that sum to it exactly. `pieces` must be positive.
+/// Splits the line total `extended` into (pieces, unit price) pairs that add up to exactly that total.
+/// `pieces` must be positive.
 fn split(pieces: i64, extended: Money) -> Vec<(i64, Money)> {
     let currency = extended.currency();
     let low = extended.minor().div_euclid(pieces);

@@ -1,7 +1,8 @@
 //! Reads baskets from a plain or gzipped CSV file with one row per basket line.
 //!
 //! A line's price is exactly the amount paid plus the store's discount (`sales_value` + `retail_disc`). If
-//! any row cannot be rung up, the whole file is rejected, because the total would no longer match the file's.
+//! any row cannot be rung up, the whole file is rejected. Skipping the row would make the sales total differ
+//! from the file's total.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,7 +16,8 @@ use crate::basket::{LineAmount, ShopperBehavior, ShoppingTrip, TripLine};
 
 /// The maximum number of pieces on one line. A larger number is a typo or a fuel sale.
 const PIECES_MAX: u32 = 1000;
-/// The maximum number of problems to report. If a whole file is malformed, the first few problems show it.
+/// The maximum number of problems to report. If a whole file is malformed, the first few problems are enough
+/// to diagnose it.
 const PROBLEMS_MAX: usize = 20;
 
 const COLUMNS: [&str; 5] = [
@@ -69,7 +71,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
     let mut rows = ReaderBuilder::new().trim(Trim::All).from_reader(reader);
     let header = rows
         .headers()
-        .map_err(|error| vec![unreadable(1, &error)])?;
+        .map_err(|error| vec![unreadable_row(1, &error)])?;
     let columns = columns(header).map_err(|problem| vec![problem])?;
 
     let mut baskets: Vec<ShoppingTrip> = Vec::new();
@@ -81,7 +83,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
         }
         let read = match &row {
             Ok(row) => line(row, &columns, currency),
-            Err(error) => Err(unreadable(0, error)),
+            Err(error) => Err(unreadable_row(0, error)),
         };
         match read {
             Ok((id, line)) => {
@@ -120,7 +122,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
     }
 }
 
-fn unreadable(row: u64, error: &csv::Error) -> FileProblem {
+fn unreadable_row(row: u64, error: &csv::Error) -> FileProblem {
     FileProblem {
         row: error.position().map_or(row, csv::Position::line),
         column: None,

@@ -1,9 +1,9 @@
-//! `bench failover`: measures how long a store of three lane processes cannot commit after its
-//! leader is killed.
+//! `bench failover`: measures how long a store of three lane processes cannot commit after its leader is
+//! killed.
 //!
-//! In each trial, a surviving lane journals a fact at the moment of the kill, and the clock stops when that
-//! lane has applied the fact as committed. The killed lane is then restarted, and the next trial waits until
-//! all three lanes are connected. Results are reported only if `verify` finds no problems at the end.
+//! In each trial, a surviving lane journals a fact at the moment of the kill. The clock stops when that lane
+//! has applied the fact as committed. The killed lane is then restarted, and the next trial waits until all
+//! three lanes are connected. Results are reported only if `verify` finds no problems at the end.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -12,13 +12,13 @@ use anyhow::{Context, bail};
 use audit::VerifyArgs;
 use clap::Args;
 use demo::processes::LaneProcess;
-use measurements::{Measurement, machine, table};
+use measurements::{Measurement, format_table, machine_info};
 use node::Report;
 use serde_json::json;
 
 use super::store::{
-    create_dir, execute, leader, restart, sample_codes, scan, sign_in, start_store, void,
-    wait_connected,
+    create_dir, execute, leader, restart_lane, sample_codes, scan_command, sign_in, start_store,
+    void_command, wait_until_connected,
 };
 
 /// The benchmark fails if a trial takes longer than this.
@@ -46,28 +46,29 @@ pub async fn run(args: &BenchFailoverArgs) -> anyhow::Result<Report> {
     let items = sample_codes();
     let mut times = Vec::new();
     for n in 0..args.trials {
-        wait_connected(&lanes).await?;
+        wait_until_connected(&lanes).await?;
         let killed = leader(&lanes).await?;
         let survivors: Vec<usize> = (0..lanes.len()).filter(|index| *index != killed).collect();
         // Alternate between the survivors, because the new leader and its follower have different timings.
         let witness = survivors[n as usize % survivors.len()];
-        times.push(trial(&mut lanes, killed, witness, &items, n).await?);
+        times.push(run_trial(&mut lanes, killed, witness, &items, n).await?);
         if (n + 1).is_multiple_of(PROGRESS_EVERY) {
             print_progress(n + 1, &times);
         }
-        restart(&mut lanes[killed], &[]).await?;
+        restart_lane(&mut lanes[killed], &[]).await?;
         sign_in(&lanes[killed].client).await?;
     }
-    wait_connected(&lanes).await?;
-    check(&lanes)?;
+    wait_until_connected(&lanes).await?;
+    verify_store(&lanes)?;
     let label = "leader killed (SIGKILL) → next fact committed through a survivor";
     let measurements = [Measurement::from_durations(label, &times, None)];
-    let json = json!({ "ok": true, "bench": "failover", "machine": machine(), "measurements": measurements });
-    Ok(Report::done(table(&measurements), json))
+    let json = json!({ "ok": true, "bench": "failover", "machine": machine_info(), "measurements": measurements });
+    Ok(Report::success(format_table(&measurements), json))
 }
 
-/// Kills the leader and returns the time until one of the witness lane's facts is committed.
-async fn trial(
+/// Kills the leader and returns the time until a new fact is committed for the surviving lane at index
+/// `witness`.
+async fn run_trial(
     lanes: &mut [LaneProcess],
     leader: usize,
     witness: usize,
@@ -77,14 +78,14 @@ async fn trial(
     let started = Instant::now();
     lanes[leader].process.kill();
     let witness = &lanes[witness].client;
-    let fact = execute(witness, scan(items, n)).await?;
-    while witness.wait_committed(fact.seq).await? < fact.seq {
+    let fact = execute(witness, scan_command(items, n)).await?;
+    while witness.wait_until_committed(fact.seq).await? < fact.seq {
         if started.elapsed() > TRIAL_LIMIT {
             bail!("nothing was committed within {TRIAL_LIMIT:?} of trial {n}");
         }
     }
     let time = started.elapsed();
-    execute(witness, void()).await?;
+    execute(witness, void_command()).await?;
     Ok(time)
 }
 
@@ -97,7 +98,7 @@ fn print_progress(trials: u32, times: &[Duration]) {
 }
 
 /// Verifies the store. A fast failover is meaningless if it loses data.
-fn check(lanes: &[LaneProcess]) -> anyhow::Result<()> {
+fn verify_store(lanes: &[LaneProcess]) -> anyhow::Result<()> {
     let verified = audit::verify(&VerifyArgs {
         dirs: lanes.iter().map(|lane| lane.dir.clone()).collect(),
         hq: None,
@@ -107,7 +108,7 @@ fn check(lanes: &[LaneProcess]) -> anyhow::Result<()> {
     if !findings.is_ok() {
         bail!(
             "the store failed verification after the trials: {}",
-            findings.text()
+            findings.to_text()
         );
     }
     Ok(())

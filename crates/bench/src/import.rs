@@ -7,12 +7,14 @@ use std::time::{Duration, Instant};
 use catalog::Gtin;
 use clap::Args;
 use demo::processes::LaneProcess;
-use measurements::{Measurement, machine, table};
+use measurements::{Measurement, format_table, machine_info};
 use model::{Command, TenderCommand};
 use node::Report;
 use serde_json::json;
 
-use super::store::{execute, print_stage, sample_codes, scan, start_store, wait_for};
+use super::store::{
+    execute, print_stage, sample_codes, scan_command, start_store, wait_for_status,
+};
 
 const SCAN_EVERY: Duration = Duration::from_millis(50);
 const PROGRESS_EVERY: u64 = 100_000;
@@ -22,7 +24,7 @@ pub struct BenchImportArgs {
     /// The number of items in the catalog.
     #[arg(long, default_value_t = 1_000_000)]
     pub items: u64,
-    /// The number of scans before the import, which are the baseline.
+    /// The number of scans to run before the import, as a baseline.
     #[arg(long, default_value_t = 100)]
     pub scans: u32,
 }
@@ -45,7 +47,7 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
         };
         lanes[0].client.import(None, file, &mut progress).await?;
         for lane in &lanes {
-            wait_for(&lane.client, |status| status.items == wanted).await?;
+            wait_for_status(&lane.client, |status| status.items == wanted).await?;
         }
         is_done.set(true);
         anyhow::Ok(started.elapsed())
@@ -68,8 +70,8 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
         Measurement::from_durations("scan, during the import", &during, Some(before.p50)),
         before,
     ];
-    let json = json!({ "ok": true, "bench": "import", "machine": machine(), "measurements": measurements });
-    Ok(Report::done(table(&measurements), json))
+    let json = json!({ "ok": true, "bench": "import", "machine": machine_info(), "measurements": measurements });
+    Ok(Report::success(format_table(&measurements), json))
 }
 
 /// Sells carts of ten items. Returns the scan latencies and the peak resident bytes of any lane.
@@ -80,7 +82,7 @@ async fn sell(
     let (items, mut times, mut memory) = (sample_codes(), Vec::new(), 0);
     for n in (0..).take_while(|scans| !is_enough(*scans)) {
         let started = Instant::now();
-        execute(&lanes[0].client, scan(&items, n)).await?;
+        execute(&lanes[0].client, scan_command(&items, n)).await?;
         times.push(started.elapsed());
         if n % 10 == 9 {
             execute(

@@ -26,8 +26,8 @@ use sale::BenchSaleArgs;
 use store::BenchStoreArgs;
 use ui::BenchUiArgs;
 
-/// The environment variable that makes this executable act as `lanemesh`. A variable is used because the
-/// processes that a lane starts, such as its window, inherit it.
+/// The environment variable that makes this executable act as `lanemesh`. Unlike a flag, the variable is
+/// inherited by the processes that a lane starts, such as its window.
 const RUN_AS_LANEMESH: &str = "BENCH_RUN_AS_LANEMESH";
 
 /// Run Lanemesh's benchmarks on this machine.
@@ -63,9 +63,9 @@ fn main() -> ExitCode {
     if std::env::var_os(RUN_AS_LANEMESH).is_some() {
         return node::run();
     }
-    node::create_private_files();
+    node::set_private_umask();
     let cli = Cli::parse();
-    node::finish(run(cli.command), cli.json)
+    node::print_result(run(cli.command), cli.json)
 }
 
 fn run(command: BenchCommand) -> anyhow::Result<Report> {

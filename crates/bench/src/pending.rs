@@ -1,5 +1,6 @@
-//! Measures commands that query the store's state, first with no pending entries and then after the lane has
-//! been selling offline. The lane must not get slower with each sale.
+//! Measures the latency of commands that query the store's state. It is measured first with no pending
+//! entries, and again after the lane has been selling offline. The lane must not get slower as pending
+//! entries accumulate.
 
 use std::time::{Duration, Instant};
 
@@ -14,11 +15,12 @@ use measurements::Measurement;
 use model::{Command, CustomerCommand, ItemCommand, TenderCommand};
 
 use super::store::{
-    BenchStoreArgs, CART_LINES, execute, print_stage, scan, sign_in, void, wait_connected, wait_for,
+    BenchStoreArgs, CART_LINES, execute, print_stage, scan_command, sign_in, void_command,
+    wait_for_status, wait_until_connected,
 };
 
-/// The number of lines per offline sale, which is large so that many scans run concurrently. One sale in
-/// `CUSTOMER_EVERY` has a customer.
+/// The number of lines per offline sale. It is large so that many scans run concurrently. One in every
+/// `CUSTOMER_EVERY` sales has a customer.
 const SALE_LINES: u32 = 40;
 const CUSTOMER_EVERY: u32 = 10;
 /// The pause between samples, which lets the other lane processes go idle.
@@ -26,8 +28,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// The index of the lane under measurement.
 const LANE: usize = 1;
 
-/// An item that no other benchmark sells, and an offer on it with a per-customer limit. Offline lanes apply
-/// the offer too.
+/// An item that no other benchmark sells, and an offer for that item. The offer has a per-customer limit, and
+/// is applied even when the lane is offline.
 const LIMITED_ITEM: &str = "20048";
 const LIMITED_OFFER: &str = "bench-limited";
 pub(super) const LIMITED_PROMOTION: &str = r#"
@@ -39,14 +41,15 @@ items = ["20048"]
 limit = { customer = 1000 }
 "#;
 
-/// Times two queries, each with no pending entries and with many. Leaves the other lanes killed.
+/// Times two store queries, first with no pending entries and then with many. Kills the other lanes and does
+/// not restart them.
 pub(super) async fn measure_with_pending(
     lanes: &mut [LaneProcess],
     items: &[String],
     args: &BenchStoreArgs,
 ) -> anyhow::Result<Vec<Measurement>> {
     print_stage("store queries, nothing pending");
-    wait_connected(lanes).await?;
+    wait_until_connected(lanes).await?;
     let customers: Vec<CustomerId> = sample::customers().into_iter().map(|c| c.id).collect();
     let queries = QueryBench {
         client: lanes[LANE].client.clone(),
@@ -59,7 +62,7 @@ pub(super) async fn measure_with_pending(
 
     let others = lanes.iter_mut().enumerate().filter(|(n, _)| *n != LANE);
     others.for_each(|(_, lane)| lane.process.kill());
-    wait_for(&queries.client, |status| {
+    wait_for_status(&queries.client, |status| {
         matches!(status.mode, Mode::Offline { .. })
     })
     .await?;
@@ -74,8 +77,8 @@ pub(super) async fn measure_with_pending(
         .collect())
 }
 
-/// Returns both distributions, using the first one's median as the second one's baseline, and the ratio of
-/// their 99th percentiles.
+/// Returns three measurements: the latency with no pending entries, the latency with many, and the ratio
+/// between their 99th percentiles. The second measurement uses the median of the first as its baseline.
 fn compare(label: &str, none: &[Duration], many: &[Duration], pending: u64) -> [Measurement; 3] {
     let none = Measurement::from_durations(format!("{label}, none pending"), none, None);
     let many =
@@ -108,9 +111,9 @@ impl QueryBench<'_> {
             if n.is_multiple_of(CART_LINES) {
                 self.open_limited_cart().await?;
             }
-            times.push(self.timed(scan(self.items, n)).await?);
+            times.push(self.timed(scan_command(self.items, n)).await?);
             if n % CART_LINES == CART_LINES - 1 || n + 1 == self.samples {
-                execute(&self.client, void()).await?;
+                execute(&self.client, void_command()).await?;
             }
         }
         Ok(times)
@@ -136,7 +139,7 @@ impl QueryBench<'_> {
 
     async fn set_customer_times(&self) -> anyhow::Result<Vec<Duration>> {
         let mut times = Vec::new();
-        execute(&self.client, scan(self.items, 0)).await?;
+        execute(&self.client, scan_command(self.items, 0)).await?;
         for n in 0..self.samples {
             times.push(self.timed(self.set_customer(n)).await?);
             execute(
@@ -145,7 +148,7 @@ impl QueryBench<'_> {
             )
             .await?;
         }
-        execute(&self.client, void()).await?;
+        execute(&self.client, void_command()).await?;
         Ok(times)
     }
 
@@ -154,7 +157,8 @@ impl QueryBench<'_> {
         tokio::time::sleep(PAUSE).await;
         let status = self.client.status().await?;
         if status.mode == Mode::Connected {
-            while self.client.wait_committed(status.journal_seq).await? < status.journal_seq {}
+            while self.client.wait_until_committed(status.journal_seq).await? < status.journal_seq {
+            }
         }
         let started = Instant::now();
         execute(&self.client, command).await?;
@@ -166,11 +170,12 @@ impl QueryBench<'_> {
         Command::Customer(CustomerCommand::SetCustomer { customer })
     }
 
-    /// Completes sales, sending each sale's scans concurrently, until `pending` entries are pending.
+    /// Completes sales until the number of pending entries reaches `pending`. The scans in each sale are sent
+    /// concurrently.
     async fn sell_offline(&self, pending: u64) -> anyhow::Result<()> {
         let mut n = 0;
         while self.client.status().await?.unreplicated_entries < pending {
-            let scans = (0..SALE_LINES).map(|line| scan(self.items, n * SALE_LINES + line));
+            let scans = (0..SALE_LINES).map(|line| scan_command(self.items, n * SALE_LINES + line));
             try_join_all(scans.map(|scan| execute(&self.client, scan))).await?;
             if n.is_multiple_of(CUSTOMER_EVERY) {
                 execute(&self.client, self.set_customer(n / CUSTOMER_EVERY)).await?;

@@ -13,7 +13,7 @@ use anyhow::{Context, anyhow};
 use baskets::read_baskets;
 use catalog::{Item, ItemId};
 use clap::Args;
-use measurements::{Measurement, machine, table};
+use measurements::{Measurement, format_table, machine_info};
 use money::Currency;
 use node::{Report, read_file, read_items};
 use promotions::workload::{self, PRICING_TIME, Product};
@@ -24,8 +24,8 @@ use serde_json::{Value, json};
 
 use super::store::print_stage;
 
-/// The maximum total number of promotions in the dense books of one measurement. Each book is generated for
-/// its basket, which is slow.
+/// The maximum total number of promotions across the dense promotion books of one measurement. A dense book
+/// is generated separately for each basket, which is slow.
 const DENSE_MAX: usize = 100_000;
 /// The minimum number of baskets per measurement.
 const BASKETS_MIN: usize = 10;
@@ -65,28 +65,28 @@ pub struct BenchPromotionsArgs {
 pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
     let store = store(args.data.clone())?;
     print_stage(&format!("pricing with {}", store.source));
-    let mut counts = Vec::from(workload::PROMOTIONS);
+    let mut counts = Vec::from(workload::BOOK_SIZES);
     counts.retain(|count| *count < args.promotions);
     counts.push(args.promotions);
     let mut rows = Vec::new();
-    for size in workload::LINES {
+    for size in workload::BASKET_SIZES {
         let baskets = workload::baskets_of_size(&store.baskets, size, args.baskets);
         for &count in &counts {
             print_stage(&format!("{size} lines, {count} promotions"));
-            rows.push(sparse(&store, &baskets, (size, count))?);
-            rows.push(dense(&store, &baskets, (size, count))?);
+            rows.push(measure_sparse(&store, &baskets, (size, count))?);
+            rows.push(measure_dense(&store, &baskets, (size, count))?);
         }
     }
     print_stage("the pathological set");
     let (text, baskets) = workload::pathological(args.baskets);
-    let book = compiled(&text)?;
+    let book = compile_book(&text)?;
     let tasks = baskets.iter().map(|basket| (&book, basket));
     let label = "any 6 of 20 products, 100 bundles".to_owned();
     rows.push(measure(label, tasks));
     print_stage("one more scan");
     let baskets = workload::baskets_of_size(&store.baskets, SCAN_BASE_LINES + 1, args.baskets);
     let count = args.promotions.min(1_000);
-    let book = compiled(&workload::sparse_book(&store.products, count))?;
+    let book = compile_book(&workload::sparse_book(&store.products, count))?;
     let tasks = baskets.iter().map(|basket| (&book, basket));
     let label = format!("one more scan on {SCAN_BASE_LINES} lines × {count}, sparse");
     rows.push(measure(label, tasks));
@@ -95,12 +95,12 @@ pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
     Ok(report(&store, &rows, &compile))
 }
 
-fn sparse(
+fn measure_sparse(
     store: &Dataset,
     baskets: &[Basket],
     (size, count): (usize, usize),
 ) -> anyhow::Result<Row> {
-    let book = compiled(&workload::sparse_book(&store.products, count))?;
+    let book = compile_book(&workload::sparse_book(&store.products, count))?;
     let tasks = baskets.iter().map(|basket| (&book, basket));
     Ok(measure(
         format!("{size} lines × {count} promotions, sparse"),
@@ -108,7 +108,7 @@ fn sparse(
     ))
 }
 
-fn dense(
+fn measure_dense(
     store: &Dataset,
     baskets: &[Basket],
     (size, count): (usize, usize),
@@ -118,7 +118,7 @@ fn dense(
     let mut tasks = Vec::new();
     for (basket, seed) in baskets.iter().take(some).zip(0..) {
         let text = workload::dense_book(&by_id, &by_category, basket, (count, seed));
-        tasks.push((compiled(&text)?, basket));
+        tasks.push((compile_book(&text)?, basket));
     }
     let label = format!("{size} lines × {count} promotions, dense");
     let tasks = tasks.iter().map(|(book, basket)| (book, *basket));
@@ -157,8 +157,8 @@ fn measure<'b>(label: String, tasks: impl Iterator<Item = (&'b CompiledBook, &'b
 fn compile(store: &Dataset, count: usize) -> anyhow::Result<Vec<Measurement>> {
     let text = workload::sparse_book(&store.products, count);
     let file = PromotionFile::parse(&text).map_err(|problems| invalid_promotions(&problems))?;
-    // Keep every book. The first few fit into the allocator's free space, so only the later ones show the
-    // memory growth.
+    // Keep every compiled book in memory. The first few books fit into the allocator's free space, so only
+    // the later books show the memory growth.
     let (mut books, mut times, mut resident) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..COMPILES {
         let started = Instant::now();
@@ -182,7 +182,7 @@ fn resident_bytes() -> Option<u64> {
     demo::processes::resident_bytes_of(std::process::id())
 }
 
-pub(super) fn compiled(text: &str) -> anyhow::Result<CompiledBook> {
+pub(super) fn compile_book(text: &str) -> anyhow::Result<CompiledBook> {
     let book =
         PromotionFile::parse(text).and_then(|file| CompiledBook::compile(&file, Currency::USD));
     book.map_err(|problems| invalid_promotions(&problems))
@@ -223,7 +223,7 @@ fn load_real_data(dir: &Path) -> anyhow::Result<Dataset> {
     })?;
     let line = |line: &baskets::TripLine| {
         let product = products.get(&ItemId(line.code.clone()))?;
-        Some(workload::line_of(product, i64::from(line.pieces()?)))
+        Some(workload::line_of(product, i64::from(line.piece_count()?)))
     };
     let baskets = past
         .baskets
@@ -257,7 +257,7 @@ fn product(item: &Item) -> Product {
 fn report(store: &Dataset, rows: &[Row], compile: &[Measurement]) -> Report {
     let all: Vec<Measurement> = rows.iter().map(|row| row.figure.clone()).collect();
     let mut text = format!("{}\nbaseline: greedy\n\n", store.source);
-    text.push_str(&table(&all));
+    text.push_str(&format_table(&all));
     text.push_str("\nproven optimal, and savings over greedy:\n");
     for row in rows {
         let more = row.discount_minor[0] - row.discount_minor[1];
@@ -270,7 +270,7 @@ fn report(store: &Dataset, rows: &[Row], compile: &[Measurement]) -> Report {
         ));
     }
     text.push('\n');
-    text.push_str(&table(compile));
+    text.push_str(&format_table(compile));
     let row_json = |row: &Row| -> Value {
         json!({
             "measurement": row.figure, "proven": row.proven,
@@ -278,8 +278,8 @@ fn report(store: &Dataset, rows: &[Row], compile: &[Measurement]) -> Report {
         })
     };
     let json = json!({
-        "ok": true, "bench": "promotions", "machine": machine(), "source": store.source,
+        "ok": true, "bench": "promotions", "machine": machine_info(), "source": store.source,
         "rows": rows.iter().map(row_json).collect::<Vec<Value>>(), "compile": compile,
     });
-    Report::done(text, json)
+    Report::success(text, json)
 }

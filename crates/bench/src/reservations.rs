@@ -9,7 +9,7 @@ use demo::processes::LaneProcess;
 use futures::future::try_join_all;
 use lane_http::LaneClient;
 use ledger::{Grant, Wallet};
-use measurements::{Measurement, machine, table};
+use measurements::{Measurement, format_table, machine_info};
 use model::{
     CartEvent, Command, Event, ItemCommand, LimitedResource, PaymentMethod, Refusal, Reservation,
     SaleEvent, TenderCommand,
@@ -18,11 +18,11 @@ use node::Report;
 use sale::Reservations;
 use serde_json::json;
 
-use super::promotions::compiled;
+use super::promotions::compile_book;
 use super::sale::{BenchRegister, InMemoryCatalog};
 use super::store::{
-    add_lane, execute, print_stage, sample_codes, scan, sign_in, start_store, wait_connected,
-    wait_for,
+    add_lane, execute, print_stage, sample_codes, scan_command, sign_in, start_store,
+    wait_for_status, wait_until_connected,
 };
 
 const OFFER: &str = "doorbuster";
@@ -34,7 +34,7 @@ const CASH: Command = Command::Tender(TenderCommand::TenderCash { amount: None }
 
 #[derive(Debug, Args)]
 pub struct BenchReservationsArgs {
-    /// The number of spends from a share per in-memory measurement.
+    /// The number of times to spend from a lane's share in each in-memory measurement.
     #[arg(long, default_value_t = 20_000, value_parser = clap::value_parser!(u32).range(1..))]
     spends: u32,
     /// The number of gift card payments, each of which needs a round trip for its grant.
@@ -53,8 +53,8 @@ pub struct BenchReservationsArgs {
 
 pub async fn run(args: &BenchReservationsArgs) -> anyhow::Result<Report> {
     print_stage("spending from a share");
-    let mut measurements = vec![local_spends(args.spends)?];
-    measurements.extend(limited_scans(args.spends)?);
+    let mut measurements = vec![measure_local_spends(args.spends)?];
+    measurements.extend(measure_limited_scans(args.spends)?);
     let dir = tempfile::Builder::new()
         .prefix("lanemesh-bench")
         .tempdir()?;
@@ -65,15 +65,15 @@ pub async fn run(args: &BenchReservationsArgs) -> anyhow::Result<Report> {
         follower = &lanes[2].client;
     }
     measurements.extend(grants(follower, args.grants).await?);
-    wait_connected(&lanes).await?;
+    wait_until_connected(&lanes).await?;
     while lanes.len() < args.lanes as usize {
         print_stage(&format!("lane {} joins", lanes.len() + 1));
         add_lane(dir.path(), &mut lanes).await?;
     }
     print_stage(&format!("{} lanes sell one limited item", args.lanes));
-    measurements.extend(rush(&lanes, args).await?);
-    let json = json!({ "ok": true, "bench": "reservations", "machine": machine(), "measurements": measurements });
-    Ok(Report::done(table(&measurements), json))
+    measurements.extend(measure_rush(&lanes, args).await?);
+    let json = json!({ "ok": true, "bench": "reservations", "machine": machine_info(), "measurements": measurements });
+    Ok(Report::success(format_table(&measurements), json))
 }
 
 fn offer(item: &str, limit: u32) -> String {
@@ -83,7 +83,7 @@ fn offer(item: &str, limit: u32) -> String {
     )
 }
 
-/// Returns a wallet whose share is the entire offer, and a reservation for one unit of it.
+/// Returns a wallet whose share covers the offer's entire limit, and a reservation for one unit of the offer.
 fn full_wallet(spends: u32) -> (Wallet, Reservation) {
     let mut wallet = Wallet::new(1);
     let resource = LimitedResource::Offer {
@@ -111,16 +111,20 @@ fn full_wallet(spends: u32) -> (Wallet, Reservation) {
     )
 }
 
-/// Measures the in-memory work of spending from a share, before the lane journals it.
-fn local_spends(spends: u32) -> anyhow::Result<Measurement> {
-    let ((mut wallet, right), mut times) = (full_wallet(spends), Vec::new());
+/// Measures the in-memory work of spending from a share, excluding the journal write.
+fn measure_local_spends(spends: u32) -> anyhow::Result<Measurement> {
+    let ((mut wallet, reservation), mut times) = (full_wallet(spends), Vec::new());
     for _ in 0..spends {
         let began = Instant::now();
-        let (drawn, _) = Reservations::of(&wallet.shares(0), false).draw(&right);
+        let (drawn, _) = Reservations::from_shares(&wallet.spendable_shares(0), false)
+            .draw_from_shares(&reservation);
         wallet.spend(&drawn, 0);
         times.push(began.elapsed().as_secs_f64() * 1e6);
     }
-    ensure!(wallet.shares(0).is_empty(), "the share was not spent");
+    ensure!(
+        wallet.spendable_shares(0).is_empty(),
+        "the share was not spent"
+    );
     Ok(Measurement::from_samples(
         "local spend from a share",
         "µs",
@@ -129,23 +133,26 @@ fn local_spends(spends: u32) -> anyhow::Result<Measurement> {
     ))
 }
 
-/// Compares scanning a limited item at a lane that needs no reservations with scanning it at one that draws
+/// Compares the time to scan a limited item in two cases: the lane needs no reservations, or the lane draws
 /// on its share.
-fn limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
+fn measure_limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
     let shelf = InMemoryCatalog::new(&[], 1);
     let item = shelf.items.keys().next().context("the shelf has an item")?;
     let (book, scan) = (
-        compiled(&offer(&item.0, spends))?,
-        scan(&[shelf.code_of(item)?], 0),
+        compile_book(&offer(&item.0, spends))?,
+        scan_command(&[shelf.barcode_for(item)?], 0),
     );
     let (start, (mut wallet, _)) = (BenchRegister::open(&shelf, &book)?, full_wallet(spends));
     let (mut sole, mut shared) = (Vec::new(), Vec::new());
     for _ in 0..spends {
         let (mut one, mut other, began) = (start.clone(), start.clone(), Instant::now());
-        one.submit_with(&scan, Reservations::UNCONTENDED)?;
+        one.submit_with_reservations(&scan, Reservations::UNCONTENDED)?;
         sole.push(began.elapsed().as_secs_f64() * 1e6);
         let began = Instant::now();
-        for event in other.submit_with(&scan, Reservations::of(&wallet.shares(0), false))? {
+        for event in other.submit_with_reservations(
+            &scan,
+            Reservations::from_shares(&wallet.spendable_shares(0), false),
+        )? {
             if let Event::Cart(CartEvent::ReservationsHeld { drawn, .. }) = event {
                 wallet.spend(&drawn, 0);
             }
@@ -153,7 +160,7 @@ fn limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
         shared.push(began.elapsed().as_secs_f64() * 1e6);
     }
     ensure!(
-        wallet.shares(0).is_empty(),
+        wallet.spendable_shares(0).is_empty(),
         "not every scan drew on the share"
     );
     let overhead = shared
@@ -191,7 +198,7 @@ async fn timed(client: &LaneClient, command: Command) -> anyhow::Result<Duration
     // A grant can arrive too late, for example when a disk stalls. The cashier then retries, and the retry
     // counts toward the time.
     let request = CommandRequest { id: None, command };
-    match client.command(&request).await? {
+    match client.execute(&request).await? {
         Ok(_) => {}
         Err(LaneProblem::Refused {
             refusal: Refusal::NotConfirmed { .. },
@@ -202,9 +209,11 @@ async fn timed(client: &LaneClient, command: Command) -> anyhow::Result<Duration
     Ok(began.elapsed())
 }
 
-async fn read_counter(client: &LaneClient, what: &str) -> anyhow::Result<u64> {
-    let rights = client.json("/v1/reservations").await?;
-    rights[what].as_u64().context("the lane counts round trips")
+async fn read_counter(client: &LaneClient, name: &str) -> anyhow::Result<u64> {
+    let counters = client.get_json("/v1/reservations").await?;
+    counters[name]
+        .as_u64()
+        .context("the lane counts round trips")
 }
 
 /// Alternates between paying one cent in cash and one cent by gift card.
@@ -230,13 +239,13 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
         for command in [
             card,
             CASH,
-            scan(&items, n),
+            scan_command(&items, n),
             Command::Tender(TenderCommand::TenderCash { amount: cent() }),
         ] {
             execute(client, command).await?;
         }
         let seq = client.status().await?.journal_seq;
-        client.wait_committed(seq).await?;
+        client.wait_until_committed(seq).await?;
         let (with, amount) = (PaymentMethod::GiftCard { number }, cent());
         let waited_us = read_counter(client, "waited_us").await?;
         cards.push(
@@ -250,7 +259,7 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
             read_counter(client, "waited_us").await? - waited_us,
         ));
         let seq = client.status().await?.journal_seq;
-        client.wait_committed(seq).await?;
+        client.wait_until_committed(seq).await?;
         cash.push(
             timed(
                 client,
@@ -274,24 +283,12 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
     Ok([cash, cards, grant])
 }
 
-async fn rush(
+async fn measure_rush(
     lanes: &[LaneProcess],
     args: &BenchReservationsArgs,
 ) -> anyhow::Result<[Measurement; 4]> {
     let (items, limit) = (sample_codes(), args.sales * args.lanes);
-    let file = offer(&items[0], limit).into_bytes();
-    lanes[0]
-        .client
-        .import(Some("promotions"), file, &mut |_| ())
-        .await?;
-    let applied = lanes[0].client.status().await?.applied_index;
-    for lane in lanes {
-        wait_for(&lane.client, |status| {
-            status.mode == api::Mode::Connected && status.applied_index >= applied
-        })
-        .await?;
-        sign_in(&lane.client).await?;
-    }
+    start_offer(lanes, offer(&items[0], limit)).await?;
     let (began, items) = (tokio::time::Instant::now(), &items);
     let selling = (0..)
         .zip(lanes)
@@ -304,16 +301,12 @@ async fn rush(
                 )
                 .await;
                 let scanned = Instant::now();
-                execute(client, scan(items, 0)).await?;
+                execute(client, scan_command(items, 0)).await?;
                 scans.push(scanned.elapsed());
                 for event in execute(client, CASH).await?.events {
                     if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-                        redeemed += receipt
-                            .totals
-                            .promotions
-                            .iter()
-                            .map(|part| part.times)
-                            .sum::<u32>();
+                        let promotions = receipt.totals.promotions.iter();
+                        redeemed += promotions.map(|part| part.times).sum::<u32>();
                     }
                 }
             }
@@ -333,8 +326,8 @@ async fn rush(
         redeemed <= limit,
         "the offer was applied {redeemed} times, but its limit is {limit}"
     );
-    let percent = |what: &str, count: f64| {
-        Measurement::from_samples(what, "%", vec![100.0 * count / f64::from(limit)], None)
+    let percent = |label: &str, count: f64| {
+        Measurement::from_samples(label, "%", vec![100.0 * count / f64::from(limit)], None)
     };
     Ok([
         Measurement::from_samples(
@@ -351,4 +344,22 @@ async fn rush(
         percent("round trips per 100 sales", trips as f64),
         percent("sales that got the offer", redeemed.into()),
     ])
+}
+
+/// Imports a promotion file, waits until every lane has it, and signs in at each of them.
+async fn start_offer(lanes: &[LaneProcess], file: String) -> anyhow::Result<()> {
+    let file = file.into_bytes();
+    lanes[0]
+        .client
+        .import(Some("promotions"), file, &mut |_| ())
+        .await?;
+    let applied = lanes[0].client.status().await?.applied_index;
+    for lane in lanes {
+        wait_for_status(&lane.client, |status| {
+            status.mode == api::Mode::Connected && status.applied_index >= applied
+        })
+        .await?;
+        sign_in(&lane.client).await?;
+    }
+    Ok(())
 }

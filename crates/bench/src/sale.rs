@@ -16,7 +16,7 @@ use catalog::{
     ItemCode, ItemId, Reference, Role, Settings, TaxCategory, TaxId,
 };
 use clap::Args;
-use measurements::{Measurement, machine, table};
+use measurements::{Measurement, format_table, machine_info};
 use model::{
     CartCommand, Command, Event, ItemCommand, LaneId, LineCommand, LocalTime, Pin, Register,
     SessionCommand, StoreId, TenderCommand, Totals,
@@ -25,13 +25,13 @@ use money::{Currency, Money, Rate, Unit};
 use node::Report;
 use promotions::workload::{self, PRICING_TIME, Product};
 use promotions::{Basket, CompiledBook};
-use sale::{Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, price};
+use sale::{Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, price_cart};
 use serde_json::json;
 
-use super::promotions::{Dataset, compiled, store};
+use super::promotions::{Dataset, compile_book, store};
 use super::store::print_stage;
 
-/// The line numbers at which a scan is measured. The last one is also the length of a sale.
+/// The line numbers at which a scan is measured. The last number is also the length of a sale.
 const LINES: [usize; 3] = [1, 50, 160];
 /// The number of samples in the throughput measurement.
 const SAMPLES: usize = 20;
@@ -50,7 +50,7 @@ pub(super) struct InMemoryCatalog {
 }
 
 impl InMemoryCatalog {
-    /// Creates a catalog of all `products`, padded with generated ones to `count` items.
+    /// Creates a catalog of all `products`, and adds generated products until it has `count` items.
     pub fn new(products: &[Product], count: usize) -> InMemoryCatalog {
         let more = (products.len()..count).map(|n| Product {
             id: format!("more-{n}"),
@@ -74,8 +74,7 @@ impl InMemoryCatalog {
         inventory
     }
 
-    /// Returns an item's barcode.
-    pub fn code_of(&self, id: &ItemId) -> anyhow::Result<String> {
+    pub fn barcode_for(&self, id: &ItemId) -> anyhow::Result<String> {
         let item = self
             .items
             .get(id)
@@ -166,7 +165,7 @@ impl<'a> BenchRegister<'a> {
         inventory: &'a InMemoryCatalog,
         book: &'a CompiledBook,
     ) -> anyhow::Result<BenchRegister<'a>> {
-        let mut till = BenchRegister {
+        let mut register = BenchRegister {
             inventory,
             book,
             register: Register::default(),
@@ -175,19 +174,19 @@ impl<'a> BenchRegister<'a> {
                 offset_minutes: PRICING_TIME.offset_minutes,
             },
         };
-        till.submit(&Command::Session(SessionCommand::SignIn {
+        register.submit(&Command::Session(SessionCommand::SignIn {
             employee: EmployeeId::from(CASHIER),
             pin: Pin(String::new()),
         }))?;
-        Ok(till)
+        Ok(register)
     }
 
     fn submit(&mut self, command: &Command) -> anyhow::Result<()> {
-        self.submit_with(command, Reservations::UNCONTENDED)
+        self.submit_with_reservations(command, Reservations::UNCONTENDED)
             .map(drop)
     }
 
-    pub fn submit_with(
+    pub fn submit_with_reservations(
         &mut self,
         command: &Command,
         reservations: Reservations<'_>,
@@ -217,9 +216,9 @@ impl<'a> BenchRegister<'a> {
         Ok(events)
     }
 
-    fn priced(&self) -> Option<Totals> {
+    fn price_cart(&self) -> Option<Totals> {
         let cart = self.register.cart.as_ref()?;
-        Some(price(cart, self.book, self.now, Currency::USD))
+        Some(price_cart(cart, self.book, self.now, Currency::USD))
     }
 }
 
@@ -246,8 +245,8 @@ pub struct BenchSaleArgs {
 pub fn run(args: &BenchSaleArgs) -> anyhow::Result<Report> {
     let store = store(args.data.clone())?;
     let inventory = InMemoryCatalog::new(&store.products, args.items);
-    let full = compiled(&workload::sparse_book(&store.products, args.promotions))?;
-    let empty = compiled("schema = 1\n")?;
+    let full = compile_book(&workload::sparse_book(&store.products, args.promotions))?;
+    let empty = compile_book("schema = 1\n")?;
     let last = LINES[LINES.len() - 1];
     let baskets = workload::baskets_of_size(&store.baskets, last, args.sales);
     if baskets.is_empty() {
@@ -268,8 +267,8 @@ pub fn run(args: &BenchSaleArgs) -> anyhow::Result<Report> {
     print_stage("commands per second");
     for end in [SaleEnding::Voided, SaleEnding::Paid] {
         let script = script(&inventory, &baskets, end)?;
-        let till = BenchRegister::open(&inventory, &full)?;
-        measurements.push(rate(end.label(), till, &script, args.commands)?);
+        let register = BenchRegister::open(&inventory, &full)?;
+        measurements.push(rate(end.label(), register, &script, args.commands)?);
     }
     Ok(report(args, &store, &inventory, &measurements))
 }
@@ -281,13 +280,13 @@ fn scans(
     baskets: &[Basket],
 ) -> anyhow::Result<[Vec<Duration>; LINES.len()]> {
     let mut samples: [Vec<Duration>; LINES.len()] = Default::default();
-    let mut till = BenchRegister::open(inventory, book)?;
+    let mut register = BenchRegister::open(inventory, book)?;
     for basket in baskets {
         for (line, number) in basket.lines.iter().zip(1..) {
             let scan = scan(inventory, line)?;
             let started = Instant::now();
-            till.submit(&scan)?;
-            let totals = till.priced();
+            register.submit(&scan)?;
+            let totals = register.price_cart();
             let took = started.elapsed();
             let shown = totals.map_or(0, |totals| totals.lines.len());
             assert_eq!(shown, number, "every line is priced");
@@ -295,7 +294,7 @@ fn scans(
                 samples[place].push(took);
             }
         }
-        till.submit(&void_sale())?;
+        register.submit(&void_sale())?;
     }
     Ok(samples)
 }
@@ -303,7 +302,7 @@ fn scans(
 fn scan(inventory: &InMemoryCatalog, line: &promotions::BasketLine) -> anyhow::Result<Command> {
     let pieces = line.quantity.pieces().unwrap_or(1);
     Ok(Command::Item(ItemCommand::Scan {
-        code: inventory.code_of(&line.item)?,
+        code: inventory.barcode_for(&line.item)?,
         quantity: (pieces > 1).then(|| pieces.to_string()),
     }))
 }
@@ -364,7 +363,7 @@ fn script(
 /// Measures commands per second, using [`SAMPLES`] samples of `commands` commands each.
 fn rate(
     label: &str,
-    mut till: BenchRegister<'_>,
+    mut register: BenchRegister<'_>,
     script: &[Command],
     commands: usize,
 ) -> anyhow::Result<Measurement> {
@@ -373,7 +372,7 @@ fn rate(
     for _ in 0..SAMPLES {
         let started = Instant::now();
         for command in script.by_ref().take(commands) {
-            till.submit(command)?;
+            register.submit(command)?;
         }
         rates.push(commands as f64 / started.elapsed().as_secs_f64());
     }
@@ -393,11 +392,11 @@ fn report(
     );
     let text = format!(
         "{from}\nbaseline: the same without promotions; one core, nothing on disk\n\n{}",
-        table(measurements)
+        format_table(measurements)
     );
     let json = json!({
-        "ok": true, "bench": "sale", "machine": machine(), "source": from, "items": items,
+        "ok": true, "bench": "sale", "machine": machine_info(), "source": from, "items": items,
         "promotions": args.promotions, "measurements": measurements,
     });
-    Report::done(text, json)
+    Report::success(text, json)
 }

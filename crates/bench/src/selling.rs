@@ -1,5 +1,5 @@
-//! Measures how fast a lane sells: the time until a scan is acknowledged and the time until a receipt is
-//! committed, both in process and over HTTP.
+//! Measures how fast a lane sells, by timing how long it takes to acknowledge a scan and to commit a receipt.
+//! Both are measured in-process and over HTTP.
 
 use std::fs::File;
 use std::io::Write;
@@ -16,12 +16,13 @@ use model::{Command, TenderCommand};
 use node::{LaneOptions, start_lane};
 
 use super::store::{
-    CART_LINES, SETTLE_LIMIT, execute, print_stage, scan, start_process, void, wait_for_dir,
+    CART_LINES, SETTLE_LIMIT, execute, print_stage, scan_command, start_process, void_command,
+    wait_for_dir,
 };
 
 /// The approximate size of a scan's journal entry, in bytes.
 const ENTRY_BYTES: usize = 512;
-/// The interval between paced scans, which is several times faster than the fastest cashier.
+/// The interval between paced scans. This pace is several times faster than the fastest cashier.
 const SCAN_EVERY: Duration = Duration::from_millis(20);
 /// The maximum time to wait for a receipt to be committed.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -39,15 +40,15 @@ impl Transport {
             Transport::InProcess(lane) => lane,
             Transport::Http(client) => return execute(client, command).await,
         };
-        let response = lane.command(CommandRequest { id: None, command }).await;
+        let response = lane.execute(CommandRequest { id: None, command }).await;
         response.map_err(|problem| anyhow!("a command failed: {problem:?}"))
     }
 
     /// Waits until the store has applied the lane's journal up to `seq`.
     async fn wait_committed(&self, seq: u64) -> anyhow::Result<()> {
         let applied = match self {
-            Transport::InProcess(lane) => lane.wait_committed(seq, COMMIT_TIMEOUT).await?,
-            Transport::Http(client) => client.wait_committed(seq).await?,
+            Transport::InProcess(lane) => lane.wait_until_committed(seq, COMMIT_TIMEOUT).await?,
+            Transport::Http(client) => client.wait_until_committed(seq).await?,
         };
         if applied >= seq {
             Ok(())
@@ -92,7 +93,8 @@ pub(super) async fn measure_in_process(
     measured
 }
 
-/// Measures scans and receipts over HTTP. Also measures paced scans, and receipts on a second lane.
+/// Measures scans and receipts over HTTP. Scans are measured both back to back and at a fixed pace. Receipts
+/// are measured on two different lanes.
 pub(super) async fn measure_over_http(
     dir: &Path,
     lanes: &[LaneProcess],
@@ -112,7 +114,7 @@ pub(super) async fn measure_over_http(
     Ok(measurements)
 }
 
-/// Measures scans, using interleaved raw disk appends of the same size as the baseline.
+/// Measures scan latency. As a baseline, raw disk appends of the same size are timed between the scans.
 async fn measure_scans(
     dir: &Path,
     transport: &Transport,
@@ -145,7 +147,8 @@ async fn measure_receipts(
     Ok(Measurement::from_durations(label, &times, Some(raw_p50)))
 }
 
-/// A file that grows by one entry-sized write at a time, with an fsync after each.
+/// A file for timing raw disk appends. Each append is the size of a journal entry and is followed by an
+/// fsync.
 struct RawFile(File);
 
 impl RawFile {
@@ -173,21 +176,21 @@ async fn scan_times(
         raw.push(file.append()?);
         tokio::time::sleep(pace / 2).await;
         let started = Instant::now();
-        transport.execute(scan(items, n)).await?;
+        transport.execute(scan_command(items, n)).await?;
         scans.push(started.elapsed());
         if n % CART_LINES == CART_LINES - 1 {
-            transport.execute(void()).await?;
+            transport.execute(void_command()).await?;
         }
     }
     if !count.is_multiple_of(CART_LINES) {
-        transport.execute(void()).await?;
+        transport.execute(void_command()).await?;
     }
     std::fs::remove_file(path)?;
     Ok((raw, scans))
 }
 
-/// Measures the time from the response to the tender, when the receipt is durable locally, until the receipt
-/// is committed.
+/// Measures how long a receipt takes to be committed. The clock starts when the lane responds to the tender,
+/// at which point the receipt is durable locally.
 async fn receipt_times(
     transport: &Transport,
     items: &[String],
@@ -195,7 +198,7 @@ async fn receipt_times(
 ) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
     for n in 0..count {
-        transport.execute(scan(items, n)).await?;
+        transport.execute(scan_command(items, n)).await?;
         let paid = transport
             .execute(Command::Tender(TenderCommand::TenderCash { amount: None }))
             .await?;

@@ -9,10 +9,10 @@ use anyhow::{Context, bail};
 use api::{CommandOutput, CommandRequest, LaneStatus, Mode};
 use catalog::EmployeeId;
 use clap::{Args, ValueEnum};
-use demo::processes::{LaneProcess, Process, program};
+use demo::processes::{LaneProcess, Process, current_exe_command};
 use demo::sample;
 use lane_http::LaneClient;
-use measurements::{Measurement, machine, table};
+use measurements::{Measurement, format_table, machine_info};
 use model::{CartCommand, Command, ItemCommand, LineCommand, Pin, SessionCommand};
 use money::Unit;
 use node::{JoinArgs, NetworkOptions, Report, create_store, join_store, wait_until_released};
@@ -64,7 +64,7 @@ pub struct BenchStoreArgs {
     pub only: Vec<BenchPart>,
 }
 
-/// The sizes of the startup and idle measurements.
+/// The options that control how many starts and how much idle time are measured.
 #[derive(Debug, Args)]
 pub struct ProcessBenchArgs {
     /// The number of starts per startup measurement.
@@ -113,9 +113,8 @@ pub async fn run(args: &BenchStoreArgs) -> anyhow::Result<Report> {
             measurements.extend(measure(*part, &dir, &mut lanes, &items, args).await?);
         }
     }
-    let json =
-        json!({ "ok": true, "bench": "store", "machine": machine(), "measurements": measurements });
-    Ok(Report::done(table(&measurements), json))
+    let json = json!({ "ok": true, "bench": "store", "machine": machine_info(), "measurements": measurements });
+    Ok(Report::success(format_table(&measurements), json))
 }
 
 async fn measure(
@@ -153,7 +152,7 @@ pub(super) fn print_stage(label: &str) {
 
 /// Starts a lane process in `dir`, using this executable. The lane exits when this process does.
 pub(super) async fn start_process(dir: &Path, extra_args: &[&str]) -> anyhow::Result<LaneProcess> {
-    let mut lanemesh = program()?;
+    let mut lanemesh = current_exe_command()?;
     lanemesh.env(RUN_AS_LANEMESH, "1");
     let args = [&["--until-stdin-closes"], extra_args].concat();
     LaneProcess::start(lanemesh, dir, &args, READY_LIMIT).await
@@ -167,7 +166,10 @@ pub(super) async fn wait_for_dir(dir: &Path) -> anyhow::Result<()> {
 }
 
 /// Kills a lane and restarts it in the same data directory.
-pub(super) async fn restart(lane: &mut LaneProcess, extra_args: &[&str]) -> anyhow::Result<()> {
+pub(super) async fn restart_lane(
+    lane: &mut LaneProcess,
+    extra_args: &[&str],
+) -> anyhow::Result<()> {
     lane.process.kill();
     // With `--window`, the killed process is only the supervisor. The lane is its child, and holds the
     // directory until it has shut down.
@@ -199,7 +201,7 @@ pub(super) async fn start_store(
                 && status.lanes.iter().all(|lane| lane.reachable)
                 && status.leader.is_some()
         };
-        wait_for(&lane.client, voting).await?;
+        wait_for_status(&lane.client, voting).await?;
         sign_in(&lane.client).await?;
     }
     Ok(lanes)
@@ -225,7 +227,7 @@ pub(super) async fn add_lane(dir: &Path, lanes: &mut Vec<LaneProcess>) -> anyhow
 }
 
 async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<()> {
-    for file in sample::FILES {
+    for file in sample::SAMPLE_FILES {
         let mut text = file.text.to_owned();
         if file.kind == "promotions" {
             text.push_str(LIMITED_PROMOTION);
@@ -245,14 +247,14 @@ async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<(
 /// Returns the codes of sample items that can be scanned without a prompt.
 pub(super) fn sample_codes() -> Vec<String> {
     const CODES: usize = 200;
-    let items = sample::items(sample::text_of("items").as_bytes()).into_iter();
+    let items = sample::parse_items(sample::file_text("items").as_bytes()).into_iter();
     let by_the_piece = items.filter(|item| item.sold_by == Unit::Each && item.age_min.is_none());
     let plain = by_the_piece.filter(|item| item.selling.is_default());
     plain.take(CODES).map(|item| item.id.0).collect()
 }
 
 pub(super) async fn sign_in(client: &LaneClient) -> anyhow::Result<()> {
-    let people = sample::people();
+    let people = sample::employees();
     let person = people.first().context("the sample store has employees")?;
     let command = Command::Session(SessionCommand::SignIn {
         employee: EmployeeId(person.number.clone()),
@@ -264,7 +266,7 @@ pub(super) async fn sign_in(client: &LaneClient) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn wait_for(
+pub(super) async fn wait_for_status(
     client: &LaneClient,
     settled: impl Fn(&LaneStatus) -> bool,
 ) -> anyhow::Result<()> {
@@ -281,7 +283,7 @@ pub(super) async fn wait_for(
 }
 
 /// Waits until every lane is a voter, can reach every peer, and has had its entire journal applied.
-pub(super) async fn wait_connected(lanes: &[LaneProcess]) -> anyhow::Result<()> {
+pub(super) async fn wait_until_connected(lanes: &[LaneProcess]) -> anyhow::Result<()> {
     let connected = |status: &LaneStatus| {
         status.mode == Mode::Connected
             && status.leader.is_some()
@@ -289,7 +291,7 @@ pub(super) async fn wait_connected(lanes: &[LaneProcess]) -> anyhow::Result<()> 
             && status.lanes.iter().all(|lane| lane.reachable && lane.voter)
     };
     for lane in lanes {
-        wait_for(&lane.client, connected).await?;
+        wait_for_status(&lane.client, connected).await?;
     }
     Ok(())
 }
@@ -299,20 +301,20 @@ pub(super) async fn execute(
     command: Command,
 ) -> anyhow::Result<CommandOutput> {
     let request = CommandRequest { id: None, command };
-    match client.command(&request).await? {
+    match client.execute(&request).await? {
         Ok(result) => Ok(result),
         Err(problem) => bail!("a command failed: {problem:?}"),
     }
 }
 
-pub(super) fn scan(items: &[String], n: u32) -> Command {
+pub(super) fn scan_command(items: &[String], n: u32) -> Command {
     Command::Item(ItemCommand::Scan {
         code: items[n as usize % items.len()].clone(),
         quantity: None,
     })
 }
 
-pub(super) fn void() -> Command {
+pub(super) fn void_command() -> Command {
     Command::Cart(CartCommand::VoidCart {
         reason: "bench".to_owned(),
     })
@@ -339,7 +341,7 @@ async fn throughputs(
 }
 
 /// Returns facts per second with `in_flight` concurrent commands across all lanes. Each command produces one
-/// fact. The clock runs until the last one is committed.
+/// fact. The clock runs until the last fact is committed.
 async fn throughput(
     lanes: &[LaneProcess],
     items: &[String],
@@ -348,7 +350,7 @@ async fn throughput(
 ) -> anyhow::Result<f64> {
     let before = journal_ends(lanes).await?;
     for lane in lanes {
-        execute(&lane.client, scan(items, 0)).await?;
+        execute(&lane.client, scan_command(items, 0)).await?;
     }
     let stop = Arc::new(AtomicBool::new(false));
     let started = Instant::now();
@@ -378,11 +380,11 @@ async fn throughput(
     }
     let after = journal_ends(lanes).await?;
     for (lane, end) in lanes.iter().zip(&after) {
-        while lane.client.wait_committed(*end).await? < *end {}
+        while lane.client.wait_until_committed(*end).await? < *end {}
     }
     let elapsed = started.elapsed();
     for lane in lanes {
-        execute(&lane.client, void()).await?;
+        execute(&lane.client, void_command()).await?;
     }
     let facts: u64 = after.iter().zip(&before).map(|(a, b)| a - b).sum();
     Ok(facts as f64 / elapsed.as_secs_f64())
@@ -447,19 +449,19 @@ async fn failovers(
         lanes[leader].process.kill();
         let killed = Instant::now();
         let witness = &lanes[others[0]].client;
-        let fact = execute(witness, scan(items, 0)).await?;
-        while witness.wait_committed(fact.seq).await? < fact.seq {}
+        let fact = execute(witness, scan_command(items, 0)).await?;
+        while witness.wait_until_committed(fact.seq).await? < fact.seq {}
         recoveries.push(killed.elapsed());
         tokio::time::sleep(Duration::from_millis(500)).await;
         stop.store(true, Ordering::Relaxed);
         gaps.push(cashier.await??);
-        execute(witness, void()).await?;
-        restart(&mut lanes[leader], &[]).await?;
+        execute(witness, void_command()).await?;
+        restart_lane(&mut lanes[leader], &[]).await?;
         let connected = |status: &LaneStatus| {
             status.leader.is_some() && status.lanes.iter().all(|lane| lane.reachable)
         };
         for lane in lanes.iter() {
-            wait_for(&lane.client, connected).await?;
+            wait_for_status(&lane.client, connected).await?;
             sign_in(&lane.client).await?;
         }
     }
@@ -496,21 +498,21 @@ async fn longest_wait(
     let mut n = 0;
     while !stop.load(Ordering::Relaxed) {
         let started = Instant::now();
-        execute(&client, scan(&items, n)).await?;
+        execute(&client, scan_command(&items, n)).await?;
         longest = longest.max(started.elapsed());
         n += 1;
         if n.is_multiple_of(CART_LINES) {
-            execute(&client, void()).await?;
+            execute(&client, void_command()).await?;
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     if !n.is_multiple_of(CART_LINES) {
-        execute(&client, void()).await?;
+        execute(&client, void_command()).await?;
     }
     Ok(longest)
 }
 
-/// Measures startup without and with a window. Leaves the lane running without one.
+/// Measures startup without and with a window. Leaves the lane running without a window.
 async fn measure_startup(
     lane: &mut LaneProcess,
     starts: usize,
@@ -523,7 +525,7 @@ async fn measure_startup(
         None,
     )];
     print_stage("lane startup with a window");
-    match first_frames(lane, starts).await {
+    match measure_first_frames(lane, starts).await {
         Ok((frames, memory)) => {
             let label = "start → first frame on the screen";
             measurements.push(Measurement::from_durations(label, &frames, None));
@@ -532,21 +534,21 @@ async fn measure_startup(
         }
         Err(error) => eprintln!("not measured: {error:#}"),
     }
-    restart(lane, &[]).await?;
+    restart_lane(lane, &[]).await?;
     Ok(measurements)
 }
 
 /// Measures the time from process start until the window is on the screen, and the memory use in MB at that
 /// point. Requires a display.
-pub(super) async fn first_frames(
+pub(super) async fn measure_first_frames(
     lane: &mut LaneProcess,
     starts: usize,
 ) -> anyhow::Result<(Vec<Duration>, Vec<f64>)> {
     let (mut times, mut memory) = (Vec::new(), Vec::new());
     for _ in 0..starts {
-        restart(lane, &["--window", "--json"]).await?;
+        restart_lane(lane, &["--window", "--json"]).await?;
         wait_for_window(&lane.process, 0).await?;
-        times.push(lane.process.age());
+        times.push(lane.process.uptime());
         tokio::time::sleep(WINDOW_SETTLE_TIME).await;
         memory.extend(
             lane.process
@@ -580,7 +582,7 @@ pub(super) async fn window_restart_times(
 async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u64> {
     let started = Instant::now();
     loop {
-        if let Some(pid) = process.windows().get(nth) {
+        if let Some(pid) = process.window_pids().get(nth) {
             return Ok(*pid);
         }
         let output = process.output();
@@ -594,7 +596,7 @@ async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u64> {
 async fn start_times(lane: &mut LaneProcess, starts: usize) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
     for _ in 0..starts {
-        restart(lane, &[]).await?;
+        restart_lane(lane, &[]).await?;
         times.push(lane.ready_after);
     }
     Ok(times)

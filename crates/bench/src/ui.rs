@@ -13,7 +13,7 @@ use catalog::{BookVersion, Employee, Item, Record, Role, TaxCategory};
 use clap::Args;
 use lane::{ItemIndex, Lane};
 use ledger::Outcome;
-use measurements::{Measurement, machine, table};
+use measurements::{Measurement, format_table, machine_info};
 use model::{CartCommand, Command, ItemCommand, Pin, SessionCommand};
 use money::Rate;
 use node::{
@@ -27,11 +27,12 @@ use ui::{Context, Event, Key, Modifiers};
 use super::promotions::store;
 use super::sale::InMemoryCatalog;
 use super::store::{
-    ProcessBenchArgs, SETTLE_LIMIT, first_frames, print_stage, start_process, wait_for_dir,
+    ProcessBenchArgs, SETTLE_LIMIT, measure_first_frames, print_stage, start_process, wait_for_dir,
     window_restart_times,
 };
 
-/// The number of lines at the start, in the middle and at the end of a sale for which key presses are measured.
+/// The number of lines in each measured range. Key presses are measured at the start, in the middle and at
+/// the end of a sale.
 const MEASURED_EACH: usize = 10;
 const CASHIER: &str = "101";
 const PIN: &str = "1357";
@@ -118,7 +119,7 @@ pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
         "{} items, {} promotions",
         args.items, args.promotions
     ));
-    let codes = runtime.block_on(fill(&running.lane, args))?;
+    let codes = runtime.block_on(populate_store(&running.lane, args))?;
     print_stage("keys");
     let times = Times::default();
     let mut typist = Typist {
@@ -129,7 +130,7 @@ pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
         typed_at: None,
         times: times.clone(),
     };
-    let types = move |context: &Context, lines| typist.next(context, lines);
+    let types = move |context: &Context, lines| typist.next_input(context, lines);
     let lane = LaneArgs {
         dir: dir.clone(),
         ..LaneArgs::default()
@@ -148,14 +149,14 @@ pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
     runtime.block_on(wait_for_dir(&dir))?;
     measurements.extend(runtime.block_on(measure_startup(&dir, &args.process))?);
     let json = json!({
-        "ok": true, "bench": "ui", "machine": machine(), "items": args.items,
+        "ok": true, "bench": "ui", "machine": machine_info(), "items": args.items,
         "promotions": args.promotions, "measurements": measurements,
     });
-    Ok(Report::done(table(&measurements), json))
+    Ok(Report::success(format_table(&measurements), json))
 }
 
 /// Loads items, promotions and a cashier into the store. Returns the code to scan for each line of a sale.
-async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
+async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
     let mut products = store(None)?.products;
     products.truncate(args.items);
     let inventory = InMemoryCatalog::new(&products, args.items);
@@ -175,7 +176,7 @@ async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
     };
     let promotions = workload::sparse_book(&products, args.promotions);
     let others = [Record::Tax(tax), Record::Employee(employee)];
-    change(lane, others.into()).await?;
+    propose_records(lane, others.into()).await?;
     let items: Vec<Record> = inventory
         .items
         .values()
@@ -183,20 +184,20 @@ async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
         .map(Record::Item)
         .collect();
     for records in items.chunks(RECORDS_PER_CHANGE) {
-        change(lane, records.to_vec()).await?;
+        propose_records(lane, records.to_vec()).await?;
     }
-    change(lane, vec![Record::Promotions(promotions)]).await?;
+    propose_records(lane, vec![Record::Promotions(promotions)]).await?;
     let sign_in = Command::Session(SessionCommand::SignIn {
         employee: CASHIER.into(),
         pin: Pin(PIN.to_owned()),
     });
     command(lane, sign_in).await?;
     let sold = products.iter().cycle().take(args.lines);
-    sold.map(|product| inventory.code_of(&product.id.as_str().into()))
+    sold.map(|product| inventory.barcode_for(&product.id.as_str().into()))
         .collect()
 }
 
-async fn change(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
+async fn propose_records(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
     let author = "bench".to_owned();
     match lane
         .propose(&ledger::Proposal::Reference {
@@ -213,13 +214,13 @@ async fn change(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
 
 async fn command(lane: &Lane, command: Command) -> anyhow::Result<()> {
     let request = api::CommandRequest { id: None, command };
-    let response = lane.command(request).await;
+    let response = lane.execute(request).await;
     response
         .map(drop)
         .map_err(|problem| anyhow::anyhow!("{}", problem.message()))
 }
 
-/// For each key press, the line that it added and the time until that line was on the screen.
+/// For each key press, the number of the line that it added and the time until that line was on the screen.
 type Times = Arc<Mutex<Vec<(usize, Duration)>>>;
 
 /// Types item codes one at a time, each as soon as the previous item is on the screen.
@@ -234,7 +235,7 @@ struct Typist {
 
 impl Typist {
     /// Returns the input to send after a frame with `lines` lines has been shown.
-    fn next(&mut self, context: &Context, lines: usize) -> Option<Vec<Event>> {
+    fn next_input(&mut self, context: &Context, lines: usize) -> Option<Vec<Event>> {
         if let Some(typed_at) = self.typed_at.take() {
             let mut times = self.times.lock().unwrap_or_else(PoisonError::into_inner);
             times.push((lines, typed_at.elapsed()));
@@ -304,7 +305,7 @@ fn key_measurements(times: &[(usize, Duration)], sale_lines: usize) -> Vec<Measu
 async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> anyhow::Result<Vec<Measurement>> {
     print_stage("lane startup with a window");
     let mut lane = start_process(dir, &[]).await?;
-    let (frames, mut memory) = first_frames(&mut lane, args.starts).await?;
+    let (frames, mut memory) = measure_first_frames(&mut lane, args.starts).await?;
     tokio::time::sleep(INDEXED_AFTER).await;
     memory.extend(
         lane.process
@@ -313,7 +314,7 @@ async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> anyhow::Result<
     );
     let window = lane
         .process
-        .windows()
+        .window_pids()
         .last()
         .and_then(|pid| u32::try_from(*pid).ok());
     let of_window = || {

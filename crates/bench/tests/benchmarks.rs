@@ -5,7 +5,8 @@ use std::process::{Command, Output};
 use serde_json::Value;
 use testkit::display::HeadlessDisplay;
 
-/// Returns a command with these space-separated arguments, synthetic data and no display.
+/// Builds a `bench` command from space-separated arguments. The command uses synthetic data and has no
+/// display.
 fn bench(arguments: &str) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_bench"));
     command.args(arguments.split_whitespace());
@@ -34,7 +35,7 @@ fn run_json(command: &mut Command, exit_code: i32) -> Value {
     report
 }
 
-/// Returns the measurements at any depth of a report.
+/// Returns all measurements in a report, including nested ones.
 fn measurements(value: &Value) -> Vec<&Value> {
     match value {
         Value::Object(fields) if fields.contains_key("p50") => vec![value],
@@ -45,7 +46,7 @@ fn measurements(value: &Value) -> Vec<&Value> {
 }
 
 /// Runs a benchmark and returns its report. Asserts that every measurement has samples, and that the report
-/// includes those named in `expected`.
+/// includes every measurement named in `expected`.
 fn check(command: &mut Command, expected: &[&str]) -> Value {
     let report = run_json(command, 0);
     assert!(
@@ -68,7 +69,8 @@ fn check(command: &mut Command, expected: &[&str]) -> Value {
     report
 }
 
-/// Fails when a benchmark is added. Give it a test in this file, and then add it to the list.
+/// Fails when a benchmark is added. To fix the failure, write a test for the new benchmark in this file, and
+/// then add its name to the list below.
 #[test]
 fn every_benchmark_has_a_test() {
     let help = run(&mut bench("--help"), 0).stdout;

@@ -15,12 +15,12 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut out = std::io::BufWriter::new(stdout().lock());
     for line in stdin().lock().lines() {
         let code: String = serde_json::from_str(&line?)?;
-        writeln!(out, "{}", read(&code))?;
+        writeln!(out, "{}", parse_to_json(&code))?;
     }
     Ok(())
 }
 
-fn read(code: &str) -> Value {
+fn parse_to_json(code: &str) -> Value {
     let rules = CodeRules {
         layouts: &[],
         currency: Currency::USD,

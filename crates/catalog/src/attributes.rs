@@ -7,8 +7,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A map from attribute names to values.
-// Clones share the map and an empty set does not allocate, because every sale line has attributes and a sale
-// is repriced after every scan.
+// Every sale line has attributes, and a sale is repriced after every scan, so cloning must be cheap. Clones
+// share the map, and an empty map does not allocate.
 #[derive(Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
 #[schemars(with = "BTreeMap<String, String>")]
 pub struct Attributes(Option<Arc<BTreeMap<String, String>>>);
@@ -20,15 +20,15 @@ impl Attributes {
     /// Parses space-separated pairs such as `organic=yes size=xl`. Returns `None` if the text is malformed,
     /// repeats a name, or has more than [`Attributes::COUNT_MAX`] pairs.
     pub fn parse(text: &str) -> Option<Attributes> {
-        let mut read = BTreeMap::new();
+        let mut pairs = BTreeMap::new();
         for word in text.split_whitespace() {
             let (name, value) = word.split_once('=')?;
-            let is_new = read.insert(name.to_owned(), value.to_owned()).is_none();
-            if name.is_empty() || value.is_empty() || !is_new || read.len() > Self::COUNT_MAX {
+            let is_new = pairs.insert(name.to_owned(), value.to_owned()).is_none();
+            if name.is_empty() || value.is_empty() || !is_new || pairs.len() > Self::COUNT_MAX {
                 return None;
             }
         }
-        Some(read.into())
+        Some(pairs.into())
     }
 
     pub fn is_empty(&self) -> bool {

@@ -1,15 +1,15 @@
 //! Detects payment card numbers and magnetic stripe data, so that neither is ever stored.
 //!
-//! Sources: ISO/IEC 7812-1 (numbers) and ISO/IEC 7813 (tracks). Barcodes are not flagged, nor are gift and
-//! loyalty cards outside the payment networks' number ranges.
+//! Barcodes are not flagged. Gift cards and loyalty cards are flagged only if their numbers fall within a
+//! payment network's range. Sources: ISO/IEC 7812-1 (numbers) and ISO/IEC 7813 (tracks).
 
 use serde::Serialize;
 use serde_json::Value;
 
 const DIGITS_MIN: usize = 13;
 const DIGITS_MAX: usize = 19;
-/// The minimum card number length in code fields. Item numbers often have 13 or 14 digits, whereas card
-/// numbers rarely do.
+/// The minimum number of digits for a value in a code field to count as a card number. Item numbers often
+/// have 13 or 14 digits, whereas card numbers rarely do.
 const CODE_DIGITS_MIN: usize = 15;
 /// Fields that hold item numbers and other codes.
 pub(crate) const CODE_FIELDS: &[&str] = &[
@@ -47,23 +47,28 @@ pub fn code_contains_card_data(text: &str) -> bool {
     detect(text, CODE_DIGITS_MIN)
 }
 
-/// Returns whether any string nested in `value` contains card data. New fields are covered automatically.
-pub fn any_card_data(value: &impl Serialize) -> bool {
-    // This cheap check clears almost every value. A JSON escape can end in digits and hide a number, so
-    // escapes force the full check.
+/// Returns whether any string nested in `value` contains card data. Fields that are added to a type later are
+/// checked automatically.
+pub fn value_contains_card_data(value: &impl Serialize) -> bool {
+    // Check the JSON text first, which is cheap and rules out almost every value. A JSON escape sequence can
+    // end in digits and hide a card number, so text with escapes always gets the full check.
     let json = serde_json::to_string(value).unwrap_or_default();
-    let is_suspect = detect(&json, DIGITS_MIN) || is_garbled(&json) || json.contains('\\');
-    is_suspect && serde_json::from_str(&json).is_ok_and(|value| walk(&value, DIGITS_MIN))
+    let is_suspect = detect(&json, DIGITS_MIN) || has_azerty_digits(&json) || json.contains('\\');
+    is_suspect
+        && serde_json::from_str(&json)
+            .is_ok_and(|value| json_contains_card_data(&value, DIGITS_MIN))
 }
 
-fn walk(value: &Value, digits_min: usize) -> bool {
+fn json_contains_card_data(value: &Value, digits_min: usize) -> bool {
     match value {
         Value::String(text) => detect(text, digits_min),
-        Value::Array(values) => values.iter().any(|value| walk(value, digits_min)),
+        Value::Array(values) => values
+            .iter()
+            .any(|value| json_contains_card_data(value, digits_min)),
         Value::Object(fields) => fields.iter().any(|(name, value)| match name.as_str() {
             name if SKIPPED_FIELDS.contains(&name) => false,
-            name if CODE_FIELDS.contains(&name) => walk(value, CODE_DIGITS_MIN),
-            name => code_contains_card_data(name) || walk(value, digits_min),
+            name if CODE_FIELDS.contains(&name) => json_contains_card_data(value, CODE_DIGITS_MIN),
+            name => code_contains_card_data(name) || json_contains_card_data(value, digits_min),
         }),
         _ => false,
     }
@@ -78,7 +83,7 @@ fn detect(text: &str, digits_min: usize) -> bool {
         detect_in_ascii_digits(&String::from_iter(meant), digits_min)
     };
     detect_in_ascii_digits(text, digits_min)
-        || (is_garbled(text) && detect_as(azerty_digit))
+        || (has_azerty_digits(text) && detect_as(azerty_digit))
         || (!text.is_ascii()
             && text.chars().any(|key| native_digit(key).is_some())
             && detect_as(native_digit))
@@ -92,7 +97,7 @@ fn native_digit(key: char) -> Option<char> {
         .find_map(|zero| char::from_digit(u32::from(key).checked_sub(zero.into())?, 10))
 }
 
-fn is_garbled(text: &str) -> bool {
+fn has_azerty_digits(text: &str) -> bool {
     let mut length = 0;
     text.chars().any(|key| {
         length = azerty_digit(key).map_or(0, |_| length + 1);
@@ -100,8 +105,8 @@ fn is_garbled(text: &str) -> bool {
     })
 }
 
-/// Returns the digit that a card reader intended when it sends US key codes to a machine with a French
-/// keyboard layout.
+/// Maps a character from the French keyboard layout to the digit on the same key. A card reader that sends US
+/// key codes produces these characters on a French machine.
 fn azerty_digit(key: char) -> Option<char> {
     Some(match key {
         'à' => '0',
@@ -168,9 +173,11 @@ fn starts_with_number(text: &str, digits_min: usize) -> bool {
         let separates = c.is_whitespace()
             || c.is_control()
             || matches!(c, '-' | '.' | '/' | '_' | '\u{200b}'..='\u{2015}')
-            // In a code field, these characters separate list entries instead.
+            // These characters separate digit groups only in free text. In a code field, they separate list
+            // entries.
             || (digits_min == DIGITS_MIN && matches!(c, ',' | ':' | '*'));
-        // Lists of sizes or dates have shorter groups than a card number, and a barcode is one longer group.
+        // Card numbers are written in groups of 4 to 8 digits. Shorter groups suggest a list of sizes or
+        // dates, and a longer group suggests a barcode.
         if !separates || !matches!(group, 0 | 4..=8) {
             return false;
         }
@@ -196,7 +203,7 @@ fn is_card_number(digits: &[u32]) -> bool {
         3000..=3059 | 3600..=3699 | 3800..=3999 => matches!(digits.len(), 14 | 16),
         // Mir, Mastercard, RuPay, Troy.
         2200..=2204 | 2221..=2720 | 5100..=5599 | 6061..=6085 | 9792 => digits.len() == 16,
-        // Elo, whose ranges lie among those of many gift cards.
+        // Elo. Many gift cards use neighboring ranges, so match all six leading digits.
         6362 | 6363 => digits.len() == 16 && matches!(digits[3..6], [2, 9, 7] | [3, 6, 8]),
         // UnionPay, excluding the GS1 coupon prefixes.
         8100..=8109 | 8113..=8171 => digits.len() >= 16,
@@ -220,11 +227,13 @@ fn is_card_number(digits: &[u32]) -> bool {
 mod tests {
     use super::*;
 
-    /// Counts how many of the ten substitutions for `#` are flagged. Exactly one of them passes the Luhn
-    /// check.
+    /// Replaces `#` with each digit from 0 to 9, and counts how many of the results are flagged as card data.
+    /// Exactly one of the ten passes the Luhn check.
     fn count_flagged(pattern: &str) -> usize {
         let texts = (0..10).map(|digit| pattern.replace('#', &digit.to_string()));
-        texts.filter(|text| any_card_data(&[text])).count()
+        texts
+            .filter(|text| value_contains_card_data(&[text]))
+            .count()
     }
 
     #[test]

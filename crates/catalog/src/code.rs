@@ -22,7 +22,7 @@ pub enum ItemCode {
     Gtin(Gtin),
     /// IFPS price look-up code, 4 or 5 digits.
     Plu(u32),
-    /// The item part of a price- or weight-embedded store code.
+    /// The item number within an in-store code that embeds a price or weight.
     Embedded(u32),
     /// Any other code assigned by the store, such as its item number.
     Internal(String),
@@ -40,10 +40,16 @@ pub enum EmbeddedValueKind {
     Count,
 }
 
-/// The layout of a 13-digit in-store code: the prefix, `item_digits` digits for the item, a check digit for
-/// the value if `value_check` is set, `value_digits` digits for the price, weight or count, and the overall
-/// check digit. Source: GS1 General Specifications, section 2.1.12 (restricted circulation numbers for
-/// variable measure items).
+/// The layout of a 13-digit in-store code. Its parts are, in order:
+///
+/// - The prefix.
+/// - The item, which has `item_digits` digits.
+/// - A check digit for the value, if `value_check` is set.
+/// - The value (a price, weight or count), which has `value_digits` digits.
+/// - The overall check digit.
+///
+/// Source: GS1 General Specifications, section 2.1.12 (restricted circulation numbers for variable measure
+/// items).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EmbeddedLayout {
@@ -67,7 +73,7 @@ pub struct EmbeddedLayout {
 pub(crate) struct EmbeddedParts {
     pub item: u32,
     pub value: i64,
-    /// The value's actual and expected check digit.
+    /// The value's check digit, as `(actual, expected)`.
     pub check: Option<(u8, u8)>,
 }
 
@@ -132,7 +138,7 @@ impl Gtin {
     /// Parses a GTIN-8, -12 (UPC-A), -13 or -14, or an 8-digit UPC-E, and verifies its check digit.
     ///
     /// Eight digits that start with 0 are read as UPC-E if the UPC-E check digit is valid, and otherwise as a
-    /// GTIN-8. For one such code in ten both readings are valid. UPC-E then wins, because GTIN-8s that start
+    /// GTIN-8. One in ten such codes is valid in both formats. UPC-E is preferred, because GTIN-8s that start
     /// with 0 are only used within companies.
     pub fn parse(text: &str) -> Result<Gtin, CodeError> {
         let text = text.trim();
@@ -143,12 +149,12 @@ impl Gtin {
             return Err(CodeError::NotACode(text.to_owned()));
         }
         if let Some(upc_a) = expand_upc_e(text)
-            && let Some(gtin) = Gtin::verified(upc_a)
+            && let Some(gtin) = Gtin::new_checked(upc_a)
         {
             return Ok(gtin);
         }
         let value = number(text)?;
-        Gtin::verified(value).ok_or_else(|| CodeError::WrongCheckDigit {
+        Gtin::new_checked(value).ok_or_else(|| CodeError::WrongCheckDigit {
             text: text.to_owned(),
             expected: Gtin::check_digit(value / 10),
         })
@@ -160,32 +166,32 @@ impl Gtin {
             return Err(CodeError::NotACode(text.to_owned()));
         }
         let value = number(text)?;
-        Gtin::verified(value).ok_or_else(|| CodeError::WrongCheckDigit {
+        Gtin::new_checked(value).ok_or_else(|| CodeError::WrongCheckDigit {
             text: text.to_owned(),
             expected: Gtin::check_digit(value / 10),
         })
     }
 
-    fn verified(value: u64) -> Option<Gtin> {
+    fn new_checked(value: u64) -> Option<Gtin> {
         (u64::from(Gtin::check_digit(value / 10)) == value % 10).then_some(Gtin(value))
     }
 
-    /// Formats the GTIN as 14 digits into a buffer that is large enough for any `u64`.
-    pub(crate) fn digits(self, position: &mut [u8; 20]) -> &str {
+    /// Formats the GTIN as 14 digits, using `buffer` for storage. The buffer is large enough for any `u64`.
+    pub(crate) fn format_digits(self, buffer: &mut [u8; 20]) -> &str {
         let mut rest = self.0;
-        let mut from = position.len();
-        while rest > 0 || position.len() - from < 14 {
+        let mut from = buffer.len();
+        while rest > 0 || buffer.len() - from < 14 {
             from -= 1;
-            position[from] = b'0' + (rest % 10) as u8;
+            buffer[from] = b'0' + (rest % 10) as u8;
             rest /= 10;
         }
-        std::str::from_utf8(&position[from..]).expect("digits are valid UTF-8")
+        std::str::from_utf8(&buffer[from..]).expect("digits are valid UTF-8")
     }
 }
 
 impl fmt::Display for Gtin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.digits(&mut [0; 20]))
+        f.write_str(self.format_digits(&mut [0; 20]))
     }
 }
 
@@ -220,7 +226,7 @@ impl ItemCode {
     /// `i:HAM-2`.
     pub fn key(&self) -> String {
         match self {
-            ItemCode::Gtin(gtin) => ["g:", gtin.digits(&mut [0; 20])].concat(),
+            ItemCode::Gtin(gtin) => ["g:", gtin.format_digits(&mut [0; 20])].concat(),
             ItemCode::Plu(plu) => format!("p:{plu}"),
             ItemCode::Embedded(item) => format!("e:{item}"),
             ItemCode::Internal(text) => ["i:", text].concat(),
@@ -288,12 +294,14 @@ fn plu(text: &str) -> Option<u32> {
 
 impl EmbeddedLayout {
     /// The number of digits in an embedded store code, excluding its check digit.
-    pub(crate) const DIGITS: usize = 12;
+    pub(crate) const DIGIT_COUNT: usize = 12;
 
     /// Returns the default layouts, each with five item digits and five value digits:
-    /// - `02` price: the UPC-A label of number system 2 that scales print in the United States,
-    ///   with a five-digit price and no price check digit;
-    /// - `21` price and `23` weight in grams: prefixes that GS1 leaves to each country or store.
+    ///
+    /// - Prefix `02` embeds a price. This is the UPC-A label (number system 2) that scales print in the
+    ///   United States. Its price has no check digit.
+    /// - Prefix `21` embeds a price, and prefix `23` embeds a weight in grams. GS1 lets each country or store
+    ///   define these prefixes.
     pub fn defaults() -> Vec<EmbeddedLayout> {
         [
             ("02", EmbeddedValueKind::Price),
@@ -320,11 +328,11 @@ impl EmbeddedLayout {
             && (1..=9).contains(&self.item_digits)
             && self.value_digits > 0
             && (!self.value_check || matches!(self.value_digits, 4 | 5))
-            && self.prefix.len() + variable == Self::DIGITS
+            && self.prefix.len() + variable == Self::DIGIT_COUNT
     }
 
     /// Splits the first twelve digits of a 13-digit code into its parts.
-    pub(crate) fn split(&self, twelve: &str) -> Option<EmbeddedParts> {
+    pub(crate) fn split_code(&self, twelve: &str) -> Option<EmbeddedParts> {
         if !self.is_valid() {
             return None;
         }

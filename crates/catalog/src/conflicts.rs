@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum RecordKind {
-    /// The price of an item. For all other item columns, the published value always wins.
+    /// The price of an item. For all other item fields, the value from head office always wins.
     Prices,
     Promotions,
     Settings,
@@ -21,8 +21,8 @@ pub enum RecordKind {
     Recalls,
 }
 
-/// How a conflict between the store and head office is resolved. A manager is notified whenever the store's
-/// version is kept, or is overwritten despite being newer.
+/// How a conflict between the store and head office is resolved. A manager is notified if the store's version
+/// is kept, or if it is overwritten despite being newer.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::IntoStaticStr,
 )]

@@ -1,9 +1,12 @@
-//! Parses North American paper coupons, GS1 application identifier (8110): the funder, the required purchases
-//! and the validity dates.
+//! Parses North American paper coupons, which use GS1 application identifier 8110. The code specifies who
+//! funds the coupon, which purchases it requires, and when it is valid.
 //!
-//! Every field is parsed and must be valid. The promotion determines the discount and the items that a family
-//! code refers to. Under rules code 3 the first purchase is ignored, as in other registers. Source: Joint
-//! Industry Coupon Committee, North American Coupon Application Guideline Using GS1 DataBar Expanded Symbols.
+//! Every field is parsed and must be valid. The matching promotion, not the barcode, defines the discount and
+//! the items in a product family. If the coupon's "additional purchase rules" code is 3, the first purchase
+//! is ignored, as in other point-of-sale systems.
+//!
+//! Source: Joint Industry Coupon Committee, North American Coupon Application Guideline Using GS1 DataBar
+//! Expanded Symbols.
 
 use money::Money;
 use schemars::JsonSchema;
@@ -12,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::gs1::date;
 use crate::{CodeError, CodeRules, CouponCode, Gtin};
 
-/// A hundredth of a pound in tenths of a microgram.
+/// The weight of 0.01 lb, in units of 0.1 micrograms.
 const HUNDREDTH_POUND: i64 = 45_359_237;
 const GRAM: i64 = 10_000_000;
 const GRAMS_IN_HUNDREDTH_KILOGRAM: i64 = 10;
@@ -39,8 +42,8 @@ pub struct Purchase {
     pub minimum: MinimumPurchase,
     /// The GS1 company prefix of the items.
     pub company: String,
-    /// The three-digit family code of a group of the company's items. The store does not know which items
-    /// belong to it.
+    /// The three-digit family code, which identifies a group of the company's items. The store does not know
+    /// which items are in the group.
     pub family: String,
 }
 
@@ -70,8 +73,8 @@ pub struct Purchases {
 
 impl Purchase {
     /// Returns whether the item with this GTIN belongs to the company. A six-digit prefix may be a U.P.C.
-    /// company prefix, which is preceded by a zero in a GTIN.
-    pub fn is_of_company(&self, gtin: Gtin) -> bool {
+    /// company prefix. Such a prefix gains a leading zero in a GTIN, so both forms are tried.
+    pub fn matches_company(&self, gtin: Gtin) -> bool {
         let digits = gtin.to_string();
         // Skip the indicator digit, which distinguishes a case from a single unit.
         let number = &digits[1..];
@@ -82,7 +85,8 @@ impl Purchase {
 }
 
 impl Purchases {
-    /// Returns the alternative sets of purchases. The coupon requires every purchase in at least one set.
+    /// Returns the sets of purchases that satisfy the coupon. The customer must make all the purchases in at
+    /// least one set.
     pub fn alternatives(&self) -> Vec<Vec<&Purchase>> {
         let first = &self.first;
         let others = self.others.iter();
@@ -115,15 +119,21 @@ impl<'a> Fields<'a> {
             .ok_or_else(|| invalid(format!("the {field} must be one of {allowed}")))
     }
 
-    /// Reads a variable-length field. Its length is `base` plus the digit that precedes it.
-    fn sized(&mut self, base: u32, allowed: &str, field: &str) -> Result<&'a str, CodeError> {
+    /// Reads a variable-length field that starts with a length digit. The field's length is `base` plus that
+    /// digit.
+    fn variable_length(
+        &mut self,
+        base: u32,
+        allowed: &str,
+        field: &str,
+    ) -> Result<&'a str, CodeError> {
         let size = self.digit(allowed, &format!("length of the {field}"))?;
         let digits = base + size.to_digit(10).unwrap_or(0);
         self.digits(digits as usize, field)
     }
 
     fn number(&mut self, field: &str) -> Result<i64, CodeError> {
-        let digits = self.sized(0, "12345", field)?;
+        let digits = self.variable_length(0, "12345", field)?;
         digits
             .parse()
             .map_err(|_| invalid(format!("the {field} is not a number")))
@@ -131,7 +141,7 @@ impl<'a> Fields<'a> {
 
     fn requirement(&mut self) -> Result<(MinimumPurchase, String), CodeError> {
         let number = self.number("purchase requirement")?;
-        let least = match self.digit("012349", "purchase requirement code")? {
+        let minimum_purchase = match self.digit("012349", "purchase requirement code")? {
             '0' => MinimumPurchase::Units(number),
             '1' => MinimumPurchase::Spend(number),
             '2' => MinimumPurchase::Sale(number),
@@ -139,10 +149,10 @@ impl<'a> Fields<'a> {
             '4' => MinimumPurchase::Grams(number * GRAMS_IN_HUNDREDTH_KILOGRAM),
             _ => MinimumPurchase::CashierCheck,
         };
-        Ok((least, self.digits(3, "family code")?.to_owned()))
+        Ok((minimum_purchase, self.digits(3, "family code")?.to_owned()))
     }
 
-    /// Reads the second or third purchase. If it has no company prefix, it inherits that of the first
+    /// Reads the second or third purchase. A purchase without a company prefix uses the prefix of the first
     /// purchase.
     fn additional_purchase(&mut self, company: &str) -> Result<Purchase, CodeError> {
         let (minimum, family) = self.requirement()?;
@@ -150,7 +160,7 @@ impl<'a> Fields<'a> {
             self.0 = rest;
             company
         } else {
-            self.sized(6, "0123456", "company prefix")?
+            self.variable_length(6, "0123456", "company prefix")?
         };
         Ok(Purchase {
             minimum,
@@ -173,9 +183,14 @@ fn invalid(reason: String) -> CodeError {
 }
 
 /// Parses the digits after the application identifier.
-pub(crate) fn coupon_8110(text: &str, rules: &CodeRules<'_>) -> Result<CouponCode, CodeError> {
+pub(crate) fn parse_coupon_8110(
+    text: &str,
+    rules: &CodeRules<'_>,
+) -> Result<CouponCode, CodeError> {
     let mut fields = Fields(text);
-    let funder = fields.sized(6, "0123456", "company prefix")?.to_owned();
+    let funder = fields
+        .variable_length(6, "0123456", "company prefix")?
+        .to_owned();
     let offer = fields.digits(6, "offer code")?.to_owned();
     let saved = fields.number("save value")?;
     let (minimum, family) = fields.requirement()?;
@@ -206,7 +221,7 @@ pub(crate) fn coupon_8110(text: &str, rules: &CodeRules<'_>) -> Result<CouponCod
             )));
         }
         before = field;
-        optional(field, &mut fields, &mut coupon, &mut purchases, rules)?;
+        parse_optional_field(field, &mut fields, &mut coupon, &mut purchases, rules)?;
     }
     if let (Some(first), Some(last)) = (&coupon.starts, &coupon.expires)
         && first > last
@@ -217,7 +232,7 @@ pub(crate) fn coupon_8110(text: &str, rules: &CodeRules<'_>) -> Result<CouponCod
     Ok(coupon)
 }
 
-fn optional(
+fn parse_optional_field(
     field: char,
     fields: &mut Fields<'_>,
     coupon: &mut CouponCode,
@@ -244,9 +259,15 @@ fn optional(
             .push(fields.additional_purchase(&coupon.funder)?),
         '3' => coupon.expires = Some(fields.day("expiration date", rules)?),
         '4' => coupon.starts = Some(fields.day("start date", rules)?),
-        '5' => coupon.serial = Some(fields.sized(6, "0123456789", "serial number")?.to_owned()),
+        '5' => {
+            coupon.serial = Some(
+                fields
+                    .variable_length(6, "0123456789", "serial number")?
+                    .to_owned(),
+            )
+        }
         '6' => {
-            fields.sized(6, "1234567", "retailer's number")?;
+            fields.variable_length(6, "1234567", "retailer's number")?;
         }
         _ => {
             // Only code 0 is an amount off the qualifying items. The other codes mean free items, a
@@ -273,10 +294,10 @@ mod tests {
             currency: Currency::USD,
             this_year: 2026,
         };
-        coupon_8110(text, &rules)
+        parse_coupon_8110(text, &rules)
     }
 
-    /// Company 0036000, offer 123456, 1.00 off.
+    /// The start of a coupon code for $1.00 off, with company prefix 0036000 and offer code 123456.
     const HEAD: &str = "100360001234563100";
 
     #[test]
@@ -372,7 +393,7 @@ mod tests {
                 family: "000".to_owned(),
             };
             let gtin = Gtin::parse(gtin).unwrap();
-            assert_eq!(purchase.is_of_company(gtin), expected, "{company} {gtin}");
+            assert_eq!(purchase.matches_company(gtin), expected, "{company} {gtin}");
         };
         check("0036000", "036000291452", true);
         check("036000", "036000291452", true);

@@ -1,4 +1,4 @@
-//! Customers, and the text format of their fields in files, cashier input and journals.
+//! Customer records. A customer's fields use the same text format in files, cashier input and journals.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 
-use crate::dates::{is_date, month_and_day};
+use crate::dates::{is_date, parse_month_and_day};
 use crate::item::text_id;
 
 text_id!(
@@ -22,7 +22,7 @@ const TEXT_CHARS_MAX: usize = 200;
 /// The maximum length of a phone number, in characters.
 const PHONE_CHARS_MAX: usize = 32;
 
-/// A loyalty tier, lowest first.
+/// A loyalty tier. The variants are ordered from lowest to highest.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
@@ -81,7 +81,7 @@ impl CustomerDetail {
     }
 
     /// Returns the exemption certificate if it is valid on `day`, an ISO 8601 date.
-    pub fn exemption_on(&self, day: &str) -> Option<&String> {
+    pub fn exemption_valid_on(&self, day: &str) -> Option<&String> {
         let holds = self
             .exempt_until
             .as_ref()
@@ -187,50 +187,54 @@ impl Customer {
     }
 
     /// Sets a field. On error, the customer is left unchanged.
-    pub fn set(&mut self, field: CustomerField, text: &str) -> Result<(), CustomerFieldError> {
-        let wrong = |hint| CustomerFieldError { field, hint };
+    pub fn set_field(
+        &mut self,
+        field: CustomerField,
+        text: &str,
+    ) -> Result<(), CustomerFieldError> {
+        let invalid = |hint| CustomerFieldError { field, hint };
         let text = text.trim();
         if text.chars().any(char::is_control) {
-            return Err(wrong("write it without line breaks"));
+            return Err(invalid("write it without line breaks"));
         }
         if text.chars().count() > TEXT_CHARS_MAX {
-            return Err(wrong("write at most 200 characters"));
+            return Err(invalid("write at most 200 characters"));
         }
         let value = (!text.is_empty()).then(|| text.to_owned());
         let detail = &mut self.detail;
         match field {
-            CustomerField::Name => self.name = value.ok_or(wrong("it is empty"))?,
+            CustomerField::Name => self.name = value.ok_or(invalid("it is empty"))?,
             CustomerField::Phone if !is_phone(text) => {
-                return Err(wrong("write a number such as +1 555-0123"));
+                return Err(invalid("write a number such as +1 555-0123"));
             }
             CustomerField::Phone => self.phone = value,
             CustomerField::Email if value.is_some() && !is_email(text) => {
-                return Err(wrong("write an address such as ada@example.org"));
+                return Err(invalid("write an address such as ada@example.org"));
             }
             CustomerField::Email => detail.email = value,
             CustomerField::Birthday => {
-                let day = month_and_day(text);
+                let day = parse_month_and_day(text);
                 if value.is_some() && day.is_none() {
-                    return Err(wrong("write month and day such as 04-27"));
+                    return Err(invalid("write month and day such as 04-27"));
                 }
                 detail.birthday = day;
             }
-            CustomerField::Consent => detail.consent = words(text).map_err(wrong)?,
+            CustomerField::Consent => detail.consent = words(text).map_err(invalid)?,
             CustomerField::Tier => {
                 self.tier = match text.to_lowercase().as_str() {
                     "" | "basic" => Tier::Basic,
                     "silver" => Tier::Silver,
                     "gold" => Tier::Gold,
-                    _ => return Err(wrong("write basic, silver or gold")),
+                    _ => return Err(invalid("write basic, silver or gold")),
                 };
             }
-            CustomerField::Groups => detail.groups = words(text).map_err(wrong)?,
-            CustomerField::Contracts => detail.contracts = words(text).map_err(wrong)?,
-            CustomerField::Employee => detail.employee = yes(text).map_err(wrong)?,
-            CustomerField::OnAccount => detail.on_account = yes(text).map_err(wrong)?,
+            CustomerField::Groups => detail.groups = words(text).map_err(invalid)?,
+            CustomerField::Contracts => detail.contracts = words(text).map_err(invalid)?,
+            CustomerField::Employee => detail.employee = yes(text).map_err(invalid)?,
+            CustomerField::OnAccount => detail.on_account = yes(text).map_err(invalid)?,
             CustomerField::Exemption => detail.exemption = value,
             CustomerField::ExemptUntil if value.is_some() && !is_date(text) => {
-                return Err(wrong("write a day such as 2027-12-31"));
+                return Err(invalid("write a day such as 2027-12-31"));
             }
             CustomerField::ExemptUntil => detail.exempt_until = value,
             CustomerField::Note => detail.note = value,
@@ -239,7 +243,7 @@ impl Customer {
     }
 
     /// Returns a field's value as text, or an empty string if it is not set.
-    pub fn text(&self, field: CustomerField) -> String {
+    pub fn field_text(&self, field: CustomerField) -> String {
         let detail = &self.detail;
         let words = |set: &BTreeSet<String>| set.iter().cloned().collect::<Vec<_>>().join(" ");
         let yes = |is: bool| if is { "yes" } else { "" }.to_owned();
@@ -311,7 +315,6 @@ pub fn is_email(text: &str) -> bool {
         .all(|part| !part.is_empty() && part.chars().all(is_allowed))
 }
 
-/// Parses a space-separated list of words.
 fn words(text: &str) -> Result<BTreeSet<String>, &'static str> {
     let words: BTreeSet<String> = text.split_whitespace().map(str::to_owned).collect();
     if words.len() <= WORDS_MAX {
@@ -336,7 +339,7 @@ mod tests {
     fn customer(fields: &[(CustomerField, &str)]) -> Customer {
         let mut customer = Customer::new("C1".into());
         for (field, text) in fields {
-            customer.set(*field, text).unwrap();
+            customer.set_field(*field, text).unwrap();
         }
         customer
     }
@@ -361,7 +364,7 @@ mod tests {
         assert_eq!(values.map(|(field, _)| field), CustomerField::ALL);
         let ada = customer(&values);
         for (field, text) in values {
-            assert_eq!(ada.text(field), text);
+            assert_eq!(ada.field_text(field), text);
             let written = toml::Value::try_from(field).unwrap();
             assert_eq!(
                 written.as_str(),
@@ -371,18 +374,18 @@ mod tests {
         }
         let mut nobody = ada.clone();
         for field in CustomerField::ALL.into_iter().skip(1) {
-            nobody.set(field, " ").unwrap();
+            nobody.set_field(field, " ").unwrap();
         }
         assert_eq!(nobody, customer(&[(CustomerField::Name, "Ada King")]));
     }
 
     #[test]
     fn invalid_values_are_rejected_and_change_nothing() {
-        let check = |field, text: &str, why: &str| {
+        let check = |field, text: &str, hint_text: &str| {
             let before = customer(&[(CustomerField::Name, "Ada")]);
             let mut after = before.clone();
-            let error = after.set(field, text).unwrap_err();
-            assert_eq!((error.field, error.hint), (field, why));
+            let error = after.set_field(field, text).unwrap_err();
+            assert_eq!((error.field, error.hint), (field, hint_text));
             assert_eq!(after, before, "{text}");
         };
         check(CustomerField::Name, "  ", "it is empty");
@@ -410,8 +413,8 @@ mod tests {
         check(CustomerField::Tier, "iron", "write basic, silver or gold");
         check(CustomerField::OnAccount, "maybe", "write yes or no");
         for day in ["2027-02-29", "31.12.2027", "27-12-31", "2027-1-1"] {
-            let why = "write a day such as 2027-12-31";
-            check(CustomerField::ExemptUntil, day, why);
+            let hint_text = "write a day such as 2027-12-31";
+            check(CustomerField::ExemptUntil, day, hint_text);
         }
         let many: Vec<String> = (0..21).map(|n| n.to_string()).collect();
         check(CustomerField::Groups, &many.join(" "), "write at most 20");

@@ -1,13 +1,13 @@
-//! Parses GS1 element strings: as encoded in GS1-128, GS1 DataBar, GS1 DataMatrix and GS1 QR, in the
-//! human-readable form with parentheses, and as a GS1 Digital Link.
+//! Parses GS1 element strings. Three forms are supported: the encoded form (GS1-128, GS1 DataBar, GS1
+//! DataMatrix and GS1 QR), the human-readable form with parentheses, and GS1 Digital Link.
 //!
 //! Every returned element has the length, character set and check digit (if any) that the standard requires.
 //! Application identifiers that a lane does not need are skipped. An unknown identifier is an error, because
 //! the end of its value cannot be determined. Source: GS1 General Specifications, section 3, and GS1 Digital
 //! Link: URI syntax.
 //!
-//! `compare-codes.py` in this crate's directory compares the results with those of another parser on
-//! thousands of random codes.
+//! `compare-codes.py` in this crate's directory checks this parser against another one, using thousands of
+//! random codes.
 
 use std::cmp::Reverse;
 
@@ -19,10 +19,10 @@ use crate::{CodeError, Gtin};
 const SCAN_CHARS_MAX: usize = 400;
 /// The maximum number of elements in one scan.
 const ELEMENTS_MAX: usize = 24;
-/// FNC1 as scanners transmit it between elements: ASCII group separator.
+/// The ASCII group separator, which scanners send in place of the FNC1 character between elements.
 const SEPARATOR: char = '\u{1d}';
-/// Symbology identifiers that are followed by element strings: GS1-128, GS1 DataBar, GS1 DataMatrix, GS1 QR
-/// Code, GS1 DotCode. Source: ISO/IEC 15424.
+/// The symbology identifiers for barcode types that contain element strings: GS1-128, GS1 DataBar, GS1
+/// DataMatrix, GS1 QR Code and GS1 DotCode. Source: ISO/IEC 15424.
 const GS1_SYMBOLOGIES: [&str; 5] = ["]C1", "]e0", "]d2", "]Q3", "]J1"];
 
 /// Strings that scanners and their drivers send in place of the separator.
@@ -56,7 +56,7 @@ struct Rule {
     characters: Characters,
     length_min: usize,
     length_max: usize,
-    /// Whether the length is implied by the identifier, so that no separator follows the value.
+    /// Whether the identifier implies the value's length. If so, no separator follows the value.
     fixed: bool,
 }
 
@@ -144,7 +144,7 @@ fn is_set_82(c: char) -> bool {
 }
 
 /// Validates an element's format and check digit.
-fn checked(ai: &str, value: &str) -> Result<Element, CodeError> {
+fn validate_element(ai: &str, value: &str) -> Result<Element, CodeError> {
     let rule = rule(ai);
     let length = value.chars().count();
     if !(rule.length_min..=rule.length_max).contains(&length) {
@@ -189,7 +189,7 @@ fn checked(ai: &str, value: &str) -> Result<Element, CodeError> {
 }
 
 /// Splits `text` into the leading application identifier and the rest.
-fn identifier(text: &str) -> Result<(&str, &str), CodeError> {
+fn split_identifier(text: &str) -> Result<(&str, &str), CodeError> {
     let unknown = || {
         invalid(
             &text.chars().take(4).collect::<String>(),
@@ -227,7 +227,7 @@ fn parse_transmitted(mut text: &str) -> Result<Vec<Element>, CodeError> {
     let mut elements = Vec::new();
     text = text.trim_start_matches(SEPARATOR);
     while !text.is_empty() {
-        let (ai, rest) = identifier(text)?;
+        let (ai, rest) = split_identifier(text)?;
         let rule = rule(ai);
         let (value, after) = if rule.fixed {
             rest.split_at_checked(rule.length_max)
@@ -235,27 +235,28 @@ fn parse_transmitted(mut text: &str) -> Result<Vec<Element>, CodeError> {
         } else {
             rest.split_once(SEPARATOR).unwrap_or((rest, ""))
         };
-        add(&mut elements, checked(ai, value)?)?;
+        add(&mut elements, validate_element(ai, value)?)?;
         text = after.trim_start_matches(SEPARATOR);
     }
     Ok(elements)
 }
 
-/// Parses transmitted elements whose separators may have been replaced or lost. A value is split only if that
-/// reveals a date or a weight: a lot number may well contain `21`, but is unlikely to end in `17` followed by
-/// a valid date.
+/// Parses transmitted elements whose separators may have been replaced or lost.
+///
+/// A value is split into several elements only if the split reveals a date or a weight. Other identifiers,
+/// such as `21`, often occur in lot numbers by chance, but `17` followed by a valid date rarely does.
 fn parse_with_repair(text: &str) -> Result<Vec<Element>, CodeError> {
-    let literal = parse_transmitted(&with_separators(text)).or_else(|_| parse_transmitted(text));
-    let known = literal.as_deref().map_or(0, evidence);
-    let better = splits(text)
+    let literal = parse_transmitted(&restore_separators(text)).or_else(|_| parse_transmitted(text));
+    let known = literal.as_deref().map_or(0, plausibility);
+    let better = possible_splits(text)
         .into_iter()
-        .filter(|split| evidence(split) > known);
-    let best = better.min_by_key(|split| (Reverse(evidence(split)), split.len()));
+        .filter(|split| plausibility(split) > known);
+    let best = better.min_by_key(|split| (Reverse(plausibility(split)), split.len()));
     best.map_or(literal, Ok)
 }
 
 /// Scores how plausible a parse is, by counting the elements that rarely occur by chance.
-fn evidence(elements: &[Element]) -> usize {
+fn plausibility(elements: &[Element]) -> usize {
     let is_weight = |e: &Element| matches!(e.ai.as_bytes(), [b'3', b'1' | b'2', b'0', b'0'..=b'3']);
     let is_weighed = elements.iter().any(is_weight);
     let points = elements.iter().map(|element| match element.ai.as_str() {
@@ -266,8 +267,9 @@ fn evidence(elements: &[Element]) -> usize {
     points.sum()
 }
 
-/// Replaces separator names, and ASCII characters that are invalid in any value, with the separator.
-fn with_separators(text: &str) -> String {
+/// Replaces each string in `SEPARATOR_NAMES` with the separator. ASCII characters that are not allowed in a
+/// value are also treated as separators.
+fn restore_separators(text: &str) -> String {
     let separator = SEPARATOR.to_string();
     let names = SEPARATOR_NAMES.iter();
     let text = names.fold(text.to_owned(), |text, name| text.replace(name, &separator));
@@ -276,8 +278,8 @@ fn with_separators(text: &str) -> String {
 
 /// Returns every possible parse of an item's code, assuming that its separators were lost. Returns nothing if
 /// the code contains a separator.
-fn splits(text: &str) -> Vec<Vec<Element>> {
-    let text = with_separators(text);
+fn possible_splits(text: &str) -> Vec<Vec<Element>> {
+    let text = restore_separators(text);
     let text = text.trim_matches(SEPARATOR);
     let mut found = Vec::new();
     if !text.contains(SEPARATOR) && !text.starts_with(['8', '2']) {
@@ -290,7 +292,7 @@ fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &
     if text.is_empty() {
         return found.push(before.to_vec());
     }
-    let Ok((ai, rest)) = identifier(text) else {
+    let Ok((ai, rest)) = split_identifier(text) else {
         return;
     };
     let item_identifiers = [
@@ -309,7 +311,7 @@ fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &
         else {
             return;
         };
-        let Ok(element) = checked(ai, value) else {
+        let Ok(element) = validate_element(ai, value) else {
             return;
         };
         let elements = [before, &[element]].concat();
@@ -323,13 +325,17 @@ fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &
 }
 
 /// Returns the lot numbers in all possible parses of a code.
-pub(crate) fn lots(text: &str) -> Vec<String> {
-    let bare = without_symbology(text);
+pub(crate) fn candidate_lots(text: &str) -> Vec<String> {
+    let bare = strip_symbology(text);
     let read = [
         elements(text).and_then(Result::ok),
         parse_transmitted(bare).ok(),
     ];
-    let all = read.into_iter().flatten().chain(splits(bare)).flatten();
+    let all = read
+        .into_iter()
+        .flatten()
+        .chain(possible_splits(bare))
+        .flatten();
     all.filter(|e| e.ai == "10").map(|e| e.value).collect()
 }
 
@@ -348,7 +354,7 @@ fn parse_bracketed(text: &str) -> Result<Vec<Element>, CodeError> {
         if identifier_digits(&ai[..2]) != Some(ai.len()) {
             return Err(invalid(ai, "unknown identifier"));
         }
-        add(&mut elements, checked(ai, value)?)?;
+        add(&mut elements, validate_element(ai, value)?)?;
         rest = next;
     }
     Ok(elements)
@@ -362,7 +368,7 @@ fn split_bracketed_identifier(text: &str) -> Option<(&str, &str)> {
 }
 
 /// Parses the elements of a GS1 Digital Link. Returns `None` if the URL is not a Digital Link.
-fn digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
+fn parse_digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
     let rest = strip_scheme(text)?;
     let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
     let query = query.split('#').next().unwrap_or("");
@@ -393,7 +399,7 @@ fn digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
         }
         let element = percent_decoded(value)
             .ok_or_else(|| invalid(ai, "invalid percent-encoding"))
-            .and_then(|value| checked(ai, &padded(ai, &value)))
+            .and_then(|value| validate_element(ai, &pad_gtin(ai, &value)))
             .and_then(|element| add(&mut elements, element));
         if let Err(error) = element {
             return Some(Err(error));
@@ -419,7 +425,7 @@ fn primary_key(name: &str) -> Option<&'static str> {
 }
 
 /// Pads a GTIN to 14 digits, since a URL may use 8, 12 or 13.
-fn padded(ai: &str, value: &str) -> String {
+fn pad_gtin(ai: &str, value: &str) -> String {
     match ai {
         "01" if matches!(value.len(), 8 | 12 | 13) => format!("{value:0>14}"),
         _ => value.to_owned(),
@@ -439,23 +445,22 @@ fn percent_decoded(text: &str) -> Option<String> {
     String::from_utf8(bytes).ok()
 }
 
-/// Returns whether a scan exceeds `SCAN_CHARS_MAX`.
 pub(crate) fn is_too_long(text: &str) -> bool {
     // Check the byte length first, because it is a cheap upper bound on the character count.
     text.len() > SCAN_CHARS_MAX && text.chars().count() > SCAN_CHARS_MAX
 }
 
-/// Parses the elements of a scan. Returns `None` if it is a different kind of code.
+/// Parses the GS1 elements in a scan. Returns `None` if the scan is not a GS1 element string.
 ///
-/// Text without a symbology identifier, separator or parentheses is treated as element strings only if it
-/// starts with `01` and a valid GTIN, and has more characters after that.
+/// GS1 data is normally recognized by a symbology identifier, a separator or parentheses. Text without any of
+/// these is recognized only if it consists of `01`, a valid GTIN and at least one more character.
 pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
     if is_too_long(text) {
         return Some(Err(CodeError::TooLong));
     }
     if let Some(rest) = GS1_SYMBOLOGIES.iter().find_map(|id| text.strip_prefix(id)) {
         return Some(if rest.starts_with("http") {
-            digital_link(rest).unwrap_or_else(|| Err(CodeError::NotACode(text.to_owned())))
+            parse_digital_link(rest).unwrap_or_else(|| Err(CodeError::NotACode(text.to_owned())))
         } else {
             parse_with_repair(rest)
         });
@@ -464,9 +469,9 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
         return Some(parse_bracketed(text));
     }
     if text.contains("://") {
-        let plain = without_symbology(text);
+        let plain = strip_symbology(text);
         return Some(
-            digital_link(plain).unwrap_or_else(|| Err(CodeError::NotACode(plain.to_owned()))),
+            parse_digital_link(plain).unwrap_or_else(|| Err(CodeError::NotACode(plain.to_owned()))),
         );
     }
     let led = SEPARATOR_NAMES
@@ -483,7 +488,7 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
 }
 
 /// Strips the symbology identifier (`]E0`, `]C0`, …) that a scanner may send before the code.
-pub(crate) fn without_symbology(text: &str) -> &str {
+pub(crate) fn strip_symbology(text: &str) -> &str {
     match text.as_bytes() {
         [b']', letter, modifier, ..]
             if letter.is_ascii_alphabetic() && modifier.is_ascii_alphanumeric() =>

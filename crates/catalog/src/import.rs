@@ -1,14 +1,15 @@
 //! Imports records from CSV files that have a header row.
 //!
-//! Rows are read lazily, so a file of any size needs little memory beyond the ids and codes seen so far. An
-//! invalid row produces an `ImportProblem` with its line and column, and the import continues with the next
-//! row. The same applies to a damaged file, as long as it can still be split into lines.
+//! Rows are read lazily, so memory use stays low for a file of any size. It grows mainly with the ids and
+//! codes seen so far. An invalid row produces an `ImportProblem` with its line and column, and the import
+//! continues with the next row. A corrupted file is handled in the same way, as long as it can still be split
+//! into lines.
 //!
-//! The importer does not open or decompress files, and never includes a PIN in a problem.
+//! The importer does not open or decompress files, and never includes a PIN in an `ImportProblem`.
 //!
-//! An import has two steps, because head office performs the first and each store the second: a row is
-//! translated into a [`RowPatch`], and a [`Merger`] applies the patch to the store's data. The user
-//! guide is `node/docs/operations/importing.md`.
+//! An import has two steps. First, a row is translated into a [`RowPatch`]. Then a [`Merger`] applies the
+//! patch to the store's data. The steps are separate so that head office can translate the rows and each
+//! store can merge them. The user guide is `node/docs/operations/importing.md`.
 
 mod header;
 mod merge;
@@ -37,18 +38,18 @@ pub use merge::{ImportSummary, Merger, merge_settings};
 pub use patch::RowPatch;
 use patch::Translator;
 use rows::{Row, Rows};
-use text::PlainText;
+use text::PlainTextReader;
 
 /// The maximum number of variants that can be postponed until their parent product has been read.
 const POSTPONED_MAX: usize = 10_000;
 
-/// Maps column names to field names. An empty field name ignores the column. The fields of unmapped columns
-/// are guessed.
+/// Maps column names to field names. A column mapped to an empty name is ignored. If a column is not in the
+/// map, its field is guessed from its name.
 pub type ColumnMap = BTreeMap<String, String>;
 
 /// Describes how a column is interpreted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct ColumnUse {
+pub struct ColumnMapping {
     pub column: String,
     /// The field that the column maps to, or empty if the column is ignored.
     pub field: String,
@@ -56,8 +57,8 @@ pub struct ColumnUse {
     pub example: String,
 }
 
-/// Hashes an employee's PIN with argon2id, in PHC string format. The caller provides it because this crate
-/// has no source of randomness for the salt.
+/// Hashes an employee's PIN with argon2id and returns a PHC string. The caller provides this function because
+/// this crate has no source of randomness for the salt.
 pub type PinHasher = Box<dyn FnMut(&str) -> String + Send>;
 
 /// The kind of records in a file.
@@ -86,8 +87,8 @@ impl ImportKind {
         ImportKind::Departments,
     ];
 
-    /// Returns whether `record` is of this kind, as opposed to a record that the rows merely refer to, such
-    /// as a department.
+    /// Returns whether `record` is the main type of record for this kind of file. For example, importing an
+    /// item file also creates departments, but only the item records match.
     pub fn matches(self, record: &Record) -> bool {
         matches!(
             (self, record),
@@ -158,7 +159,8 @@ impl From<ImportProblem> for Problems {
     }
 }
 
-/// Returns both values, or the errors of both, so that the user can correct a row in one pass.
+/// Combines two results. If both failed, returns the errors from both, so that the user can correct a row in
+/// one pass.
 fn both<A, B>(
     one: Result<A, impl Into<Problems>>,
     other: Result<B, impl Into<Problems>>,
@@ -177,22 +179,23 @@ fn both<A, B>(
 
 /// The ids and codes seen so far in a file, used to detect duplicates.
 #[derive(Default)]
-struct Seen {
-    /// Maps the hash of each id and code key to its row. Storing hashes keeps memory use low for a million
-    /// rows.
+struct SeenKeys {
+    /// Maps the hash of each id or code to the row in which it appeared. Storing only hashes keeps memory use
+    /// low even for a million rows.
     rows: BTreeMap<u64, u64>,
     departments: BTreeSet<DepartmentId>,
     no_tax: bool,
     recalls: BTreeMap<String, crate::Recall>,
 }
 
-/// Lazily reads the records of a CSV file. Its `Iterator` implementation assumes an empty store.
+/// Lazily reads the records of a CSV file. The `Iterator` implementation assumes that the store has no
+/// records yet.
 pub struct Import<R: Read> {
-    rows: std::iter::Peekable<Rows<PlainText<R>>>,
+    rows: std::iter::Peekable<Rows<PlainTextReader<R>>>,
     /// Variants that appear before their parent product. They are processed last.
     postponed: VecDeque<Row>,
     header: Header,
-    columns: Vec<ColumnUse>,
+    columns: Vec<ColumnMapping>,
     translator: Translator,
     merger: Merger,
     pending: VecDeque<Result<Record, ImportProblem>>,
@@ -218,7 +221,7 @@ impl<R: Read> Import<R> {
         hash_pin: PinHasher,
         map: &ColumnMap,
     ) -> Import<R> {
-        let mut rows = Rows::new(PlainText::new(reader));
+        let mut rows = Rows::new(PlainTextReader::new(reader));
         let header = Header::read(&mut rows, kind, map);
         let translator = Translator {
             currency,
@@ -237,14 +240,14 @@ impl<R: Read> Import<R> {
         let example = |index: usize| {
             first
                 .and_then(|row| row.cells.get(index))
-                .map(|cell| text::cell_text(cell).chars().take(40).collect())
+                .map(|cell| text::decode_cell(cell).chars().take(40).collect())
         };
         let columns = header
             .names
             .iter()
             .zip(&header.fields)
             .enumerate()
-            .map(|(index, (name, field))| ColumnUse {
+            .map(|(index, (name, field))| ColumnMapping {
                 column: name.clone(),
                 field: field.unwrap_or_default().to_owned(),
                 example: example(index).unwrap_or_default(),
@@ -272,7 +275,7 @@ impl<R: Read> Import<R> {
         self.header.problem.is_none().then_some(self.header.kind)
     }
 
-    pub fn columns(&self) -> &[ColumnUse] {
+    pub fn columns(&self) -> &[ColumnMapping] {
         &self.columns
     }
 
@@ -291,14 +294,17 @@ impl<R: Read> Import<R> {
     }
 
     /// Returns the next record, merged with the existing data in `store`.
-    pub fn next_for(&mut self, store: &dyn Reference) -> Option<Result<Record, ImportProblem>> {
-        self.next_with(|merger, patch| merger.records(patch, Some(store)))
+    pub fn next_merged_record(
+        &mut self,
+        store: &dyn Reference,
+    ) -> Option<Result<Record, ImportProblem>> {
+        self.next_with(|merger, patch| merger.merge_row(patch, Some(store)))
     }
 
     /// Returns the next [`Record::Row`], validated as far as possible without a store's data.
-    pub fn next_row(&mut self) -> Option<Result<Record, ImportProblem>> {
+    pub fn next_row_record(&mut self) -> Option<Result<Record, ImportProblem>> {
         self.next_with(|merger, patch| {
-            merger.check(&patch)?;
+            merger.validate(&patch)?;
             Ok(vec![Record::Row(Box::new(patch))])
         })
     }
@@ -316,7 +322,7 @@ impl<R: Read> Import<R> {
                     self.postponed.push_back(row);
                     continue;
                 }
-                self.merger.note(
+                self.merger.add_note(
                     row.line,
                     "The parent product of this variant is not in the file: check its tax \
                      and department",
@@ -325,12 +331,12 @@ impl<R: Read> Import<R> {
             // Odoo exports each additional tax of a product as a separate row.
             let tax = self
                 .header
-                .odoo_taxes()
+                .odoo_tax_column()
                 .filter(|tax| row.cells.get(*tax).is_some_and(|cell| !cell.is_empty()));
             while let Some(tax) = tax
                 && let Some(Ok(more)) = self
                     .rows
-                    .next_if(|more| more.as_ref().is_ok_and(|more| more.has_only(tax)))
+                    .next_if(|more| more.as_ref().is_ok_and(|more| more.has_only_cell(tax)))
             {
                 row.cells[tax].push(b';');
                 row.cells[tax].extend(&more.cells[tax]);
@@ -346,10 +352,10 @@ impl<R: Read> Import<R> {
         while self.pending.is_empty() && self.header.problem.is_none() {
             let row = self.next_whole_row()?;
             let line = row.as_ref().map_or(0, |row| row.line);
-            let made = match row.and_then(|row| self.translator.patch(&self.header, &row)) {
+            let made = match row.and_then(|row| self.translator.translate(&self.header, &row)) {
                 Ok(Some(patch)) => make(&mut self.merger, patch),
                 Ok(None) => {
-                    self.merger.note(
+                    self.merger.add_note(
                         line,
                         "Skipped, because the row is archived, inactive, an image, or the \
                      parent of variants",
@@ -382,7 +388,7 @@ impl<R: Read> Iterator for Import<R> {
     type Item = Result<Record, ImportProblem>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        self.next_with(|merger, patch| merger.records(patch, None))
+        self.next_with(|merger, patch| merger.merge_row(patch, None))
     }
 }
 
@@ -392,12 +398,17 @@ fn hash(key: &str) -> u64 {
     hasher.finish()
 }
 
-impl Seen {
-    /// Records this row's keys, or fails if an earlier row has one of them. A rejected row records nothing.
-    fn record(&mut self, cells: &RowPatch, keys: &[(&str, String)]) -> Result<(), ImportProblem> {
+impl SeenKeys {
+    /// Records this row's ids and codes. If any of them appeared in an earlier row, fails and records
+    /// nothing.
+    fn insert_unique(
+        &mut self,
+        cells: &RowPatch,
+        keys: &[(&str, String)],
+    ) -> Result<(), ImportProblem> {
         for (field, key) in keys {
             if let Some(earlier) = self.rows.get(&hash(key)) {
-                return Err(cells.problem(
+                return Err(cells.field_problem(
                     field,
                     format!("duplicate of line {earlier}: change one of the two"),
                 ));

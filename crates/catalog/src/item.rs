@@ -76,7 +76,7 @@ pub struct TaxPart {
     pub holidays: Vec<TaxHoliday>,
 }
 
-/// A unit price threshold for a part of a tax.
+/// A threshold on the unit price that determines whether and how an authority's tax applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum TaxThreshold {
@@ -86,7 +86,8 @@ pub enum TaxThreshold {
     OnlyAbove(Money),
 }
 
-/// A period in which a part of a tax is not charged. The first and last day are inclusive ISO 8601 dates.
+/// A period during which an authority's tax is not charged. Both `first_day` and `last_day` are ISO 8601
+/// dates and are part of the period.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TaxHoliday {
     pub first_day: String,
@@ -115,12 +116,13 @@ pub struct Item {
     pub sold_by: Unit,
     /// The regular price per piece, kilogram or pound.
     pub price: Money,
-    /// Earlier prices, newest first, so that an open cart keeps the price of its pinned book version. The
-    /// ledger fills this in when a price changes, so it is empty in imported records. Holds at most
-    /// `Item::PRICES_KEPT` entries.
+    /// Earlier prices, newest first. At most `Item::EARLIER_PRICES_MAX` are kept. They let an open cart keep
+    /// the prices that were in effect when it was opened.
+    ///
+    /// The ledger fills in this list when a price changes, so it is empty in imported records.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_prices: Vec<PriceSince>,
-    /// The book version at which `price` took effect. Set by the ledger.
+    /// The price book version at which `price` took effect. Set by the ledger.
     #[serde(default)]
     pub price_since: BookVersion,
     pub tax: TaxId,
@@ -148,7 +150,7 @@ pub struct SellingOptions {
     pub not_returnable: bool,
     /// Items that are added with each unit sold, such as a bag, a fee or a warranty.
     pub linked: Vec<ItemId>,
-    /// The components of a kit. Selling the kit reduces their stock instead of its own.
+    /// The components of a kit. Selling a kit reduces the stock of its components, not of the kit itself.
     pub kit: Vec<KitPart>,
     /// The components of a kit that the buyer chooses. An item may appear in only one choice.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -163,7 +165,7 @@ pub struct SellingOptions {
     /// that card.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub gift_card: bool,
-    /// Attributes that promotions can select the item by, in addition to department and brand.
+    /// Attributes that promotions can use to select the item, in addition to its department and brand.
     #[serde(skip_serializing_if = "Attributes::is_empty")]
     pub attributes: Attributes,
     /// The item is a fee, such as for a delivery or a service. It has no stock, and promotions apply to it
@@ -179,7 +181,7 @@ pub struct SellingOptions {
 }
 
 impl SellingOptions {
-    /// The maximum number of linked items, and of components in a kit.
+    /// The maximum number of linked items. The same limit applies to the components of a kit.
     pub const PARTS_MAX: usize = 50;
 
     pub fn is_default(&self) -> bool {
@@ -215,10 +217,10 @@ impl KitChoice {
 
 impl Item {
     /// The number of earlier prices that are kept for open carts.
-    pub const PRICES_KEPT: usize = 8;
+    pub const EARLIER_PRICES_MAX: usize = 8;
 
-    /// Returns the price in effect at a book version. For a version older than the price history, returns the
-    /// oldest known price.
+    /// Returns the price in effect at a price book version. For a version older than the price history,
+    /// returns the oldest known price.
     pub fn price_at(&self, version: BookVersion) -> Money {
         if self.price_since <= version {
             return self.price;

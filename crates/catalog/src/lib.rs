@@ -1,7 +1,7 @@
-//! A store's reference data (items and their codes, prices, departments, tax rates, employees, customers and
-//! settings), barcode parsing, and CSV import.
+//! A store's reference data, along with barcode parsing and CSV import.
 //!
-//! Reference data is versioned, replicated and identical on every lane. This crate does no I/O and uses no
+//! Reference data consists of items and their codes, prices, departments, tax rates, employees, customers and
+//! settings. It is versioned, replicated and identical on every lane. This crate does no I/O and uses no
 //! clock or randomness.
 
 mod attributes;
@@ -25,7 +25,7 @@ mod settings;
 mod tender_rule;
 
 pub use attributes::Attributes;
-pub use card_data::{any_card_data, code_contains_card_data, contains_card_data};
+pub use card_data::{code_contains_card_data, contains_card_data, value_contains_card_data};
 pub use code::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode};
 pub use conflicts::{ConflictRule, RecordKind};
 pub use coupon::{MinimumPurchase, Purchase, PurchaseRule, Purchases};
@@ -34,7 +34,7 @@ pub use customer::{
 };
 pub use i18n::Language;
 pub use import::{
-    ColumnMap, ColumnUse, Import, ImportKind, ImportProblem, ImportSummary, Merger, PinHasher,
+    ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, Merger, PinHasher,
     RowPatch, merge_settings,
 };
 pub use item::{

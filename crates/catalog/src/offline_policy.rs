@@ -24,7 +24,7 @@ pub enum ResourceKind {
     Points,
     /// Credit on a customer's account, if a credit limit is set.
     Account,
-    /// The refund of items on a receipt.
+    /// A refund for items on a receipt.
     Refund,
     /// An employee's daily limit for refunds without a receipt.
     UnreceiptedRefund,
@@ -34,11 +34,11 @@ pub enum ResourceKind {
     Stock,
     /// The allowance for card payments while the acquirer is unreachable. A manager cannot override it.
     OfflineCards,
-    /// A suspended sale that is partly paid, or another lane's open sale.
+    /// A partly paid suspended sale, or a sale that is open at another lane.
     Sale,
 }
 
-/// The action that an offline lane takes once it has used up its own share.
+/// What an offline lane does once it has used up its own share of a limited resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum OfflineRule {
@@ -53,8 +53,9 @@ pub enum OfflineRule {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct OfflinePolicy {
-    /// The rule for each kind of limited resource. By default, offers are refused; customer limits, vouchers,
-    /// serial numbers, stock and offline cards are accepted; and everything else needs a manager.
+    /// The rule for each kind of limited resource. The default is to refuse for offers, and to accept for
+    /// customer limits, vouchers, serial numbers, stock and offline cards. Everything else needs a manager by
+    /// default.
     pub rules: BTreeMap<ResourceKind, OfflineRule>,
     /// The maximum amount that one lane may risk per business day, in minor units. The default is about 1,000
     /// dollars.
@@ -71,10 +72,11 @@ impl OfflinePolicy {
         *self == OfflinePolicy::default()
     }
 
-    pub fn rule(&self, kind: ResourceKind) -> OfflineRule {
+    pub fn rule_for(&self, kind: ResourceKind) -> OfflineRule {
         self.rules.get(&kind).copied().unwrap_or(match kind {
             ResourceKind::Offer => OfflineRule::Refuse,
-            // Little is at stake, or the cashier can see the physical voucher or item.
+            // These are accepted because little money is at stake, or because the cashier can see the
+            // physical voucher or item.
             ResourceKind::CustomerLimit
             | ResourceKind::Voucher
             | ResourceKind::Serial
@@ -84,8 +86,8 @@ impl OfflinePolicy {
         })
     }
 
-    pub fn risk_max(&self, currency: Currency) -> i64 {
+    pub fn risk_limit_minor(&self, currency: Currency) -> i64 {
         self.risk_max_minor
-            .map_or_else(|| currency.roughly_dollars(1000), i64::from)
+            .map_or_else(|| currency.approx_minor_for_usd(1000), i64::from)
     }
 }

@@ -23,18 +23,18 @@ pub enum Role {
     Manager,
 }
 
-/// The limits of a role, in minor units. An omitted limit means unlimited. An employee with a higher limit
-/// can approve a larger amount.
+/// The limits for a role, in minor units. If a limit is omitted, any amount is allowed. An employee with a
+/// higher limit can approve a larger amount.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RoleLimits {
-    /// The maximum amount by which a price override may reduce a line.
+    /// The maximum amount by which a price override may reduce a line's price.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub price_off_minor: Option<u32>,
     /// The maximum amount of a payout from the drawer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pay_out_minor: Option<u32>,
-    /// The maximum amount refunded in one sale for items returned with a receipt.
+    /// The maximum refund per sale for items that are returned with a receipt.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub return_minor: Option<u32>,
 }

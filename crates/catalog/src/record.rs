@@ -11,8 +11,8 @@ use crate::{
     Settings, TaxCategory, TaxId,
 };
 
-/// The version of the price book, which counts the committed changes to reference data. A cart pins the
-/// version at its first scan.
+/// The version of the price book, which counts the committed changes to reference data. A cart keeps using
+/// the version that was current at its first scan.
 #[derive(
     Clone,
     Copy,
@@ -59,8 +59,8 @@ pub enum Record {
     SettingsPatch(String),
 }
 
-/// A product recall, which blocks the sale of an item or of some of its lots. A new recall of an item
-/// replaces the previous one, and an empty recall lifts it.
+/// A product recall, which blocks sales of an item or of specific lots. A new recall for an item replaces the
+/// previous one. To cancel a recall, send one that covers no lots.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recall {
     pub item: ItemId,
@@ -75,11 +75,11 @@ pub struct Recall {
 }
 
 impl Recall {
-    /// The maximum number of individually recalled lots per item. Beyond that, recall all lots.
+    /// The maximum number of individually recalled lots per item. A larger recall must use `all_lots`.
     pub const LOTS_MAX: usize = 1000;
 
     /// Returns whether units of this lot must not be sold.
-    pub fn covers(&self, lot: Option<&str>) -> bool {
+    pub fn covers_lot(&self, lot: Option<&str>) -> bool {
         self.all_lots
             || lot.is_some_and(|lot| {
                 self.lots
@@ -106,7 +106,6 @@ pub trait Reference {
         None
     }
 
-    /// Returns the item's recall, if it has one.
     fn recall(&self, _item: &ItemId) -> Option<Recall> {
         None
     }

@@ -1,11 +1,11 @@
-//! Restrictions on items: which ones a tender may pay for, and which ones cannot be sold at certain times.
+//! Restrictions on which items a tender may pay for, and on when items may be sold.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::dates::{A_LEAP_YEAR, is_date};
+use crate::dates::{LEAP_YEAR, is_date};
 use crate::{Attributes, DepartmentId, Item, ItemId};
 
 /// Selects the items that match any of these criteria.
@@ -13,14 +13,16 @@ use crate::{Attributes, DepartmentId, Item, ItemId};
 #[serde(default, deny_unknown_fields)]
 pub struct ItemFilter {
     /// Departments, given by id or by their name in the catalog.
-    #[serde(deserialize_with = "by_name")]
+    #[serde(deserialize_with = "deserialize_department_ids")]
     pub departments: BTreeSet<DepartmentId>,
     pub items: BTreeSet<ItemId>,
     /// Item attributes, such as `{ snap = "yes" }`.
     pub attributes: BTreeMap<String, String>,
 }
 
-fn by_name<'de, D: Deserializer<'de>>(names: D) -> Result<BTreeSet<DepartmentId>, D::Error> {
+fn deserialize_department_ids<'de, D: Deserializer<'de>>(
+    names: D,
+) -> Result<BTreeSet<DepartmentId>, D::Error> {
     let names = Vec::<String>::deserialize(names)?;
     Ok(names
         .iter()
@@ -73,7 +75,7 @@ impl SalesBan {
         };
         let is_day = |text: &String| {
             is_date(text)
-                || is_date(&format!("{A_LEAP_YEAR}-{text}"))
+                || is_date(&format!("{LEAP_YEAR}-{text}"))
                 || Self::WEEKDAYS.contains(&text.as_str())
         };
         self.goods != ItemFilter::default()

@@ -1,5 +1,5 @@
-//! Interprets a scan as either an item, with the data in its code (price, weight, count, lot, dates, serial
-//! number), or a coupon.
+//! Interprets a scan as either an item or a coupon. An item's code may also carry a price, weight, count,
+//! lot, dates or serial number.
 //!
 //! This module does no lookups. The result depends only on the text, the store's layouts and currency, and
 //! the current year.
@@ -10,8 +10,8 @@ use money::{Currency, Money, Quantity, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::coupon::coupon_8110;
-use crate::gs1::{Element, date, elements, is_too_long, without_symbology};
+use crate::coupon::parse_coupon_8110;
+use crate::gs1::{Element, date, elements, is_too_long, strip_symbology};
 use crate::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode, Purchases};
 
 /// Data that a barcode carries about an individual unit. Dates are ISO 8601.
@@ -29,7 +29,7 @@ pub struct UnitDetails {
     /// Expiration date, AI 17. The unit expires at the end of this day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires: Option<String>,
-    /// The two- or five-digit add-on of a magazine or a book.
+    /// The two- or five-digit add-on code printed next to the barcode on a magazine or book.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub add_on: Option<String>,
 }
@@ -65,8 +65,8 @@ pub struct CouponCode {
 }
 
 impl CouponCode {
-    /// Returns the name by which promotions refer to the coupon: the company prefix and offer code
-    /// (`0614141-123456`), or the 13 digits of a Global Coupon Number.
+    /// Returns the name that promotions use to refer to the coupon. This is either the company prefix
+    /// followed by the offer code (`0614141-123456`), or a 13-digit Global Coupon Number.
     pub fn name(&self) -> String {
         if self.funder == self.offer {
             self.offer.clone()
@@ -132,8 +132,8 @@ impl ScannedCode {
             return from_elements(&elements?, rules);
         }
         let ean_8 = text.starts_with("]E4");
-        let text = without_symbology(text);
-        if let Some(item) = book_or_magazine(text)? {
+        let text = strip_symbology(text);
+        if let Some(item) = parse_book_or_magazine(text)? {
             return Ok(item.into());
         }
         let code = if ean_8 {
@@ -141,7 +141,7 @@ impl ScannedCode {
         } else {
             ItemCode::parse_bare(text)?
         };
-        match embedded(&code, text, rules)? {
+        match parse_embedded(&code, text, rules)? {
             Some(item) => Ok(item.into()),
             None => Ok(ScannedItem::plain(code).into()),
         }
@@ -149,7 +149,7 @@ impl ScannedCode {
 }
 
 /// Extracts the price or weight from an in-store code, if one of the layouts matches.
-fn embedded(
+fn parse_embedded(
     code: &ItemCode,
     text: &str,
     rules: &CodeRules<'_>,
@@ -158,14 +158,14 @@ fn embedded(
         return Ok(None);
     };
     let mut buffer = [0; 20];
-    let digits = gtin.digits(&mut buffer);
-    // A 14-digit code with an indicator digit identifies a case and is never a scale label.
+    let digits = gtin.format_digits(&mut buffer);
+    // A nonzero first digit in a GTIN-14 identifies a case of items, so such a code is never a scale label.
     let Some(thirteen) = digits.strip_prefix('0') else {
         return Ok(None);
     };
-    let twelve = &thirteen[..EmbeddedLayout::DIGITS];
+    let twelve = &thirteen[..EmbeddedLayout::DIGIT_COUNT];
     let Some((layout, parts)) = rules.layouts.iter().find_map(|layout| {
-        let parts = layout.split(twelve)?;
+        let parts = layout.split_code(twelve)?;
         Some((layout, parts))
     }) else {
         return Ok(None);
@@ -185,16 +185,20 @@ fn embedded(
         EmbeddedValueKind::Price => {
             item.price = Some(Money::from_minor(parts.value, rules.currency))
         }
-        EmbeddedValueKind::Weight => item.weight = Some(Quantity::grams(parts.value)),
+        EmbeddedValueKind::Weight => item.weight = Some(Quantity::from_grams(parts.value)),
         EmbeddedValueKind::Count => item.count = Some(Quantity::each(parts.value)),
     }
     Ok(Some(item))
 }
 
-/// Parses book and magazine codes, whether typed or scanned: ISBN-10, ISBN and ISSN with hyphens, and EAN-13
-/// or UPC-A with a two- or five-digit add-on. Sources: ISBN Users' Manual, ISO 3297, GS1 General
-/// Specifications, section 5.2.3.
-fn book_or_magazine(text: &str) -> Result<Option<ScannedItem>, CodeError> {
+/// Parses book and magazine codes, whether typed or scanned. The supported formats are:
+///
+/// - ISBN-10.
+/// - ISBN or ISSN with hyphens.
+/// - EAN-13 or UPC-A with a two- or five-digit add-on.
+///
+/// Sources: ISBN Users' Manual; ISO 3297; GS1 General Specifications, section 5.2.3.
+fn parse_book_or_magazine(text: &str) -> Result<Option<ScannedItem>, CodeError> {
     let gtin = |gtin| Ok(Some(ScannedItem::plain(ItemCode::Gtin(gtin))));
     let hyphens = text.contains(['-', ' ']);
     let joined = if hyphens {
@@ -202,10 +206,10 @@ fn book_or_magazine(text: &str) -> Result<Option<ScannedItem>, CodeError> {
     } else {
         Cow::Borrowed(text)
     };
-    if let Some(found) = isbn_10(&joined) {
+    if let Some(found) = parse_isbn_10(&joined) {
         return gtin(found);
     }
-    if let Some(found) = hyphens.then(|| issn(text)).flatten() {
+    if let Some(found) = hyphens.then(|| parse_issn(text)).flatten() {
         return gtin(found);
     }
     if !joined.bytes().all(|b| b.is_ascii_digit()) {
@@ -229,7 +233,7 @@ fn with_add_on(digits: &str, length: usize) -> Result<Option<ScannedItem>, CodeE
 }
 
 /// Converts an ISBN-10 to a GTIN, if its check character is valid.
-pub(crate) fn isbn_10(joined: &str) -> Option<Gtin> {
+pub(crate) fn parse_isbn_10(joined: &str) -> Option<Gtin> {
     let bytes = joined.as_bytes();
     let (digits, check) = match bytes {
         [digits @ .., check] if digits.len() == 9 => (digits, *check),
@@ -248,7 +252,7 @@ pub(crate) fn isbn_10(joined: &str) -> Option<Gtin> {
 }
 
 /// Converts an ISSN such as `0317-8471` to a GTIN with variant 00.
-fn issn(text: &str) -> Option<Gtin> {
+fn parse_issn(text: &str) -> Option<Gtin> {
     let (front, back) = text.split_once('-')?;
     if front.len() != 4 || back.len() != 4 {
         return None;
@@ -276,9 +280,9 @@ fn value<'a>(elements: &'a [Element], ai: &str) -> Option<&'a str> {
     Some(found.value.as_str())
 }
 
-/// Finds a measure or amount element. Also returns its number of decimals, which is the last digit of the
-/// identifier.
-fn scaled<'a>(elements: &'a [Element], prefix: &str) -> Option<(&'a Element, u32)> {
+/// Finds an element that holds a measurement or an amount. Also returns the value's number of decimal places,
+/// which is given by the last digit of the identifier.
+fn find_decimal_element<'a>(elements: &'a [Element], prefix: &str) -> Option<(&'a Element, u32)> {
     let found = elements
         .iter()
         .find(|e| e.ai.len() == 4 && e.ai.starts_with(prefix))?;
@@ -295,11 +299,13 @@ fn invalid(ai: &str, reason: &str) -> CodeError {
 
 fn from_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedCode, CodeError> {
     if let Some(text) = value(elements, "8110") {
-        return Ok(ScannedCode::Coupon(Box::new(coupon_8110(text, rules)?)));
+        return Ok(ScannedCode::Coupon(Box::new(parse_coupon_8110(
+            text, rules,
+        )?)));
     }
     for (ai, read) in [
-        ("8112", coupon_8112 as fn(&str) -> Option<CouponCode>),
-        ("255", coupon_255),
+        ("8112", parse_coupon_8112 as fn(&str) -> Option<CouponCode>),
+        ("255", parse_coupon_255),
     ] {
         if let Some(text) = value(elements, ai) {
             let coupon = read(text).ok_or_else(|| invalid(ai, "it is not a coupon"))?;
@@ -337,8 +343,8 @@ fn from_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedC
     Ok(item.into())
 }
 
-/// Reads the net weight in kilograms (AI 310n) or pounds (AI 320n), or else the length in meters (AI 311n) or
-/// the volume in liters (AI 315n). Rounds half up to three decimals.
+/// Reads the net weight in kilograms (AI 310n) or pounds (AI 320n). If there is none, reads the length in
+/// meters (AI 311n) or the volume in liters (AI 315n). Rounds half up to three decimals.
 fn weight(elements: &[Element]) -> Result<Option<Quantity>, CodeError> {
     let mut units = [
         ("310", Unit::Kilogram),
@@ -347,7 +353,7 @@ fn weight(elements: &[Element]) -> Result<Option<Quantity>, CodeError> {
         ("315", Unit::Liter),
     ]
     .into_iter();
-    let found = units.find_map(|(ai, unit)| Some((scaled(elements, ai)?, unit)));
+    let found = units.find_map(|(ai, unit)| Some((find_decimal_element(elements, ai)?, unit)));
     let Some(((found, decimals), unit)) = found else {
         return Ok(None);
     };
@@ -364,8 +370,10 @@ fn weight(elements: &[Element]) -> Result<Option<Quantity>, CodeError> {
 
 /// Reads the amount payable: AI 392n in the store's currency, or AI 393n with a numeric currency code.
 fn amount_payable(elements: &[Element], currency: Currency) -> Result<Option<Money>, CodeError> {
-    let plain = scaled(elements, "392").map(|(e, decimals)| (e, decimals, e.value.as_str()));
-    let with_currency = scaled(elements, "393").map(|(e, decimals)| (e, decimals, &e.value[3..]));
+    let plain =
+        find_decimal_element(elements, "392").map(|(e, decimals)| (e, decimals, e.value.as_str()));
+    let with_currency =
+        find_decimal_element(elements, "393").map(|(e, decimals)| (e, decimals, &e.value[3..]));
     if let Some((element, ..)) = with_currency
         && Currency::from_numeric(&element.value[..3]) != Some(currency)
     {
@@ -400,7 +408,8 @@ fn take<'a>(text: &mut &'a str, length: usize) -> Option<&'a str> {
     Some(head)
 }
 
-/// Consumes a variable-length field. Its length is `base` plus the digit that precedes it.
+/// Consumes a variable-length field that starts with a length digit. The field's length is `base` plus that
+/// digit.
 fn take_sized<'a>(
     text: &mut &'a str,
     base: usize,
@@ -411,7 +420,7 @@ fn take_sized<'a>(
 }
 
 /// Parses a paperless or serialized coupon. Source: GS1 General Specifications, section 3.9.15.
-fn coupon_8112(text: &str) -> Option<CouponCode> {
+fn parse_coupon_8112(text: &str) -> Option<CouponCode> {
     let mut rest = text;
     if !matches!(take(&mut rest, 1)?, "0" | "1") {
         return None;
@@ -430,8 +439,8 @@ fn coupon_8112(text: &str) -> Option<CouponCode> {
     })
 }
 
-/// Parses a Global Coupon Number. [`gs1::elements`] has already verified its check digit.
-fn coupon_255(text: &str) -> Option<CouponCode> {
+/// Parses a Global Coupon Number. [`crate::gs1::elements`] has already verified its check digit.
+fn parse_coupon_255(text: &str) -> Option<CouponCode> {
     let (number, serial) = text.split_at_checked(13)?;
     Some(CouponCode {
         funder: number.to_owned(),
@@ -589,7 +598,8 @@ mod tests {
     #[test]
     fn parses_coupons() {
         let check = |text: &str, expected: &str| assert_eq!(render(text, &[]), expected, "{text}");
-        // Company 0614141, offer 123456, 0.75 off two, until 2026-12-31, serial 1234567.
+        // A coupon for $0.75 off two items that expires on 2026-12-31. The company prefix is 0614141, the
+        // offer code is 123456, and the serial number is 1234567.
         check(
             "(8110)106141411234562751201233261231511234567",
             r#"coupon 0614141 123456 Some("1234567") Some(0.75 USD) None Some("2026-12-31")"#,
@@ -638,7 +648,7 @@ mod tests {
             "2512345600121",
             "e:123456 times 12",
         );
-        // A layout that does not fill the code matches nothing.
+        // A layout whose fields do not add up to twelve digits matches nothing.
         check(
             layout("21", 5, 4, EmbeddedValueKind::Price, false),
             "2112345006789",

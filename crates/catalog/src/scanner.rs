@@ -6,8 +6,9 @@
 
 use crate::{Gtin, gs1};
 
-/// For each keyboard layout, the characters that arrive from a scanner set to the US layout, and the
-/// corresponding intended characters.
+/// One pair of strings per keyboard layout, for a scanner that is set to the US layout. The first string
+/// holds the characters that the machine receives. The second holds the characters that the scanner meant to
+/// send.
 const LAYOUTS: [(&str, &str); 9] = [
     // French and Belgian AZERTY.
     (
@@ -20,7 +21,7 @@ const LAYOUTS: [(&str, &str); 9] = [
     ),
     // AZERTY with Caps Lock or the number pad.
     ("&É\"'(-È_ÇÀ)°qaQAzwZW,?", "1234567890--aqAQwzWZmM"),
-    // The reverse: an AZERTY or Czech scanner on a US keyboard.
+    // The reverse case: the scanner is set to AZERTY or Czech, and the machine uses the US layout.
     ("!@#$%^&*()", "1234567890"),
     // German QWERTZ.
     ("zyZYß-Ö_+)=´/?", "yzYZ-/:?]()=&_"),
@@ -59,9 +60,9 @@ pub fn keyboard_layout_candidates(text: &str) -> Vec<String> {
     in_each_layout(text).filter(is_code).collect()
 }
 
-/// Returns the codes that a number may have been before it was padded or truncated.
+/// Returns the possible original codes for a number that a scanner may have padded or truncated.
 pub fn truncation_candidates(text: &str) -> Vec<String> {
-    let text = gs1::without_symbology(text);
+    let text = gs1::strip_symbology(text);
     let is_number = (6..=20).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit());
     let Some(number) = text.parse::<u64>().ok().filter(|_| is_number) else {
         return Vec::new();
@@ -71,7 +72,7 @@ pub fn truncation_candidates(text: &str) -> Vec<String> {
         format!("{number:013}{}", Gtin::check_digit(number)),
     ];
     match text.len() {
-        // UPC-E, whose check digit is computed from its expanded form.
+        // This may be a UPC-E. Its check digit depends on the expanded form, so try all ten digits.
         6 | 7 => {
             codes.push(format!("{number:08}"));
             codes.extend((0..10).map(|check| format!("{number:07}{check}")));
@@ -85,7 +86,7 @@ pub fn truncation_candidates(text: &str) -> Vec<String> {
 /// Returns every lot number that a GS1 code might contain, allowing for lost separators and a wrong keyboard
 /// layout.
 pub fn possible_lots(text: &str) -> Vec<String> {
-    let mut lots = gs1::lots(text);
+    let mut lots = gs1::candidate_lots(text);
     let retyped: Vec<String> = lots.iter().flat_map(|lot| in_each_layout(lot)).collect();
     lots.extend(retyped);
     lots

@@ -1,7 +1,7 @@
 //! The store's settings. Every field has a sensible default, so a new store needs no configuration.
 //!
-//! A field that has its default value is not serialized. An older release therefore encounters an unknown
-//! setting only if the store has actually set it.
+//! A field that has its default value is not serialized. This lets an older release read settings from a
+//! newer one, unless the store uses a setting that the older release does not know.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ use crate::{EmbeddedLayout, Language, OfflinePolicy, Role, RoleLimits, SalesBan,
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Settings {
-    /// The store's name. If empty, the name that the store was created with is used.
+    /// The store's name. If empty, the store keeps the name it was given when it was created.
     pub store_name: String,
     /// The lines printed below the store's name on receipts.
     pub address: Vec<String>,
@@ -60,15 +60,15 @@ pub struct Settings {
     /// The maximum amounts that each role may handle in a single operation.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub role_limits: BTreeMap<Role, RoleLimits>,
-    /// The hour, from 0 to 23, at which a business day starts automatically if nobody opens one.
+    /// The hour, from 0 to 23, at which a business day starts automatically if nobody has opened it manually.
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(range(max = 23))]
     pub day_starts_at_hour: u8,
     /// Whether only the cashier assigned to a drawer may handle its cash.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub drawer_per_cashier: bool,
-    /// The increment that cash payments are rounded to, in minor units. For example, use 5 if there are no
-    /// smaller coins. 0 disables rounding. Other tenders are never rounded.
+    /// The increment for rounding cash payments, in minor units. For example, use 5 if the smallest coin is 5
+    /// cents. 0 disables rounding. Other tenders are never rounded.
     #[serde(skip_serializing_if = "is_rounding_disabled")]
     #[schemars(range(min = 0))]
     pub cash_rounding_minor: i64,
@@ -88,7 +88,7 @@ pub struct Settings {
     #[serde(skip_serializing_if = "TaxRounding::is_by_line")]
     #[schemars(!skip_serializing_if)]
     pub tax_rounding: TaxRounding,
-    /// Whether a deposit is taxed at the same rate as the item that it is charged with.
+    /// Whether an item's deposit is taxed at the same rate as the item.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deposits_taxed: bool,
     /// Whether a manufacturer coupon reduces the taxable amount, as a store coupon does.
@@ -142,7 +142,7 @@ pub struct Settings {
     pub not_sold: Vec<SalesBan>,
 }
 
-/// The method for computing a partial refund when promotions gave the units of a line different prices.
+/// How to compute a partial refund when promotions caused the units on a line to have different prices.
 /// Returning all units always refunds exactly what was paid for the line. A sale uses the setting that was in
 /// effect when it started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -171,8 +171,8 @@ pub struct UnreceiptedReturns {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub return_max_minor: Option<i64>,
-    /// The maximum refund per customer or ID document per business day, in minor units. Defaults to 100
-    /// dollars, or a similar round amount in the store's currency.
+    /// The maximum total refund in one business day for each customer or ID document, in minor units.
+    /// Defaults to 100 dollars, or a similar round amount in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub day_max_minor: Option<i64>,
@@ -194,22 +194,22 @@ impl UnreceiptedReturns {
         *self == UnreceiptedReturns::default()
     }
 
-    /// Returns `cash_max_minor`, or its default for `currency`.
-    pub fn cash_max(&self, currency: Currency) -> i64 {
+    /// Returns the configured maximum cash refund per return, or the default for `currency`.
+    pub fn cash_limit_minor(&self, currency: Currency) -> i64 {
         self.cash_max_minor
-            .unwrap_or_else(|| currency.roughly_dollars(50))
+            .unwrap_or_else(|| currency.approx_minor_for_usd(50))
     }
 
-    /// Returns `day_max_minor`, or its default for `currency`.
-    pub fn day_max(&self, currency: Currency) -> i64 {
+    /// Returns the configured maximum refund per customer per day, or the default for `currency`.
+    pub fn daily_limit_minor(&self, currency: Currency) -> i64 {
         self.day_max_minor
-            .unwrap_or_else(|| currency.roughly_dollars(100))
+            .unwrap_or_else(|| currency.approx_minor_for_usd(100))
     }
 
-    /// Returns `return_max_minor`, or its default for `currency`.
-    pub fn return_max(&self, currency: Currency) -> i64 {
+    /// Returns the configured maximum refund per return, or the default for `currency`.
+    pub fn return_limit_minor(&self, currency: Currency) -> i64 {
         self.return_max_minor
-            .unwrap_or_else(|| currency.roughly_dollars(50))
+            .unwrap_or_else(|| currency.approx_minor_for_usd(50))
     }
 
     /// Returns whether the limits are valid and every tender supports refunds.
@@ -237,20 +237,20 @@ impl Default for UnreceiptedReturns {
 }
 
 /// The limits on card payments that a lane accepts while the acquirer is unreachable. Such a payment may be
-/// declined later, in which case the store bears the loss. The limits count the payments that have not been
-/// charged yet.
+/// declined later, in which case the store bears the loss. Only payments that have not been charged yet count
+/// toward the limits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct OfflineCards {
-    /// The maximum amount per payment, in minor units, for each card brand as the terminal names it. Brands
-    /// that are not listed are refused.
+    /// The maximum amount per payment for each card brand, in minor units. Use the brand names that the
+    /// terminal reports. Brands that are not listed are refused.
     #[schemars(extend("additionalProperties" = { "type": "integer", "minimum": 0 }))]
     pub brands: BTreeMap<String, i64>,
     /// The maximum number of payments waiting to be charged, per lane.
     #[schemars(range(max = OfflineCards::PAYMENTS_MAX))]
     pub payments_max: u32,
-    /// The maximum total of all waiting payments in the store, in minor units. Defaults to 500 dollars, or a
-    /// similar round amount in the store's currency.
+    /// The maximum total of all uncharged payments in the store, in minor units. Defaults to 500 dollars, or
+    /// a similar round amount in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub sum_max_minor: Option<i64>,
@@ -264,10 +264,10 @@ impl OfflineCards {
     /// The upper bound for `payments_max`.
     pub const PAYMENTS_MAX: u32 = 1_000;
 
-    /// Returns `sum_max_minor`, or its default for `currency`.
-    pub fn sum_max(&self, currency: Currency) -> i64 {
+    /// Returns the configured maximum total of uncharged payments, or the default for `currency`.
+    pub fn total_limit_minor(&self, currency: Currency) -> i64 {
         self.sum_max_minor
-            .unwrap_or_else(|| currency.roughly_dollars(500))
+            .unwrap_or_else(|| currency.approx_minor_for_usd(500))
     }
 
     /// Returns whether the limits are valid and no brand is listed twice.
@@ -284,9 +284,9 @@ impl OfflineCards {
             && limits.into_iter().all(|limit| *limit >= 0)
     }
 
-    /// Returns the floor limit for a card brand, as the terminal names it: the maximum amount per payment, in
-    /// minor units. Returns 0 if the brand is not accepted.
-    pub fn floor_minor(&self, brand: &str) -> i64 {
+    /// Returns the maximum offline payment for a card brand, in minor units, or 0 if the brand is not
+    /// accepted. `brand` is the name that the terminal reports.
+    pub fn floor_limit_minor(&self, brand: &str) -> i64 {
         let brand = normalize_brand(brand);
         let mut known = self.brands.iter();
         let floor = known.find(|(name, _)| normalize_brand(name) == brand);
@@ -295,7 +295,8 @@ impl OfflineCards {
 }
 
 impl Default for OfflineCards {
-    /// Accepts no brands. If a store lists brands, each lane may hold ten payments.
+    /// By default, no card brand is accepted offline. Once a store lists brands, each lane may hold ten
+    /// uncharged payments.
     fn default() -> OfflineCards {
         OfflineCards {
             brands: BTreeMap::new(),
@@ -305,7 +306,8 @@ impl Default for OfflineCards {
     }
 }
 
-/// Normalizes a card brand across terminals, so that `American Express` and `AMERICAN_EXPRESS` compare equal.
+/// Normalizes the name of a card brand, which terminals spell differently. For example, `American Express`
+/// and `AMERICAN_EXPRESS` give the same result.
 pub fn normalize_brand(name: &str) -> String {
     let letters = name.chars().filter(char::is_ascii_alphanumeric);
     letters.map(|letter| letter.to_ascii_lowercase()).collect()
@@ -331,7 +333,6 @@ impl PointsValue {
     /// The upper bound for `step`.
     pub const STEP_MAX: u32 = 1_000_000;
 
-    /// Returns whether the step and its value are valid.
     pub fn is_valid(&self) -> bool {
         (1..=Self::STEP_MAX).contains(&self.step) && self.value_minor >= 0
     }
@@ -393,12 +394,11 @@ pub struct ForeignRate {
 }
 
 impl ForeignRate {
-    /// The maximum number of decimals in a rate.
     const DECIMALS_MAX: usize = 8;
 
     /// Converts a foreign amount, rounding down. Returns `None` if the rate is not a positive number or the
     /// result is out of range.
-    pub fn convert(&self, given: Money, into: Currency) -> Option<Money> {
+    pub fn convert(&self, foreign: Money, into: Currency) -> Option<Money> {
         let (whole, part) = self.rate.split_once('.').unwrap_or((&self.rate, ""));
         let digits = format!("{whole}{part}");
         if part.len() > Self::DECIMALS_MAX || !digits.bytes().all(|b| b.is_ascii_digit()) {
@@ -407,8 +407,8 @@ impl ForeignRate {
         let rate: i128 = digits.parse().ok().filter(|rate| *rate > 0)?;
         let decimals = u32::try_from(part.len()).ok()?;
         let up = 10_i128.pow(into.minor_digits());
-        let down = 10_i128.pow(decimals + given.currency().minor_digits());
-        let minor = i128::from(given.minor())
+        let down = 10_i128.pow(decimals + foreign.currency().minor_digits());
+        let minor = i128::from(foreign.minor())
             .checked_mul(rate)?
             .checked_mul(up)?
             / down;
@@ -493,7 +493,7 @@ impl Settings {
     }
 
     /// Returns the minimum role for an action in this store.
-    pub fn role_for(&self, action: Permission) -> Role {
+    pub fn required_role(&self, action: Permission) -> Role {
         let set = self.permissions.get(&action).copied();
         set.unwrap_or_else(|| action.default_role())
     }
@@ -525,7 +525,7 @@ pub enum Permission {
     CloseDay,
     /// Close the business day for the whole store.
     CloseStore,
-    /// Set a lane's date back, or change it when the lane has not prompted for it.
+    /// Set a lane's date back, or change the date without being prompted by the lane.
     SetClock,
     /// Open a drawer with a starting float.
     OpenDrawer,
@@ -551,7 +551,7 @@ pub enum Permission {
     ReturnUnreceipted,
     /// Refund deposits for returned bottles.
     BottleReturn,
-    /// Refund to a different tender than the original payment.
+    /// Issue a refund to a tender other than the one used for the original payment.
     OverrideRefundMethod,
     /// Void an entire receipt.
     VoidReceipt,
@@ -575,7 +575,7 @@ pub enum Permission {
     EraseCustomer,
     /// Start and end training mode.
     Training,
-    /// Continue without a card payment whose outcome is unknown.
+    /// Continue with a sale while the outcome of a card payment is still unknown.
     DeferCard,
     /// Take over another lane's open sale.
     TakeOver,
@@ -584,7 +584,7 @@ pub enum Permission {
 }
 
 impl Permission {
-    /// The role that is needed unless the settings say otherwise.
+    /// Returns the minimum role for this action, unless the settings override it.
     pub fn default_role(self) -> Role {
         match self {
             Permission::ChangeQuantity
@@ -640,8 +640,8 @@ mod tests {
                 currency: from.parse().unwrap(),
                 rate: rate.to_owned(),
             };
-            let given = Money::from_minor(minor, rate.currency);
-            let got = rate.convert(given, into.parse().unwrap());
+            let foreign = Money::from_minor(minor, rate.currency);
+            let got = rate.convert(foreign, into.parse().unwrap());
             assert_eq!(got.map(Money::minor), expected, "{rate:?} {minor}");
         };
         check("1.0845", "EUR", 1000, "USD", Some(1084));
@@ -698,7 +698,7 @@ mod tests {
         let check = |text: &str, brand: &str, expected: i64| {
             let offline = offline(text);
             assert!(offline.is_valid(), "{text}");
-            assert_eq!(offline.floor_minor(brand), expected, "{text} {brand}");
+            assert_eq!(offline.floor_limit_minor(brand), expected, "{text} {brand}");
         };
         check("", "VISA", 0);
         let some = "[offline_cards]\nbrands = { visa = 5000, American-Express = 2000 }";
@@ -718,12 +718,15 @@ mod tests {
     fn permissions_override_the_default_role() {
         let mut settings = Settings::default();
         assert_eq!(
-            settings.role_for(Permission::OverridePrice),
+            settings.required_role(Permission::OverridePrice),
             Role::Supervisor
         );
         settings
             .permissions
             .insert(Permission::OverridePrice, Role::Cashier);
-        assert_eq!(settings.role_for(Permission::OverridePrice), Role::Cashier);
+        assert_eq!(
+            settings.required_role(Permission::OverridePrice),
+            Role::Cashier
+        );
     }
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::ItemFilter;
 
 /// The restrictions on one kind of tender. Without a rule, a tender may pay any amount up to the balance due.
-/// Cash in any currency may exceed the balance, and change is given.
+/// A cash payment in any currency may exceed the balance, in which case the customer gets change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TenderRule {
@@ -26,8 +26,8 @@ pub struct TenderRule {
     /// Whether a payment must cover the entire balance due.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub whole: bool,
-    /// The only items that this tender may pay for. `ebt` is accepted only if this or `except` is
-    /// set.
+    /// If set, the tender may pay only for these items. The `ebt` tender is accepted only if either `only` or
+    /// `except` is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub only: Option<ItemFilter>,
     /// The items that this tender may not pay for.
@@ -61,7 +61,6 @@ impl TenderRule {
         self.only.is_some() || self.except.is_some()
     }
 
-    /// Returns whether the rule is valid for this kind of tender.
     pub fn is_valid(&self, kind: &str) -> bool {
         let limits = [Some(self.min_minor), self.max_minor, self.overpay_max_minor];
         let is_overpay_valid =

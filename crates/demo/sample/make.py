@@ -178,9 +178,9 @@ SCALE = """
 20215 Meat & Seafood|Italian sausage, fresh|5.99
 """
 
-# One product line per row: name | brands | kinds | sizes with prices | tax and other attributes. Each
-# combination of brand, kind and size is an item. The description is the kind followed by the name, unless a
-# pattern after = gives another format.
+# One product line per row: name | brands | varieties | sizes with prices | tax and other attributes. Each
+# combination of brand, variety and size is an item. The description is the variety followed by the name,
+# unless a pattern after = gives another format.
 LINES = {
     "Produce": """
 Salad Mix = {}|Fernhollow, Corner Pantry|Spring Mix, Caesar Kit, Arugula, Baby Spinach, Garden Salad|5 oz 3.49, 10 oz 5.29
@@ -422,7 +422,7 @@ EMPLOYEES = [
 
 # The item with recalled lots.
 RECALLED = "Casa Maravel Garlic Hummus, 10 oz"
-# The item whose first few units are discounted, which also exempts them from some taxes.
+# An item with a discount on its first few units. The lower price also exempts those units from some taxes.
 RAIN_COAT = "Waxed Rain Coat"
 # The item whose stock is tracked by lot.
 FORMULA = "Infant Formula, 12 oz"

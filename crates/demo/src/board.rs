@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use api::Mode;
 
-/// The width of the board in columns.
-pub const WIDTH: usize = 80;
+pub const WIDTH_COLUMNS: usize = 80;
 
 /// A lane's state as shown on the board.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,7 +56,7 @@ pub struct Board {
     pub hq: HqRow,
     /// A description of the robots' remaining work.
     pub work: Option<String>,
-    /// The help line for the keys, if they are available.
+    /// The line that lists the keyboard shortcuts, or `None` if keys cannot be read.
     pub keys: Option<String>,
     /// Recent events with their times in seconds since the start, newest last.
     pub notes: Vec<(u64, String)>,
@@ -70,9 +69,9 @@ pub enum BoardColors {
     Ansi,
 }
 
-/// Renders the full board. Each line is at most [`WIDTH`] columns wide.
+/// Renders the full board. Each line is at most [`WIDTH_COLUMNS`] columns wide.
 pub fn render(board: &Board, colors: BoardColors) -> Vec<String> {
-    let rule = "─".repeat(WIDTH);
+    let rule = "─".repeat(WIDTH_COLUMNS);
     let mut lines = vec![
         justify(&board.store, &format_elapsed(board.elapsed.as_secs())),
         rule.clone(),
@@ -88,23 +87,24 @@ pub fn render(board: &Board, colors: BoardColors) -> Vec<String> {
     let pace: u64 = board.lanes.iter().map(|lane| lane.sales_per_minute).sum();
     let mut sum = format!(
         "{} receipts, {} per minute",
-        grouped(receipts),
-        grouped(pace)
+        format_thousands(receipts),
+        format_thousands(pace)
     );
     if let Some(work) = &board.work {
         let _ = write!(sum, "; {work}");
     }
     lines.push(justify(&sum, "* leader, Ctrl-C stops"));
-    lines.extend(board.keys.iter().map(|keys| truncate(keys, WIDTH)));
+    lines.extend(board.keys.iter().map(|keys| truncate(keys, WIDTH_COLUMNS)));
     let notes = board.notes.iter();
-    lines.extend(
-        notes.map(|(at, text)| truncate(&format!("{}  {text}", format_elapsed(*at)), WIDTH)),
-    );
+    lines
+        .extend(notes.map(|(at, text)| {
+            truncate(&format!("{}  {text}", format_elapsed(*at)), WIDTH_COLUMNS)
+        }));
     lines
 }
 
 /// Renders the board as a single line, for output that is not a terminal.
-pub fn line(board: &Board) -> String {
+pub fn render_status_line(board: &Board) -> String {
     let mut text = format_elapsed(board.elapsed.as_secs());
     for lane in &board.lanes {
         let mark = if lane.leader { "*" } else { "" };
@@ -147,24 +147,24 @@ fn lane_line(lane: &LaneRow, colors: BoardColors) -> String {
         truncate(&lane.name, 10),
         lane.pid.map_or("–".to_owned(), |pid| pid.to_string()),
         colorize(&state, lane_color(&lane.state), colors),
-        lane.applied.map_or("–".to_owned(), grouped),
-        grouped(lane.unreplicated),
-        grouped(lane.receipts),
-        grouped(lane.sales_per_minute),
+        lane.applied.map_or("–".to_owned(), format_thousands),
+        format_thousands(lane.unreplicated),
+        format_thousands(lane.receipts),
+        format_thousands(lane.sales_per_minute),
     )
 }
 
 fn hq_line(hq: &HqRow, colors: BoardColors) -> String {
     let (state, color) = match (hq.up, hq.lag) {
         (false, None) => ("down".to_owned(), RED),
-        (false, Some(lag)) => (format!("down, {} behind", grouped(lag)), RED),
+        (false, Some(lag)) => (format!("down, {} behind", format_thousands(lag)), RED),
         (true, lag) if hq.is_cut_off => (
-            format!("cut off, {} behind", grouped(lag.unwrap_or(0))),
+            format!("cut off, {} behind", format_thousands(lag.unwrap_or(0))),
             RED,
         ),
         (true, None) => ("up".to_owned(), YELLOW),
         (true, Some(0)) => ("up to date".to_owned(), GREEN),
-        (true, Some(lag)) => (format!("{} entries behind", grouped(lag)), YELLOW),
+        (true, Some(lag)) => (format!("{} entries behind", format_thousands(lag)), YELLOW),
     };
     let state = format!("{state:<22}");
     format!(
@@ -173,7 +173,7 @@ fn hq_line(hq: &HqRow, colors: BoardColors) -> String {
         hq.pid.map_or("–".to_owned(), |pid| pid.to_string()),
         colorize(&state, color, colors),
         truncate(hq.gross.as_deref().unwrap_or_default(), 19),
-        grouped(hq.receipts),
+        format_thousands(hq.receipts),
     )
 }
 
@@ -212,8 +212,8 @@ fn colorize(text: &str, color: u8, colors: BoardColors) -> String {
 
 /// Aligns two strings to the left and right ends of a line, truncating the left one if necessary.
 fn justify(left: &str, right: &str) -> String {
-    let room = WIDTH.saturating_sub(right.chars().count() + 1);
-    format!("{:<room$} {right}", truncate(left, room))
+    let left_width = WIDTH_COLUMNS.saturating_sub(right.chars().count() + 1);
+    format!("{:<left_width$} {right}", truncate(left, left_width))
 }
 
 /// Truncates text to at most `columns` characters.
@@ -238,7 +238,7 @@ pub fn format_elapsed(seconds: u64) -> String {
 }
 
 /// Formats a number with thousands separators.
-pub fn grouped(number: u64) -> String {
+pub fn format_thousands(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::with_capacity(digits.len() + digits.len() / 3);
     for (place, digit) in digits.char_indices() {
@@ -251,13 +251,13 @@ pub fn grouped(number: u64) -> String {
 }
 
 /// Adds thousands separators to a decimal amount.
-pub fn grouped_amount(amount: &str) -> String {
+pub fn format_amount(amount: &str) -> String {
     let (whole, rest) = match amount.find('.') {
         Some(point) => amount.split_at(point),
         None => (amount, ""),
     };
     match whole.parse() {
-        Ok(whole) => format!("{}{rest}", grouped(whole)),
+        Ok(whole) => format!("{}{rest}", format_thousands(whole)),
         // Negative amounts are rare enough to leave without separators.
         Err(_) => amount.to_owned(),
     }
@@ -371,7 +371,7 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
     #[test]
     fn no_line_is_wider_than_a_terminal() {
         for line in render(&board(), BoardColors::Plain) {
-            assert!(line.chars().count() <= WIDTH, "{line}");
+            assert!(line.chars().count() <= WIDTH_COLUMNS, "{line}");
         }
     }
 
@@ -389,7 +389,7 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
         let mut board = board();
         board.lanes.truncate(3);
         assert_eq!(
-            line(&board),
+            render_status_line(&board),
             "1:02:05 | Lane 1* connected, 1023 receipts | Lane 2 offline, 1023 receipts, 3 \
              pending | Lane 3 down, back in 7 s, 1023 receipts | HQ 1500 behind | 36 \
              sales/min | 3,041 baskets to go"
@@ -404,7 +404,7 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
             (1000, "1,000"),
             (1_234_567, "1,234,567"),
         ] {
-            assert_eq!(grouped(number), expected);
+            assert_eq!(format_thousands(number), expected);
         }
         for (amount, expected) in [
             ("0.05", "0.05"),
@@ -412,7 +412,7 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
             ("1000", "1,000"),
             ("-1000.00", "-1000.00"),
         ] {
-            assert_eq!(grouped_amount(amount), expected);
+            assert_eq!(format_amount(amount), expected);
         }
     }
 }

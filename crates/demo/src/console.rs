@@ -1,4 +1,4 @@
-//! The demo's console output, apart from the board's layout.
+//! The demo's console output. The layout of the status board is defined in the `board` module.
 //!
 //! With `--json`, standard output is reserved for the final JSON object and everything else goes to standard
 //! error. Write errors, such as a closed pipe, are ignored.
@@ -18,7 +18,8 @@ use crate::sample;
 pub const STATUS_LINE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The message shown when multicast is blocked.
-pub const NO_MULTICAST: &str = "Multicast is unavailable, so the lanes use known addresses.";
+pub const NO_MULTICAST_MESSAGE: &str =
+    "Multicast is unavailable, so the lanes use known addresses.";
 
 /// Writes the demo's messages and status board.
 pub struct DemoConsole {
@@ -67,15 +68,15 @@ impl DemoConsole {
     }
 
     /// Prints an indented, word-wrapped paragraph.
-    pub fn paragraph(&self, text: &str) {
+    pub fn print_paragraph(&self, text: &str) {
         const INDENT: usize = 6;
         self.clear_progress();
         let hanging = INDENT + text.len() - text.trim_start().len();
-        self.print_line(&wrapped(&format!("{:INDENT$}{text}", ""), hanging));
+        self.print_line(&wrap_text(&format!("{:INDENT$}{text}", ""), hanging));
     }
 
     /// Shows a progress message, but only on a terminal.
-    pub fn progress(&self, text: &str) {
+    pub fn show_progress(&self, text: &str) {
         if self.terminal {
             self.write(&format!("\r\x1b[2K{text}"));
         }
@@ -88,9 +89,9 @@ impl DemoConsole {
     }
 
     /// Redraws the board in place, or prints a single status line if the output is not a terminal.
-    pub fn board(&self, board: &Board) {
+    pub fn draw_board(&self, board: &Board) {
         if !self.terminal {
-            return self.print_line(&board::line(board));
+            return self.print_line(&board::render_status_line(board));
         }
         let lines = board::render(board, self.colors);
         let before = self.drawn.swap(lines.len(), Ordering::Relaxed);
@@ -112,9 +113,10 @@ impl DemoConsole {
     }
 }
 
-/// Returns the instructions for trying out the store. They are short enough to share 24 rows with the board.
-pub fn introduction(has_sample_items: bool) -> String {
-    let people = sample::people();
+/// Returns the instructions for trying out the store. They are short enough to fit in a 24-row terminal
+/// together with the status board.
+pub fn introduction_text(has_sample_items: bool) -> String {
+    let people = sample::employees();
     let logins = [Role::Cashier, Role::Supervisor, Role::Manager].map(|role| {
         let person = people.iter().find(|person| person.role == role)?;
         Some(format!("{role:?} {}/{}", person.number, person.pin).to_lowercase())
@@ -132,17 +134,17 @@ pub fn introduction(has_sample_items: bool) -> String {
     let _ = writeln!(
         text,
         "Cards    Each lane has a simulated terminal that declines one card in {DECLINED_ONE_IN}.\n\
-         More     crates/demo/sample/README.md has more to try, step by step."
+         More     node/docs/getting-started.md has more to try, step by step."
     );
     text
 }
 
 /// Word-wraps text to the board's width and indents the continuation lines.
-fn wrapped(text: &str, indent: usize) -> String {
+fn wrap_text(text: &str, indent: usize) -> String {
     let mut lines = vec![String::new()];
     for word in text.split_inclusive(' ') {
         let line = lines.last().map_or(0, |line| line.chars().count());
-        if line + word.trim_end().chars().count() > board::WIDTH {
+        if line + word.trim_end().chars().count() > board::WIDTH_COLUMNS {
             lines.push(" ".repeat(indent));
         }
         if let Some(line) = lines.last_mut() {
@@ -162,19 +164,20 @@ mod tests {
 
     #[test]
     fn the_introduction_leaves_room_for_the_board() {
-        let text = introduction(true);
+        let text = introduction_text(true);
         for line in text.lines() {
-            assert!(line.chars().count() <= board::WIDTH, "{line}");
+            assert!(line.chars().count() <= board::WIDTH_COLUMNS, "{line}");
         }
-        // Two lines and a blank one surround it, the board takes up to 13, and the cursor needs one.
-        assert!(text.lines().count() <= 24 - 3 - 13 - 1, "{text}");
+        // The terminal has 24 rows. The surrounding text takes 3 rows, the board takes up to 13, and the
+        // cursor takes 1.
+        assert!(text.lines().count() < 24 - 3 - 13, "{text}");
         assert!(text.contains("cashier 301/1357"));
     }
 
     #[test]
     fn wraps_text_at_spaces() {
         let text = "Try  ".to_owned() + &"word ".repeat(20);
-        let lines = wrapped(&text, 5);
+        let lines = wrap_text(&text, 5);
         let lines: Vec<&str> = lines.lines().collect();
         assert_eq!(lines.len(), 2);
         assert!(lines[1].starts_with("     word"));

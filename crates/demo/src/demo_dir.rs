@@ -24,9 +24,10 @@ const OLD_MAX: u32 = 1000;
 #[serde(deny_unknown_fields)]
 struct State {
     format: u32,
-    /// The loopback port at which the lanes reach head office, through the demo's relay.
+    /// The loopback port of the demo's relay, which the lanes use to reach head office.
     hq_port: u16,
-    /// The files imported so far, by kind, or as `items:` plus a hash for a user-supplied catalog.
+    /// The files imported so far. A sample file is identified by its import kind. A user-supplied catalog is
+    /// identified by `items:` followed by its hash.
     imported: BTreeSet<String>,
 }
 
@@ -34,14 +35,15 @@ struct State {
 pub struct DemoDir {
     dir: PathBuf,
     state: State,
-    /// Held while the demo runs. The OS releases the lock however the demo exits.
+    /// The lock, which is held while the demo runs. The OS releases it no matter how the demo exits.
     _lock: File,
 }
 
 impl DemoDir {
-    /// Opens and locks the directory, creating it if necessary. With `fresh`, an existing directory is
-    /// renamed first and its new path is returned. Fails if another demo is using the directory or if it
-    /// contains unrelated files.
+    /// Opens and locks the directory, creating it if necessary.
+    ///
+    /// If `fresh` is set, any existing directory is first moved aside, and the path that it was moved to is
+    /// returned. Fails if another demo is using the directory or if it contains unrelated files.
     pub fn open(dir: &Path, fresh: bool) -> anyhow::Result<(DemoDir, Option<PathBuf>)> {
         let dir = std::path::absolute(dir)?;
         let moved = if fresh && dir.exists() {
@@ -57,17 +59,17 @@ impl DemoDir {
             Some(state) => state,
             None => State {
                 format: FORMAT,
-                hq_port: free_port()?,
+                hq_port: find_free_port()?,
                 imported: BTreeSet::new(),
             },
         };
-        let folder = DemoDir {
+        let demo_root = DemoDir {
             dir,
             state,
             _lock: lock,
         };
-        folder.save_state()?;
-        Ok((folder, moved))
+        demo_root.save_state()?;
+        Ok((demo_root, moved))
     }
 
     /// Returns the path for display, relative to the current directory if possible.
@@ -78,36 +80,37 @@ impl DemoDir {
         }
     }
 
-    pub fn hq(&self) -> PathBuf {
+    pub fn hq_dir(&self) -> PathBuf {
         self.dir.join("hq")
     }
 
-    /// Returns the directory name of lane `number`, starting from 1.
-    pub fn lane_name(number: u32) -> String {
+    /// Returns the directory name for a lane. Lanes are numbered from 1.
+    pub fn lane_dir_name(number: u32) -> String {
         format!("lane-{number}")
     }
 
-    pub fn lane(&self, number: u32) -> PathBuf {
-        self.dir.join(DemoDir::lane_name(number))
+    pub fn lane_dir(&self, number: u32) -> PathBuf {
+        self.dir.join(DemoDir::lane_dir_name(number))
     }
 
     /// Returns the directory that holds the processes' output.
-    pub fn logs(&self) -> PathBuf {
+    pub fn log_dir(&self) -> PathBuf {
         self.dir.join("logs")
     }
 
-    /// Returns the file in which robots record their progress through a source of baskets.
-    pub fn progress(&self, source: &str) -> PathBuf {
+    /// Returns the file in which robots record their progress through the baskets from `source`.
+    pub fn progress_path(&self, source: &str) -> PathBuf {
         self.dir.join("robots").join(format!("{source}.jsonl"))
     }
 
     /// Returns whether lane `number` is a member of the store.
     pub fn has_lane(&self, number: u32) -> bool {
-        self.lane(number).join(LANE_FILE).exists()
+        self.lane_dir(number).join(LANE_FILE).exists()
     }
 
-    /// Returns the number of consecutive member lanes, starting from lane 1.
-    pub fn lanes(&self) -> u32 {
+    /// Returns the number of lanes that have joined the store. Counting starts at lane 1 and stops at the
+    /// first gap.
+    pub fn lane_count(&self) -> u32 {
         (1..).take_while(|number| self.has_lane(*number)).count() as u32
     }
 
@@ -115,9 +118,9 @@ impl DemoDir {
         self.state.hq_port
     }
 
-    /// Chooses another port for the lanes to reach head office at.
+    /// Picks a new port for the lanes to use when connecting to head office.
     pub fn change_hq_port(&mut self) -> anyhow::Result<()> {
-        self.state.hq_port = free_port()?;
+        self.state.hq_port = find_free_port()?;
         self.save_state()
     }
 
@@ -144,7 +147,7 @@ impl DemoDir {
     }
 
     /// Returns the saved catalog, which may be gzip-compressed.
-    pub fn catalog(&self) -> anyhow::Result<Vec<u8>> {
+    pub fn read_catalog(&self) -> anyhow::Result<Vec<u8>> {
         let path = self.dir.join(CATALOG_FILE);
         std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))
     }
@@ -211,11 +214,11 @@ fn archive(dir: &Path) -> anyhow::Result<PathBuf> {
     for number in 1..=OLD_MAX {
         let mut name = dir.as_os_str().to_owned();
         name.push(format!(".old-{number}"));
-        let aside = PathBuf::from(name);
-        if !aside.exists() {
-            std::fs::rename(dir, &aside)
+        let archived = PathBuf::from(name);
+        if !archived.exists() {
+            std::fs::rename(dir, &archived)
                 .with_context(|| format!("cannot rename {}", dir.display()))?;
-            return Ok(aside);
+            return Ok(archived);
         }
     }
     bail!(
@@ -249,14 +252,13 @@ fn read_state(dir: &Path) -> anyhow::Result<Option<State>> {
 }
 
 /// Returns a loopback port that is currently free.
-pub fn free_port() -> anyhow::Result<u16> {
+pub fn find_free_port() -> anyhow::Result<u16> {
     let listener =
         TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("cannot find a free port")?;
     Ok(listener.local_addr()?.port())
 }
 
-/// Returns whether a loopback port is free.
-pub fn is_free(port: u16) -> bool {
+pub fn is_port_free(port: u16) -> bool {
     TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
 }
 
@@ -300,11 +302,11 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("demo");
         for number in 0..3 {
-            let (mut folder, moved) = open(&dir, true).unwrap();
+            let (mut demo_root, moved) = open(&dir, true).unwrap();
             let expected = (number > 0).then(|| root.path().join(format!("demo.old-{number}")));
             assert_eq!(moved, expected);
-            assert!(!folder.is_imported("items"));
-            folder.mark_imported("items").unwrap();
+            assert!(!demo_root.is_imported("items"));
+            demo_root.mark_imported("items").unwrap();
         }
         assert!(root.path().join("demo.old-2").join(STATE_FILE).exists());
     }

@@ -1,4 +1,4 @@
-//! Supervises the demo's processes, head office and the lanes, and restarts any that die.
+//! Supervises the demo's processes (head office and the lanes), and restarts any that die.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::demo_dir::{DemoDir, free_port};
+use super::demo_dir::{DemoDir, find_free_port};
 use super::process::RestartableProcess;
 use super::terminal::DemoTerminal;
 use super::wan::WanRelay;
@@ -44,7 +44,7 @@ pub enum ProcessState {
     Running {
         pid: u32,
     },
-    /// The process will be restarted after `back_in`.
+    /// The process is down and will be restarted after `back_in`.
     Down {
         back_in: Duration,
     },
@@ -144,14 +144,14 @@ impl FleetMember {
         }
     }
 
-    fn handle_failure(&mut self, why: &str) -> String {
+    fn handle_failure(&mut self, reason: &str) -> String {
         self.failures += 1;
         self.died = Some(Instant::now());
         let title = &self.process.title;
         if self.failures < FAILURES_MAX {
-            format!("{title} exited: {why}")
+            format!("{title} exited: {reason}")
         } else {
-            format!("{title} keeps failing and will not be restarted: {why}")
+            format!("{title} keeps failing and will not be restarted: {reason}")
         }
     }
 
@@ -189,14 +189,14 @@ pub struct Fleet {
 
 impl Fleet {
     /// Creates a fleet without starting any process. If `window` is set, lane 1 gets a checkout window.
-    pub fn new(folder: &DemoDir, lanes: u32, window: bool) -> anyhow::Result<Fleet> {
+    pub fn new(demo_root: &DemoDir, lanes: u32, window: bool) -> anyhow::Result<Fleet> {
         let lanes = (1..=lanes).map(|number| {
-            let dir = folder.lane(number);
+            let dir = demo_root.lane_dir(number);
             let terminal = DemoTerminal::start(number);
             let mut args = vec!["lane".into(), dir.clone().into(), UNTIL_STDIN_CLOSES.into()];
             args.extend(["--unplug-file".into(), unplug_file(&dir).into()]);
-            args.extend(terminal.iter().flat_map(DemoTerminal::args));
-            let log = folder.logs().join(format!("lane-{number}.log"));
+            args.extend(terminal.iter().flat_map(DemoTerminal::lane_args));
+            let log = demo_root.log_dir().join(format!("lane-{number}.log"));
             FleetMember {
                 dir,
                 number,
@@ -204,23 +204,23 @@ impl Fleet {
                 window: (window && number == 1).then(|| {
                     let args = vec![
                         "window".into(),
-                        folder.lane(number).into(),
+                        demo_root.lane_dir(number).into(),
                         "--demo".into(),
                         UNTIL_STDIN_CLOSES.into(),
                     ];
                     RestartableProcess::new(
                         "The window".to_owned(),
                         args,
-                        folder.logs().join("window.log"),
+                        demo_root.log_dir().join("window.log"),
                     )
                 }),
                 ..FleetMember::new(format!("Lane {number}"), args, log)
             }
         });
         let lanes = lanes.collect();
-        let hq_port = free_port()?;
+        let hq_port = find_free_port()?;
         Ok(Fleet {
-            hq: Fleet::head_office(folder, hq_port),
+            hq: Fleet::new_hq_member(demo_root, hq_port),
             hq_port,
             wan: WanRelay::default(),
             lanes,
@@ -229,21 +229,21 @@ impl Fleet {
         })
     }
 
-    fn head_office(folder: &DemoDir, port: u16) -> FleetMember {
+    fn new_hq_member(demo_root: &DemoDir, port: u16) -> FleetMember {
         let args = vec![
             "hq".into(),
-            folder.hq().into(),
+            demo_root.hq_dir().into(),
             "--listen".into(),
             format!("127.0.0.1:{port}").into(),
             UNTIL_STDIN_CLOSES.into(),
         ];
-        let log = folder.logs().join("hq.log");
+        let log = demo_root.log_dir().join("hq.log");
         FleetMember::new("Head office".to_owned(), args, log)
     }
 
     /// Restores the internet connection and heals every partition.
     pub fn reconnect(&self) -> std::io::Result<()> {
-        self.wan.set_cut(false);
+        self.wan.set_disconnected(false);
         self.lanes
             .iter()
             .try_for_each(|lane| lane.set_partitioned(false))
@@ -261,12 +261,12 @@ impl Fleet {
             .flatten()
             .collect();
         for note in &events {
-            self.note(note.clone());
+            self.add_note(note.clone());
         }
         events
     }
 
-    pub fn note(&mut self, text: String) {
+    pub fn add_note(&mut self, text: String) {
         if self.notes.len() >= NOTES_MAX {
             self.notes.pop_front();
         }
@@ -300,7 +300,8 @@ impl Fleet {
     }
 }
 
-/// Returns the file whose existence disconnects the lane in `dir` from the other lanes.
+/// Returns the path of a marker file. While the file exists, the lane in `dir` is disconnected from the other
+/// lanes.
 fn unplug_file(dir: &Path) -> PathBuf {
     dir.with_extension("unplugged")
 }

@@ -1,4 +1,4 @@
-//! The keys that break the store: reading them from the terminal, and carrying them out.
+//! Reads and handles the keyboard shortcuts that trigger failures in the store.
 
 use std::io::{IsTerminal, Read};
 
@@ -19,8 +19,8 @@ pub struct DemoKeys {
 }
 
 impl DemoKeys {
-    /// Starts reading keys, with the last lane selected. Returns `None`, and leaves standard input alone, if
-    /// it is not a terminal or the demo runs in the background.
+    /// Starts reading keys, with the last lane selected. Returns `None` if standard input is not a terminal
+    /// or the demo is running in the background. In that case, standard input is left untouched.
     pub fn open(fleet: &Fleet) -> Option<DemoKeys> {
         if !std::io::stdin().is_terminal() {
             return None;
@@ -41,24 +41,24 @@ impl DemoKeys {
     }
 
     /// Waits for the next key. Never returns once the terminal has closed.
-    pub async fn next(&mut self) -> u8 {
+    pub async fn next_key(&mut self) -> u8 {
         match self.presses.recv().await {
             Some(key) => key.to_ascii_lowercase(),
             None => std::future::pending().await,
         }
     }
 
-    /// Carries out a key, and returns a message for the user if it changed the store.
-    pub fn apply(&mut self, key: u8, fleet: &mut Fleet) -> Option<String> {
+    /// Handles a key press, and returns a message for the user if it changed the store.
+    pub fn handle_key(&mut self, key: u8, fleet: &mut Fleet) -> Option<String> {
         let lane = &mut fleet.lanes[self.selected];
         let title = lane.process.title.clone();
         match key {
-            b'w' if fleet.wan.is_cut() => {
-                fleet.wan.set_cut(false);
+            b'w' if fleet.wan.is_disconnected() => {
+                fleet.wan.set_disconnected(false);
                 Some("The internet is back. Head office will catch up.".to_owned())
             }
             b'w' => {
-                fleet.wan.set_cut(true);
+                fleet.wan.set_disconnected(true);
                 Some("The internet is down. The lanes cannot reach head office.".to_owned())
             }
             b'p' => {
@@ -78,10 +78,14 @@ impl DemoKeys {
         }
     }
 
-    /// Describes what each key does now.
-    pub fn help(&self, fleet: &Fleet) -> String {
+    /// Returns the help line, which shows the current action of each key.
+    pub fn help_line(&self, fleet: &Fleet) -> String {
         let lane = &fleet.lanes[self.selected];
-        let wan = if fleet.wan.is_cut() { "restore" } else { "cut" };
+        let wan = if fleet.wan.is_disconnected() {
+            "restore"
+        } else {
+            "cut"
+        };
         let lan = if lane.is_partitioned() {
             "heal"
         } else {
@@ -102,7 +106,8 @@ fn disable_line_editing() -> Option<rustix::termios::Termios> {
         LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcgetpgrp, tcsetattr,
     };
     let stdin = std::io::stdin();
-    // The OS stops a background job that changes or reads its terminal.
+    // Do nothing when running in the background. The OS stops a background job that reads from its terminal
+    // or changes the terminal's settings.
     if tcgetpgrp(&stdin).ok()? != rustix::process::getpgrp() {
         return None;
     }

@@ -2,9 +2,9 @@
 //! contains the sample store and the robot cashiers, which the tests and benchmarks use too.
 //!
 //! Head office and each lane run as separate processes. The demo starts them, restarts them when they die,
-//! and has robots ring up baskets. It either shows their status while a person breaks things with keys, or
-//! plays the story in `story`. It accesses the lanes only through their APIs, through their data directories
-//! before they start, and through the file that partitions a lane.
+//! and has robots ring up baskets. It either shows their status while a person triggers failures from the
+//! keyboard, or plays the scripted Black Friday story in `story`. The demo accesses a lane only through its
+//! API, through its data directory before it starts, and through the file that partitions it.
 
 mod board;
 mod console;
@@ -37,18 +37,18 @@ use serde_json::Value;
 use tokio::sync::watch as channel;
 use tokio::time::Instant;
 
-use board::grouped;
-use console::{DemoConsole, NO_MULTICAST, STATUS_LINE_INTERVAL, introduction};
+use board::format_thousands;
+use console::{DemoConsole, NO_MULTICAST_MESSAGE, STATUS_LINE_INTERVAL, introduction_text};
 use demo_dir::DemoDir;
 use fleet::Fleet;
 use keys::DemoKeys;
 use monitor::FleetMonitor;
 use result::{DemoResult, DemoStats};
 use robots::{
-    BasketSource, Crew, Pace, ProgressFile, RobotCashier, RobotReport, SalesBaseline, Shoppers,
-    WorkQueue,
+    BasketSource, Pace, ProgressFile, RobotCashier, RobotCrew, RobotReport, SalesBaseline,
+    TripGenerator, WorkQueue,
 };
-use setup::{SetupResult, set_up};
+use setup::{SetupResult, set_up_store};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long robots may take to finish their current baskets.
@@ -111,7 +111,7 @@ impl Default for DemoArgs {
 }
 
 impl DemoArgs {
-    /// Returns whether the store is large enough for the story, and no option asks for something else.
+    /// Returns whether the scripted story can be played. It needs enough lanes and no conflicting options.
     fn allows_story(&self) -> bool {
         self.lanes >= story::LANES_MIN
             && self.robots.is_none()
@@ -121,7 +121,7 @@ impl DemoArgs {
 }
 
 /// The result of a demo, as text and as JSON.
-pub struct Summary {
+pub struct DemoSummary {
     /// Whether the totals of the lanes, head office and the baskets file match.
     pub totals_match: bool,
     pub text: String,
@@ -134,11 +134,15 @@ pub fn run(
     args: &DemoArgs,
     json: bool,
     stop: StopRequests,
-) -> LocalBoxFuture<'_, anyhow::Result<Summary>> {
+) -> LocalBoxFuture<'_, anyhow::Result<DemoSummary>> {
     Box::pin(open_and_run(args, json, stop))
 }
 
-async fn open_and_run(args: &DemoArgs, json: bool, stop: StopRequests) -> anyhow::Result<Summary> {
+async fn open_and_run(
+    args: &DemoArgs,
+    json: bool,
+    stop: StopRequests,
+) -> anyhow::Result<DemoSummary> {
     let console = DemoConsole::new(json);
     let loaded = args.baskets.as_deref().map(load_baskets).transpose()?;
     if let Some(catalog) = &args.catalog {
@@ -186,14 +190,14 @@ async fn demo(
     loaded: Option<LoadedBaskets>,
     console: &DemoConsole,
     mut stop: StopRequests,
-) -> anyhow::Result<Summary> {
+) -> anyhow::Result<DemoSummary> {
     let window = window(args);
     let plays_story = window.is_err() && args.allows_story();
     console.print_line(&opening_line(window, plays_story));
     let mut fleet = Fleet::new(&folder, args.lanes, window.is_ok())?;
     let catalog = args.catalog.as_deref();
     let set_up = tokio::select! {
-        set_up = set_up(&mut folder, &mut fleet, catalog, console) => set_up.map(Some),
+        set_up = set_up_store(&mut folder, &mut fleet, catalog, console) => set_up.map(Some),
         _ = stop.wait_for(|requests| *requests > 0) => Ok(None),
     };
     let done = match set_up {
@@ -217,14 +221,14 @@ async fn demo(
         Err(error) => Err(error),
     };
     console.clear_progress();
-    console.progress("Closing …");
+    console.show_progress("Closing …");
     tokio::select! {
         () = fleet.close() => {}
         _ = stop.wait_for(|requests| *requests > 1) => fleet.kill(),
     }
     console.clear_progress();
     let Some(outcome) = done? else {
-        return Ok(DemoResult::stopped_early());
+        return Ok(DemoResult::stopped_early_summary());
     };
     let mut summary = outcome.summary(&folder);
     if plays_story && !args.keep_running && summary.totals_match && *stop.borrow() == 0 {
@@ -238,10 +242,10 @@ async fn demo(
 fn opening_line(window: Result<(), &str>, plays_story: bool) -> String {
     match window {
         Ok(()) => "The checkout window is lane 1. Sign in there and start selling.".to_owned(),
-        Err(why) if plays_story => {
-            format!("{why}, so the demo plays Black Friday in this terminal.")
+        Err(reason) if plays_story => {
+            format!("{reason}, so the demo plays Black Friday in this terminal.")
         }
-        Err(why) => format!("{why}, so no checkout window opens."),
+        Err(reason) => format!("{reason}, so no checkout window opens."),
     }
 }
 
@@ -287,7 +291,7 @@ impl RunningDemo<'_> {
             };
             self.console.clear_progress();
         }
-        let left = || work.as_ref().and_then(|work| work.remaining());
+        let left = || work.as_ref().and_then(|work| work.remaining_count());
         let is_finished = stats.story.is_some() && !self.args.keep_running;
         if !is_finished {
             if *self.stop.borrow() == 0 {
@@ -303,16 +307,16 @@ impl RunningDemo<'_> {
         DemoResult::read(self.fleet, &self.watch, stats).await
     }
 
-    /// Lets the robots sell under the status board until the demo ends.
+    /// Lets the robots sell, and shows the status board, until the demo ends.
     async fn keep_selling(&mut self, work: &Option<Arc<WorkQueue>>, report: &mut RobotReport) {
         self.console
-            .print_line(&introduction(!self.folder.has_custom_catalog()));
+            .print_line(&introduction_text(!self.folder.has_custom_catalog()));
         let robots = work
             .as_deref()
             .map_or(Vec::new(), |work| self.robot_lanes(work));
         let mut crew = work.as_ref().map(|work| {
             let cashiers = robots.iter().map(|number| self.cashier(*number));
-            Crew::start(cashiers.collect(), work)
+            RobotCrew::start(cashiers.collect(), work)
         });
         self.keys = DemoKeys::open(self.fleet);
         self.show_board(work, &mut crew, &robots, report).await;
@@ -329,7 +333,7 @@ impl RunningDemo<'_> {
         stats: &mut DemoStats,
     ) -> anyhow::Result<Option<WorkQueue>> {
         let open = |name: &str| {
-            let path = self.folder.progress(name);
+            let path = self.folder.progress_path(name);
             ProgressFile::open(&path).with_context(|| format!("cannot open {}", path.display()))
         };
         if let Some(LoadedBaskets { file, name }) = loaded {
@@ -350,7 +354,7 @@ impl RunningDemo<'_> {
         if self.args.robots == Some(0) {
             return Ok(None);
         }
-        let shoppers = Shoppers::new(self.items()?, sample::customers(), SEED)
+        let shoppers = TripGenerator::new(self.items()?, sample::customers(), SEED)
             .context("the catalog has no item that robots could buy")?;
         Ok(Some(WorkQueue::new(
             BasketSource::Generated(shoppers),
@@ -360,22 +364,23 @@ impl RunningDemo<'_> {
 
     fn items(&self) -> anyhow::Result<Vec<Item>> {
         Ok(if self.folder.has_custom_catalog() {
-            sample::items_of_file(&self.folder.catalog()?)
+            sample::parse_items_file(&self.folder.read_catalog()?)
         } else {
-            sample::items(sample::text_of("items").as_bytes())
+            sample::parse_items(sample::file_text("items").as_bytes())
         })
     }
 
     async fn sold_so_far(&self) -> anyhow::Result<SalesBaseline> {
-        let lanes = result::lane_totals(&self.fleet.lanes).await?;
+        let lanes = result::fetch_lane_totals(&self.fleet.lanes).await?;
         Ok(SalesBaseline {
             lanes_gross: lanes.values().map(|counted| counted.gross_minor).sum(),
-            hq_gross: self.watch.hq().totals().await?.gross_minor,
+            hq_gross: self.watch.hq_client().fetch_totals().await?.gross_minor,
         })
     }
 
-    /// Chooses the lanes that get a robot. Lanes with an unfinished basket come first, then the rest in
-    /// descending order. The lane with the window always comes last, so that it stays free for a person.
+    /// Chooses the lanes that get a robot. Lanes with an unfinished basket come first, then the rest from the
+    /// highest lane number down. The lane with the checkout window always comes last, so that it stays free
+    /// for a person.
     fn robot_lanes(&self, work: &WorkQueue) -> Vec<u32> {
         let wanted = match (self.args.robots, &self.args.baskets) {
             (None | Some(0), Some(_)) => self.args.lanes,
@@ -386,24 +391,27 @@ impl RunningDemo<'_> {
         let mut lanes: Vec<u32> = (1..=self.args.lanes).rev().collect();
         lanes.sort_by_key(|number| {
             let has_window = self.has_window && *number == 1;
-            (has_window, !pending.contains(&DemoDir::lane_name(*number)))
+            (
+                has_window,
+                !pending.contains(&DemoDir::lane_dir_name(*number)),
+            )
         });
         lanes.truncate(wanted as usize);
         lanes
     }
 
     fn cashier(&self, number: u32) -> RobotCashier {
-        // Baskets from a file need price overrides, so use a supervisor to avoid approving each one.
+        // Baskets from a file need price overrides. A supervisor can make them without approval.
         let (role, pace) = match self.args.baskets {
             Some(_) => (Role::Supervisor, Pace::fastest()),
             None => (Role::Cashier, Pace::human()),
         };
-        let people = sample::people().into_iter();
+        let people = sample::employees().into_iter();
         let mut people: Vec<_> = people.filter(|person| person.role == role).collect();
         let place = number as usize % people.len().max(1);
         RobotCashier {
-            dir: self.folder.lane(number),
-            lane: DemoDir::lane_name(number),
+            dir: self.folder.lane_dir(number),
+            lane: DemoDir::lane_dir_name(number),
             person: people.swap_remove(place),
             pace,
             manages_drawer: self.args.baskets.is_none(),
@@ -414,7 +422,7 @@ impl RunningDemo<'_> {
     async fn show_board(
         &mut self,
         work: &Option<Arc<WorkQueue>>,
-        crew: &mut Option<Crew>,
+        crew: &mut Option<RobotCrew>,
         robots: &[u32],
         report: &mut RobotReport,
     ) {
@@ -424,13 +432,13 @@ impl RunningDemo<'_> {
         loop {
             self.supervise();
             self.watch.poll(self.fleet).await;
-            let left = work.as_ref().and_then(|work| work.remaining());
+            let left = work.as_ref().and_then(|work| work.remaining_count());
             self.draw(&mut lines, robots, left);
             if let Some(crew) = crew {
                 let reported = report.problems.len();
-                crew.collect(report);
+                crew.collect_reports(report);
                 for problem in &report.problems[reported..] {
-                    self.fleet.note(problem.clone());
+                    self.fleet.add_note(problem.clone());
                 }
                 if crew.is_idle() && left.is_some() {
                     return;
@@ -444,7 +452,7 @@ impl RunningDemo<'_> {
             tokio::select! {
                 () = tokio::time::sleep_until(next) => {}
                 _ = self.stop.wait_for(|requests| *requests > 0) => return,
-                Some(key) = OptionFuture::from(self.keys.as_mut().map(DemoKeys::next)) => pressed = Some(key),
+                Some(key) = OptionFuture::from(self.keys.as_mut().map(DemoKeys::next_key)) => pressed = Some(key),
             }
             match pressed {
                 Some(b'q') => return,
@@ -459,29 +467,29 @@ impl RunningDemo<'_> {
 
     fn press(&mut self, key: u8) {
         let keys = self.keys.as_mut();
-        if let Some(note) = keys.and_then(|keys| keys.apply(key, self.fleet)) {
+        if let Some(note) = keys.and_then(|keys| keys.handle_key(key, self.fleet)) {
             if !self.console.is_terminal() {
                 self.console.print_line(&note);
             }
-            self.fleet.note(note);
+            self.fleet.add_note(note);
         }
     }
 
     fn supervise(&mut self) {
-        let mut news = self.fleet.supervise();
+        let mut events = self.fleet.supervise();
         for warning in self.watch.warnings() {
             if self.warned.insert(warning.to_owned()) {
                 let note = if warning.contains("multicast") {
-                    NO_MULTICAST
+                    NO_MULTICAST_MESSAGE
                 } else {
                     warning
                 };
-                self.fleet.note(note.to_owned());
-                news.push(note.to_owned());
+                self.fleet.add_note(note.to_owned());
+                events.push(note.to_owned());
             }
         }
         if !self.console.is_terminal() {
-            news.iter().for_each(|note| self.console.print_line(note));
+            events.iter().for_each(|note| self.console.print_line(note));
         }
     }
 
@@ -489,13 +497,13 @@ impl RunningDemo<'_> {
         let work = match left {
             Some(0) => Some("all baskets are rung up".to_owned()),
             Some(1) => Some("1 basket to go".to_owned()),
-            Some(left) => Some(format!("{} baskets to go", grouped(left as u64))),
+            Some(left) => Some(format!("{} baskets to go", format_thousands(left as u64))),
             None => None,
         };
         if self.console.is_terminal() || lines.is_due() {
-            let mut board = self.watch.board(self.fleet, robots, work);
-            board.keys = self.keys.as_ref().map(|keys| keys.help(self.fleet));
-            self.console.board(&board);
+            let mut board = self.watch.build_board(self.fleet, robots, work);
+            board.keys = self.keys.as_ref().map(|keys| keys.help_line(self.fleet));
+            self.console.draw_board(&board);
         }
     }
 
@@ -506,12 +514,12 @@ impl RunningDemo<'_> {
             _ => SHORT_SETTLE_TIMEOUT,
         };
         let deadline = Instant::now() + limit;
-        let patience = *self.stop.borrow();
+        let earlier_stops = *self.stop.borrow();
         let mut lines = LineThrottle::default();
         loop {
             self.watch.poll(self.fleet).await;
             self.draw(&mut lines, &[], left);
-            let impatient = *self.stop.borrow() > patience;
+            let impatient = *self.stop.borrow() > earlier_stops;
             if self.watch.is_settled() || impatient || Instant::now() >= deadline {
                 return;
             }

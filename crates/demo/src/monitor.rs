@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
-use super::board::{Board, HqRow, LaneRow, LaneState, grouped_amount};
+use super::board::{Board, HqRow, LaneRow, LaneState, format_amount};
 use super::demo_dir::DemoDir;
 use super::fleet::{Fleet, FleetMember, ProcessState};
 
@@ -38,17 +38,17 @@ pub struct DemoTotals {
 
 impl DemoTotals {
     /// Formats the gross total with its currency's decimal places.
-    pub fn gross(&self) -> String {
+    pub fn format_gross(&self) -> String {
         let currency = self.currency.unwrap_or(Currency::USD);
         Money::from_minor(self.gross_minor, currency).to_string()
     }
 
     /// Formats the gross total with thousands separators.
-    pub fn gross_grouped(&self) -> String {
-        grouped_amount(&self.gross())
+    pub fn format_gross_grouped(&self) -> String {
+        format_amount(&self.format_gross())
     }
 
-    pub fn add(&mut self, total: &ledger::DayTotal) {
+    pub fn add_day_total(&mut self, total: &ledger::DayTotal) {
         self.receipts += total.receipts;
         self.lines += total.lines;
         self.gross_minor += total.gross;
@@ -66,8 +66,8 @@ impl DemoTotals {
 impl HqClient {
     /// Creates a client for the demo's head office, which must have been started at least once. The
     /// client bypasses the relay, so it also works while the internet is cut.
-    pub fn new(folder: &DemoDir, port: u16) -> anyhow::Result<HqClient> {
-        let token = std::fs::read_to_string(folder.hq().join(hq::TOKEN_FILE))?;
+    pub fn new(demo_root: &DemoDir, port: u16) -> anyhow::Result<HqClient> {
+        let token = std::fs::read_to_string(demo_root.hq_dir().join(hq::TOKEN_FILE))?;
         Ok(HqClient {
             http: reqwest::Client::builder().no_proxy().build()?,
             url: format!("http://127.0.0.1:{port}"),
@@ -77,18 +77,21 @@ impl HqClient {
 
     async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let request = self.http.get(format!("{}{path}", self.url));
-        let answer = request.bearer_auth(&self.token).send().await?;
-        Ok(answer.error_for_status()?.json().await?)
+        let response = request.bearer_auth(&self.token).send().await?;
+        Ok(response.error_for_status()?.json().await?)
     }
 
-    pub async fn totals(&self) -> anyhow::Result<DemoTotals> {
+    pub async fn fetch_totals(&self) -> anyhow::Result<DemoTotals> {
         #[derive(Deserialize)]
         struct Totals {
             totals: Vec<hq::TotalRow>,
         }
         let totals: Totals = self.get("/v1/totals").await?;
         let mut counted = DemoTotals::default();
-        totals.totals.iter().for_each(|row| counted.add(&row.total));
+        totals
+            .totals
+            .iter()
+            .for_each(|row| counted.add_day_total(&row.total));
         Ok(counted)
     }
 }
@@ -126,9 +129,9 @@ impl FleetMonitor {
 
     /// Polls every lane and head office once.
     pub async fn poll(&mut self, fleet: &Fleet) {
-        let looks = self.lanes.iter_mut().zip(&fleet.lanes);
-        let lanes = futures::future::join_all(looks.map(|(seen, lane)| seen.poll(lane)));
-        let totals = tokio::time::timeout(RESPONSE_TIMEOUT, self.hq.totals());
+        let pairs = self.lanes.iter_mut().zip(&fleet.lanes);
+        let lanes = futures::future::join_all(pairs.map(|(seen, lane)| seen.poll(lane)));
+        let totals = tokio::time::timeout(RESPONSE_TIMEOUT, self.hq.fetch_totals());
         let (_, totals) = tokio::join!(lanes, totals);
         self.hq_is_responding = matches!(&totals, Ok(Ok(_)));
         if let Ok(Ok(totals)) = totals {
@@ -137,20 +140,20 @@ impl FleetMonitor {
     }
 
     /// Returns the status of the lane at this index, if it responded to the last poll.
-    pub fn status(&self, index: usize) -> Option<&LaneStatus> {
+    pub fn lane_status(&self, index: usize) -> Option<&LaneStatus> {
         let seen = self.lanes.get(index)?;
         seen.status.as_ref().filter(|_| seen.is_responding)
     }
 
-    /// Returns the index of the lane that leads the latest term, if it responded to the last poll.
-    pub fn leader(&self) -> Option<usize> {
+    /// Returns the index of the lane that is the leader in the latest term, if it responded to the last poll.
+    pub fn leader_index(&self) -> Option<usize> {
         let term = self.statuses().map(|status| status.term).max()?;
         let leads = |status: &LaneStatus| status.is_leader && status.term == term;
-        (0..self.lanes.len()).find(|index| self.status(*index).is_some_and(leads))
+        (0..self.lanes.len()).find(|index| self.lane_status(*index).is_some_and(leads))
     }
 
     fn statuses(&self) -> impl Iterator<Item = &LaneStatus> {
-        (0..self.lanes.len()).filter_map(|index| self.status(index))
+        (0..self.lanes.len()).filter_map(|index| self.lane_status(index))
     }
 
     /// Returns the distinct warnings that the lanes report.
@@ -168,13 +171,13 @@ impl FleetMonitor {
     /// Returns whether every lane is responding and has replicated all of its entries, and head office has
     /// received them.
     pub fn is_settled(&self) -> bool {
-        let mut all = (0..self.lanes.len()).map(|index| self.status(index));
+        let mut all = (0..self.lanes.len()).map(|index| self.lane_status(index));
         self.hq_is_responding
             && all.all(|status| status.is_some_and(|status| status.unreplicated_entries == 0))
             && self.lag() == Some(0)
     }
 
-    pub fn hq(&self) -> &HqClient {
+    pub fn hq_client(&self) -> &HqClient {
         &self.hq
     }
 
@@ -183,7 +186,7 @@ impl FleetMonitor {
     }
 
     /// Builds the board. `robots` lists the numbers of the lanes that have a robot.
-    pub fn board(&self, fleet: &Fleet, robots: &[u32], work: Option<String>) -> Board {
+    pub fn build_board(&self, fleet: &Fleet, robots: &[u32], work: Option<String>) -> Board {
         let lanes = self.lanes.iter().zip(&fleet.lanes);
         Board {
             store: self.store.clone(),
@@ -205,13 +208,13 @@ impl FleetMonitor {
         let totals = self.hq_totals();
         HqRow {
             pid: fleet.hq.process.pid(),
-            is_cut_off: fleet.wan.is_cut(),
+            is_cut_off: fleet.wan.is_disconnected(),
             up: self.hq_is_responding,
             lag: self.lag(),
             receipts: totals.receipts,
             gross: totals
                 .currency
-                .map(|currency| format!("{} {currency}", totals.gross_grouped())),
+                .map(|currency| format!("{} {currency}", totals.format_gross_grouped())),
         }
     }
 }
@@ -224,7 +227,7 @@ impl LaneMonitor {
             return;
         };
         if self.client.as_ref().is_none_or(|(of, _)| *of != pid) {
-            self.client = client_of(lane, pid).map(|client| (pid, client));
+            self.client = lane_client(lane, pid).map(|client| (pid, client));
         }
         let Some((_, client)) = &self.client else {
             return;
@@ -282,9 +285,9 @@ impl LaneMonitor {
     }
 }
 
-/// Returns a client for the lane's current process, ignoring a stale address left by a killed one.
-pub fn client_of(lane: &FleetMember, pid: u32) -> Option<LaneClient> {
-    let text = std::fs::read(lane.dir.join(api::API_FILE)).ok()?;
+/// Returns a client for the lane's current process. A stale address left by a killed process is ignored.
+pub fn lane_client(lane: &FleetMember, pid: u32) -> Option<LaneClient> {
+    let text = std::fs::read(lane.dir.join(api::API_ADDRESS_FILE)).ok()?;
     let address: api::ApiAddress = serde_json::from_slice(&text).ok()?;
     (address.pid == pid).then(|| LaneClient::from_dir(&lane.dir).ok())?
 }

@@ -1,16 +1,16 @@
-//! A restartable demo process: a lane or head office.
+//! A restartable demo process, which is either a lane or head office.
 //!
-//! Each runs in its own process group so that it does not receive the terminal's Ctrl-C, which lets the demo
-//! control the shutdown order.
+//! Each process runs in its own process group, so it does not receive the terminal's Ctrl-C. This lets the
+//! demo control the shutdown order.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use crate::processes::{self, ProcessExit, read_from};
+use crate::processes::{self, ProcessExit, read_text_from_offset};
 
-/// The number of bytes at the end of the log that are searched for a process's last error.
+/// How many bytes at the end of the log to search for a process's last error.
 const LOG_TAIL_BYTES: u64 = 16 * 1024;
 
 /// A process that can be started and restarted with the same arguments.
@@ -34,7 +34,7 @@ impl RestartableProcess {
     }
 
     pub fn start(&mut self) -> anyhow::Result<()> {
-        let mut command = program()?;
+        let mut command = self_command()?;
         command.args(&self.args);
         let started = processes::Process::start(command, &self.log);
         self.running = Some(started.map_err(|error| error.context(self.title.clone()))?);
@@ -45,7 +45,7 @@ impl RestartableProcess {
         self.running.as_ref().map(processes::Process::pid)
     }
 
-    pub fn log(&self) -> &Path {
+    pub fn log_path(&self) -> &Path {
         &self.log
     }
 
@@ -53,20 +53,19 @@ impl RestartableProcess {
     pub fn poll_exit(&mut self) -> Option<(Duration, ProcessExit)> {
         let running = self.running.as_mut()?;
         let end = running.exit_status()?;
-        let lived = running.age();
+        let lived = running.uptime();
         self.running = None;
         Some((lived, end))
     }
 
-    /// Asks the process to exit and waits for it. After `limit` it is killed, which only skips its clean
-    /// shutdown and loses no data.
+    /// Asks the process to exit and waits for it. If it is still running after `limit`, it is killed. Killing
+    /// it skips the clean shutdown but loses no data.
     pub async fn close(&mut self, limit: Duration) {
         if let Some(mut running) = self.running.take() {
             running.close(limit).await;
         }
     }
 
-    /// Kills the process immediately.
     pub fn kill(&mut self) {
         self.running = None;
     }
@@ -74,7 +73,10 @@ impl RestartableProcess {
     /// Returns the log line that best explains why the process exited.
     pub fn last_error(&self) -> String {
         let length = std::fs::metadata(&self.log).map_or(0, |meta| meta.len());
-        last_error(&read_from(&self.log, length.saturating_sub(LOG_TAIL_BYTES)))
+        last_error(&read_text_from_offset(
+            &self.log,
+            length.saturating_sub(LOG_TAIL_BYTES),
+        ))
     }
 }
 
@@ -96,8 +98,8 @@ fn last_error(printed: &str) -> String {
 }
 
 /// Returns a command that runs this executable in its own process group.
-pub fn program() -> anyhow::Result<Command> {
-    let mut command = processes::program()?;
+pub fn self_command() -> anyhow::Result<Command> {
+    let mut command = processes::current_exe_command()?;
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);
     Ok(command)

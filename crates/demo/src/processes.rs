@@ -1,8 +1,8 @@
 //! Runs lanes and head offices as child processes, for the demo, the benchmarks and the tests.
 //!
-//! A child's standard input stays open for as long as this process lives, so a child started with
-//! `--until-stdin-closes` shuts down cleanly however this process exits. A child is killed when its
-//! [`Process`] is dropped.
+//! A child's standard input stays open for as long as this process lives. A child started with
+//! `--until-stdin-closes` therefore shuts down cleanly no matter how this process exits. A child is killed
+//! when its [`Process`] is dropped.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
@@ -11,7 +11,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
-use api::API_FILE;
+use api::API_ADDRESS_FILE;
 use lane_http::LaneClient;
 
 /// How often to poll a child while waiting for it.
@@ -30,7 +30,6 @@ pub enum ProcessExit {
     Killed(i32),
 }
 
-/// A child process.
 #[derive(Debug)]
 pub struct Process {
     child: Child,
@@ -64,7 +63,7 @@ impl Process {
     }
 
     /// Returns the time since the process started.
-    pub fn age(&self) -> Duration {
+    pub fn uptime(&self) -> Duration {
         self.since.elapsed()
     }
 
@@ -75,11 +74,11 @@ impl Process {
 
     /// Returns the process's output so far.
     pub fn output(&self) -> String {
-        read_from(&self.output_path, self.output_offset)
+        read_text_from_offset(&self.output_path, self.output_offset)
     }
 
-    /// Sends SIGKILL, which simulates a power cut, and waits for the process to exit. Gives up silently if
-    /// the OS cannot end it.
+    /// Simulates a power cut by sending SIGKILL, and waits for the process to exit. Gives up silently if the
+    /// OS cannot terminate the process.
     pub fn kill(&mut self) {
         // This fails only if the process has already exited.
         let _ = self.child.kill();
@@ -101,8 +100,9 @@ impl Process {
         }
     }
 
-    /// Returns the process ids of the windows that the process reported with `--json`, oldest first.
-    pub fn windows(&self) -> Vec<u64> {
+    /// Returns the process ids of the windows that this process has opened, oldest first. The ids are read
+    /// from its `--json` output.
+    pub fn window_pids(&self) -> Vec<u64> {
         let output = self.output();
         let lines = output
             .lines()
@@ -129,7 +129,8 @@ impl Process {
     pub fn resident_bytes(&self) -> Option<u64> {
         match self.process_tree()[..] {
             [only] => resident_bytes_of(only),
-            // The processes share one executable, so use PSS to count shared pages once.
+            // The processes share one executable, so use the proportional set size (PSS), which counts shared
+            // pages only once.
             ref all => all
                 .iter()
                 .map(|pid| bytes_in(&format!("/proc/{pid}/smaps_rollup"), "Pss:"))
@@ -150,7 +151,7 @@ impl Drop for Process {
 }
 
 /// Returns a command that runs the current executable.
-pub fn program() -> anyhow::Result<Command> {
+pub fn current_exe_command() -> anyhow::Result<Command> {
     let program = std::env::current_exe().context("cannot find the current executable")?;
     Ok(Command::new(program))
 }
@@ -169,29 +170,29 @@ impl LaneProcess {
     /// process exits or does not respond within `limit`.
     pub async fn start(
         mut program: Command,
-        folder: &Path,
-        more: &[&str],
+        dir: &Path,
+        extra_args: &[&str],
         limit: Duration,
     ) -> anyhow::Result<LaneProcess> {
         // A killed lane leaves a stale address file behind.
-        let _ = std::fs::remove_file(folder.join(API_FILE));
-        program.arg("lane").arg(folder).args(more);
-        let mut process = Process::start(program, &folder.with_extension("out"))?;
+        let _ = std::fs::remove_file(dir.join(API_ADDRESS_FILE));
+        program.arg("lane").arg(dir).args(extra_args);
+        let mut process = Process::start(program, &dir.with_extension("out"))?;
         loop {
-            if let Ok(client) = LaneClient::from_dir(folder)
+            if let Ok(client) = LaneClient::from_dir(dir)
                 && client.status().await.is_ok()
             {
                 return Ok(LaneProcess {
-                    dir: folder.to_owned(),
-                    ready_after: process.age(),
+                    dir: dir.to_owned(),
+                    ready_after: process.uptime(),
                     process,
-                    client: client.authorized(crate::sample::manager()),
+                    client: client.with_authorization(crate::sample::manager_credentials()),
                 });
             }
-            if process.exit_status().is_some() || process.age() > limit {
+            if process.exit_status().is_some() || process.uptime() > limit {
                 bail!(
                     "the lane in {} did not start: {}",
-                    folder.display(),
+                    dir.display(),
                     process.output()
                 );
             }
@@ -201,8 +202,8 @@ impl LaneProcess {
 }
 
 fn open(output_path: &Path) -> io::Result<(File, u64)> {
-    if let Some(folder) = output_path.parent() {
-        std::fs::create_dir_all(folder)?;
+    if let Some(dir) = output_path.parent() {
+        std::fs::create_dir_all(dir)?;
     }
     let file = OpenOptions::new()
         .create(true)
@@ -213,7 +214,7 @@ fn open(output_path: &Path) -> io::Result<(File, u64)> {
 }
 
 /// Returns a file's text starting at byte `from`, or an empty string if it cannot be read.
-pub fn read_from(path: &Path, from: u64) -> String {
+pub fn read_text_from_offset(path: &Path, from: u64) -> String {
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|mut file| {
         file.seek(SeekFrom::Start(from))?;

@@ -1,4 +1,4 @@
-//! The demo's final report, which compares the sales totals of the lanes, head office and the baskets file.
+//! The demo's final report, which compares the sales totals from the lanes, head office and the baskets file.
 
 use std::collections::BTreeMap;
 
@@ -8,22 +8,23 @@ use money::Money;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::board::{grouped, grouped_amount};
+use super::board::{format_amount, format_thousands};
 use super::demo_dir::DemoDir;
 use super::fleet::{Fleet, FleetMember};
-use super::monitor::{DemoTotals, FleetMonitor, client_of};
-use super::story::StoryFacts;
-use crate::Summary;
+use super::monitor::{DemoTotals, FleetMonitor, lane_client};
+use super::story::StoryOutcome;
+use crate::DemoSummary;
 use crate::robots::{RobotReport, SalesBaseline};
 
 /// The work that the demo was given and how much of it was done.
 #[derive(Clone, Debug, Default)]
 pub struct DemoStats {
-    /// The total of the baskets file, or `None` if there is no file.
+    /// The sum of all baskets in the baskets file, or `None` if there is no file.
     pub expected: Option<Money>,
     pub baskets: usize,
     pub lines: usize,
-    /// The number of scans. A line whose total is not divisible by its quantity takes two.
+    /// The number of scans. A line whose total is not divisible by its quantity needs two scans, at different
+    /// unit prices.
     pub scans: usize,
     pub baseline: SalesBaseline,
     /// The number of unfinished baskets in the file.
@@ -32,8 +33,8 @@ pub struct DemoStats {
     /// Whether the demo was asked to stop.
     pub stopped: bool,
     pub seconds: f64,
-    /// The facts of the Black Friday story, if it was played to the end.
-    pub story: Option<StoryFacts>,
+    /// The results of the Black Friday story, if it was played to the end.
+    pub story: Option<StoryOutcome>,
 }
 
 struct LaneOutcome {
@@ -53,15 +54,17 @@ pub struct DemoResult {
     stats: DemoStats,
 }
 
-/// Returns each lane's sales totals, as applied by the first of `lanes` that responds.
-pub async fn lane_totals(lanes: &[FleetMember]) -> anyhow::Result<BTreeMap<LaneId, DemoTotals>> {
+/// Returns the sales totals of every lane, according to the first lane in `lanes` that responds.
+pub async fn fetch_lane_totals(
+    lanes: &[FleetMember],
+) -> anyhow::Result<BTreeMap<LaneId, DemoTotals>> {
     #[derive(Deserialize)]
     struct Row {
         lane: LaneId,
         total: DayTotal,
     }
     for lane in lanes {
-        let client = lane.process.pid().and_then(|pid| client_of(lane, pid));
+        let client = lane.process.pid().and_then(|pid| lane_client(lane, pid));
         let Some(client) = client else {
             continue;
         };
@@ -71,7 +74,10 @@ pub async fn lane_totals(lanes: &[FleetMember]) -> anyhow::Result<BTreeMap<LaneI
         let rows: Vec<Row> = serde_json::from_value(totals)?;
         let mut counted: BTreeMap<LaneId, DemoTotals> = BTreeMap::new();
         for row in rows {
-            counted.entry(row.lane).or_default().add(&row.total);
+            counted
+                .entry(row.lane)
+                .or_default()
+                .add_day_total(&row.total);
         }
         return Ok(counted);
     }
@@ -85,11 +91,14 @@ impl DemoResult {
         watch: &FleetMonitor,
         stats: DemoStats,
     ) -> anyhow::Result<DemoResult> {
-        let totals = lane_totals(&fleet.lanes).await?;
+        let totals = fetch_lane_totals(&fleet.lanes).await?;
         let mut lanes = Vec::with_capacity(fleet.lanes.len());
         let mut store = String::new();
         for (place, member) in fleet.lanes.iter().enumerate() {
-            let client = member.process.pid().and_then(|pid| client_of(member, pid));
+            let client = member
+                .process
+                .pid()
+                .and_then(|pid| lane_client(member, pid));
             let view = match client {
                 Some(client) => client.view().await.ok(),
                 None => None,
@@ -102,7 +111,7 @@ impl DemoResult {
                 number: member.number,
                 lane: view.lane.to_string(),
                 mode: watch
-                    .status(place)
+                    .lane_status(place)
                     .map_or("down".to_owned(), |status| status.mode.to_string()),
                 counted: totals.get(&view.lane).copied().unwrap_or_default(),
             });
@@ -113,15 +122,15 @@ impl DemoResult {
             store,
             lanes,
             all_lanes,
-            hq: watch.hq().totals().await.unwrap_or_default(),
+            hq: watch.hq_client().fetch_totals().await.unwrap_or_default(),
             settled: watch.is_settled(),
             stats,
         })
     }
 
     /// Returns the summary for a demo that was stopped during setup.
-    pub fn stopped_early() -> Summary {
-        Summary {
+    pub fn stopped_early_summary() -> DemoSummary {
+        DemoSummary {
             totals_match: true,
             text: "Stopped. The next run will finish the setup.".to_owned(),
             json: json!({ "ok": true, "stopped": true, "lanes": [] }),
@@ -133,7 +142,7 @@ impl DemoResult {
         let mut mismatches = Vec::new();
         let (lanes, hq) = (self.all_lanes.gross_minor, self.hq.gross_minor);
         if self.settled && lanes != hq {
-            let (lanes, hq) = (self.all_lanes.gross(), self.hq.gross());
+            let (lanes, hq) = (self.all_lanes.format_gross(), self.hq.format_gross());
             mismatches.push(format!(
                 "The lanes counted {lanes}, but head office counted {hq}."
             ));
@@ -169,42 +178,42 @@ impl DemoResult {
         mismatches
     }
 
-    pub fn summary(&self, folder: &DemoDir) -> Summary {
+    pub fn summary(&self, demo_root: &DemoDir) -> DemoSummary {
         let mismatches = self.mismatches();
-        Summary {
+        DemoSummary {
             totals_match: mismatches.is_empty(),
-            text: self.text(folder, &mismatches),
-            json: self.json(folder, &mismatches),
+            text: self.text(demo_root, &mismatches),
+            json: self.json(demo_root, &mismatches),
         }
     }
 
-    fn text(&self, folder: &DemoDir, mismatches: &[String]) -> String {
+    fn text(&self, demo_root: &DemoDir, mismatches: &[String]) -> String {
         let stats = &self.stats;
         let mut lines = Vec::new();
         for lane in &self.lanes {
             let title = format!("Lane {}", lane.number);
-            lines.push(count_line(&title, &lane.counted));
+            lines.push(format_totals_line(&title, &lane.counted));
         }
-        lines.push(count_line("All lanes", &self.all_lanes));
-        lines.push(count_line("Head office", &self.hq));
+        lines.push(format_totals_line("All lanes", &self.all_lanes));
+        lines.push(format_totals_line("Head office", &self.hq));
         if let Some(expected) = stats.expected {
             let rung = stats.baskets - stats.left.unwrap_or(0);
             lines.push(format!(
                 "{:<12} {:>16}  {} lines in {} baskets, {} of them rung up in {} scans",
                 "The file",
-                grouped_amount(&expected.to_string()),
-                grouped(stats.lines as u64),
-                grouped(stats.baskets as u64),
-                grouped(rung as u64),
-                grouped(stats.scans as u64),
+                format_amount(&expected.to_string()),
+                format_thousands(stats.lines as u64),
+                format_thousands(stats.baskets as u64),
+                format_thousands(rung as u64),
+                format_thousands(stats.scans as u64),
             ));
         }
         if stats.robots.baskets > 0 {
             lines.push(format!(
                 "Robots rang up {} baskets in {:.0} s and retried {} requests.",
-                grouped(stats.robots.baskets),
+                format_thousands(stats.robots.baskets),
                 stats.seconds,
-                grouped(stats.robots.retries),
+                format_thousands(stats.robots.retries),
             ));
         }
         if let Some(mix) = mix_line(&stats.robots.mix) {
@@ -221,23 +230,23 @@ impl DemoResult {
         }
         lines.push(format!(
             "Check every entry: {}",
-            verify_command(folder, self.lanes.len())
+            verify_command(demo_root, self.lanes.len())
         ));
         lines.join("\n")
     }
 
-    fn json(&self, folder: &DemoDir, mismatches: &[String]) -> Value {
+    fn json(&self, demo_root: &DemoDir, mismatches: &[String]) -> Value {
         let stats = &self.stats;
         let lanes = self.lanes.iter().map(|lane| {
             let mut value = counted_json(&lane.counted);
-            value["folder"] = json!(folder.lane(lane.number));
+            value["folder"] = json!(demo_root.lane_dir(lane.number));
             value["lane"] = json!(lane.lane);
             value["number"] = json!(lane.number);
             value["mode"] = json!(lane.mode);
             value
         });
         let mut hq = counted_json(&self.hq);
-        hq["folder"] = json!(folder.hq());
+        hq["folder"] = json!(demo_root.hq_dir());
         let mut value = json!({
             "ok": mismatches.is_empty(),
             "problems": mismatches,
@@ -280,30 +289,39 @@ fn counted_json(counted: &DemoTotals) -> Value {
     json!({
         "receipts": counted.receipts,
         "lines": counted.lines,
-        "gross": counted.gross(),
+        "gross": counted.format_gross(),
         "gross_minor": counted.gross_minor,
     })
 }
 
-pub fn count_line(title: &str, counted: &DemoTotals) -> String {
-    let (receipts, lines) = (grouped(counted.receipts), grouped(counted.lines));
+pub fn format_totals_line(title: &str, counted: &DemoTotals) -> String {
+    let (receipts, lines) = (
+        format_thousands(counted.receipts),
+        format_thousands(counted.lines),
+    );
     format!(
         "{title:<12} {:>16}  {lines} lines in {receipts} receipts",
-        counted.gross_grouped()
+        counted.format_gross_grouped()
     )
 }
 
-/// Formats the counts of tenders and other operations that the robots used.
+/// Formats a line that shows how often the robots used each tender and operation.
 fn mix_line(mix: &BTreeMap<&'static str, u64>) -> Option<String> {
     let mix: Vec<String> = mix
         .iter()
-        .map(|(what, times)| format!("{} {}", what.replace('-', " "), grouped(*times)))
+        .map(|(activity, times)| {
+            format!(
+                "{} {}",
+                activity.replace('-', " "),
+                format_thousands(*times)
+            )
+        })
         .collect();
     (!mix.is_empty()).then(|| format!("  {}", mix.join(", ")))
 }
 
-fn verify_command(folder: &DemoDir, lanes: usize) -> String {
-    let dir = folder.display_path().display();
+fn verify_command(demo_root: &DemoDir, lanes: usize) -> String {
+    let dir = demo_root.display_path().display();
     let lanes: Vec<String> = (1..=lanes).map(|n| format!("{dir}/lane-{n}")).collect();
     format!("lanemesh verify {} --hq {dir}/hq", lanes.join(" "))
 }

@@ -29,7 +29,7 @@ macro_rules! sample {
 }
 
 /// The sample files, in dependency order.
-pub const FILES: [SampleFile; 8] = [
+pub const SAMPLE_FILES: [SampleFile; 8] = [
     sample!("settings", "settings.toml"),
     sample!("taxes", "taxes.csv"),
     sample!("departments", "departments.csv"),
@@ -47,14 +47,14 @@ const SUGGESTED_CARDS: &str = include_str!("../sample/what-else-to-scan.csv");
 pub const CURRENCY: Currency = Currency::USD;
 
 /// Returns the text of the sample file of the given kind.
-pub fn text_of(kind: &str) -> &'static str {
-    let file = FILES.iter().find(|file| file.kind == kind);
+pub fn file_text(kind: &str) -> &'static str {
+    let file = SAMPLE_FILES.iter().find(|file| file.kind == kind);
     file.map_or("", |file| file.text)
 }
 
 /// An employee of the sample store, including the plain-text PIN that a real store would never reveal.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct Person {
+pub struct SampleEmployee {
     #[serde(rename = "employee_id")]
     pub number: String,
     pub name: String,
@@ -63,13 +63,13 @@ pub struct Person {
 }
 
 /// Returns all employees, in file order.
-pub fn people() -> Vec<Person> {
-    rows(text_of("employees"))
+pub fn employees() -> Vec<SampleEmployee> {
+    rows(file_text("employees"))
 }
 
 /// Returns the credentials of the first manager, which are used for imports and invitations.
-pub fn manager() -> Authorization {
-    let found = people()
+pub fn manager_credentials() -> Authorization {
+    let found = employees()
         .into_iter()
         .find(|person| person.role == Role::Manager);
     found.map_or(Authorization::None, |person| {
@@ -77,27 +77,26 @@ pub fn manager() -> Authorization {
     })
 }
 
-/// A code to try scanning, and the feature that it demonstrates.
+/// A code that the user can try scanning, and the feature that it demonstrates.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct Suggestion {
+pub struct ScanSuggestion {
     pub scan: String,
     pub shows: String,
 }
 
 /// Returns item codes that demonstrate the lanes' features.
-pub fn suggested_items() -> Vec<Suggestion> {
+pub fn suggested_items() -> Vec<ScanSuggestion> {
     rows(SUGGESTED_ITEMS)
 }
 
-/// Returns customer cards and coupons to try scanning.
-pub fn suggested_cards() -> Vec<Suggestion> {
+/// Returns customer cards and coupons that the user can try scanning.
+pub fn suggested_cards() -> Vec<ScanSuggestion> {
     rows(SUGGESTED_CARDS)
 }
 
-/// The sample store's customers.
 pub fn customers() -> Vec<Customer> {
     let records = records(
-        text_of("customers").as_bytes(),
+        file_text("customers").as_bytes(),
         catalog::ImportKind::Customers,
     );
     let customer = |record| match record {
@@ -108,7 +107,7 @@ pub fn customers() -> Vec<Customer> {
 }
 
 /// Parses the items in a CSV file, skipping the rows that `import` would reject.
-pub fn items(csv: &[u8]) -> Vec<Item> {
+pub fn parse_items(csv: &[u8]) -> Vec<Item> {
     let item = |record| match record {
         Record::Item(item) => Some(item),
         _ => None,
@@ -123,15 +122,15 @@ fn records(csv: &[u8], kind: catalog::ImportKind) -> impl Iterator<Item = Record
     Import::new(csv, Some(kind), CURRENCY, no_pins).filter_map(Result::ok)
 }
 
-/// Like [`items`], but also accepts a gzip-compressed file. A damaged archive yields no items.
-pub fn items_of_file(bytes: &[u8]) -> Vec<Item> {
+/// Like [`parse_items`], but also accepts a gzip-compressed file. A corrupt archive yields no items.
+pub fn parse_items_file(bytes: &[u8]) -> Vec<Item> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
     if !bytes.starts_with(&GZIP) {
-        return items(bytes);
+        return parse_items(bytes);
     }
     let mut plain = Vec::new();
     match MultiGzDecoder::new(bytes).read_to_end(&mut plain) {
-        Ok(_) => items(&plain),
+        Ok(_) => parse_items(&plain),
         Err(_) => Vec::new(),
     }
 }
@@ -149,19 +148,19 @@ mod tests {
     #[test]
     fn every_row_is_read() {
         let count = |csv: &str| csv::Reader::from_reader(csv.as_bytes()).records().count();
-        assert_eq!(people().len(), count(text_of("employees")));
-        assert_eq!(customers().len(), count(text_of("customers")));
+        assert_eq!(employees().len(), count(file_text("employees")));
+        assert_eq!(customers().len(), count(file_text("customers")));
         assert_eq!(suggested_items().len(), count(SUGGESTED_ITEMS));
         assert_eq!(suggested_cards().len(), count(SUGGESTED_CARDS));
         assert_eq!(
-            items(text_of("items").as_bytes()).len(),
-            count(text_of("items"))
+            parse_items(file_text("items").as_bytes()).len(),
+            count(file_text("items"))
         );
     }
 
     #[test]
     fn there_is_someone_of_every_role() {
-        let roles: Vec<Role> = people().iter().map(|person| person.role).collect();
+        let roles: Vec<Role> = employees().iter().map(|person| person.role).collect();
         for role in [Role::Cashier, Role::Supervisor, Role::Manager] {
             assert!(roles.contains(&role), "{role:?}");
         }
@@ -172,7 +171,7 @@ mod tests {
         let customers = customers();
         for suggestion in suggested_cards() {
             let coupon = format!("coupon = \"{}\"", suggestion.scan);
-            let is_coupon = text_of("promotions").contains(&coupon);
+            let is_coupon = file_text("promotions").contains(&coupon);
             assert!(
                 is_coupon || customers.iter().any(|known| known.id.0 == suggestion.scan),
                 "{suggestion:?}"
@@ -182,8 +181,8 @@ mod tests {
 
     #[test]
     fn suggested_items_are_in_the_catalog() {
-        let settings: catalog::Settings = toml::from_str(text_of("settings")).unwrap();
-        let items = items(text_of("items").as_bytes());
+        let settings: catalog::Settings = toml::from_str(file_text("settings")).unwrap();
+        let items = parse_items(file_text("items").as_bytes());
         for suggestion in suggested_items() {
             let by_id = items.iter().any(|item| item.id.0 == suggestion.scan);
             let rules = catalog::CodeRules {

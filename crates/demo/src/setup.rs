@@ -1,8 +1,7 @@
-//! Sets up the demo store: starts head office and the existing lanes, imports the catalog, then joins more
+//! Sets up the demo store: starts head office and the existing lanes, imports the catalog, then adds more
 //! lanes.
 //!
-//! Each step checks whether it is already done, so the next run finishes an interrupted setup and skips a
-//! completed one.
+//! Each step is skipped if it is already done, so an interrupted setup continues on the next run.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -21,8 +20,8 @@ use tokio::time::Instant;
 use super::console::DemoConsole;
 use super::demo_dir::{self, DemoDir};
 use super::fleet::{Fleet, FleetMember};
-use super::monitor::{HqClient, client_of};
-use super::process::program;
+use super::monitor::{HqClient, lane_client};
+use super::process::self_command;
 use crate::sample;
 
 /// How long a process may take to start responding.
@@ -46,8 +45,8 @@ pub struct SetupResult {
 
 /// Starts all processes and sets up the store. If `catalog` is given, it is imported instead of the sample
 /// items.
-pub async fn set_up(
-    folder: &mut DemoDir,
+pub async fn set_up_store(
+    demo_root: &mut DemoDir,
     fleet: &mut Fleet,
     catalog: Option<&Path>,
     console: &DemoConsole,
@@ -55,23 +54,31 @@ pub async fn set_up(
     wait_for_leftovers(fleet).await?;
     // A demo that was killed may have left a lane partitioned.
     fleet.reconnect()?;
-    console.progress("Starting head office and the lanes …");
-    let hq = start_hq(folder, fleet).await?;
-    if !folder.has_lane(1) {
-        create_store(folder).await?;
+    console.show_progress("Starting head office and the lanes …");
+    let hq = start_hq(demo_root, fleet).await?;
+    if !demo_root.has_lane(1) {
+        create_store(demo_root).await?;
     }
-    for member in fleet.lanes.iter_mut().filter(|m| folder.has_lane(m.number)) {
+    for member in fleet
+        .lanes
+        .iter_mut()
+        .filter(|m| demo_root.has_lane(m.number))
+    {
         member.start()?;
     }
-    for member in fleet.lanes.iter_mut().filter(|m| folder.has_lane(m.number)) {
+    for member in fleet
+        .lanes
+        .iter_mut()
+        .filter(|m| demo_root.has_lane(m.number))
+    {
         wait_until_ready(member).await?;
     }
     let client = client(&fleet.lanes[0])?;
-    import_all(folder, &client, catalog, console).await?;
+    import_all(demo_root, &client, catalog, console).await?;
 
     let mut try_multicast = true;
     for member in &mut fleet.lanes {
-        if !folder.has_lane(member.number) {
+        if !demo_root.has_lane(member.number) {
             join(member, &client, &mut try_multicast, console).await?;
             member.start()?;
             wait_until_ready(member).await?;
@@ -84,8 +91,8 @@ pub async fn set_up(
     })
 }
 
-/// Waits for the lanes of a killed demo to exit by themselves. Fails if a lane keeps running, which means
-/// that someone else started it.
+/// Waits for any lanes left over from a killed demo to exit. Fails if a lane keeps running, which means that
+/// someone else started it.
 async fn wait_for_leftovers(fleet: &Fleet) -> anyhow::Result<()> {
     for member in &fleet.lanes {
         let Ok(client) = LaneClient::from_dir(&member.dir) else {
@@ -106,12 +113,12 @@ async fn wait_for_leftovers(fleet: &Fleet) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn start_hq(folder: &mut DemoDir, fleet: &mut Fleet) -> anyhow::Result<HqClient> {
-    if folder.hq_port() == fleet.hq_port || !demo_dir::is_free(folder.hq_port()) {
-        folder.change_hq_port()?;
-        update_hq_url(folder)?;
+async fn start_hq(demo_root: &mut DemoDir, fleet: &mut Fleet) -> anyhow::Result<HqClient> {
+    if demo_root.hq_port() == fleet.hq_port || !demo_dir::is_port_free(demo_root.hq_port()) {
+        demo_root.change_hq_port()?;
+        update_hq_url(demo_root)?;
     }
-    fleet.wan.start(folder.hq_port(), fleet.hq_port).await?;
+    fleet.wan.start(demo_root.hq_port(), fleet.hq_port).await?;
     fleet.hq.start()?;
     let up = async {
         loop {
@@ -121,8 +128,8 @@ async fn start_hq(folder: &mut DemoDir, fleet: &mut Fleet) -> anyhow::Result<HqC
                     fleet.hq.process.last_error()
                 );
             }
-            if let Ok(client) = HqClient::new(folder, fleet.hq_port)
-                && client.totals().await.is_ok()
+            if let Ok(client) = HqClient::new(demo_root, fleet.hq_port)
+                && client.fetch_totals().await.is_ok()
             {
                 return Ok(client);
             }
@@ -134,37 +141,37 @@ async fn start_hq(folder: &mut DemoDir, fleet: &mut Fleet) -> anyhow::Result<HqC
 }
 
 /// Returns the URL at which the lanes reach head office.
-fn hq_url(folder: &DemoDir) -> String {
-    format!("http://127.0.0.1:{}", folder.hq_port())
+fn hq_url(demo_root: &DemoDir) -> String {
+    format!("http://127.0.0.1:{}", demo_root.hq_port())
 }
 
 /// Saves head office's new address in each lane's data directory. The lanes must not be running.
-fn update_hq_url(folder: &DemoDir) -> anyhow::Result<()> {
-    for number in 1..=folder.lanes() {
-        let disk: SharedDisk = Arc::new(FileDisk::new(folder.lane(number))?);
+fn update_hq_url(demo_root: &DemoDir) -> anyhow::Result<()> {
+    for number in 1..=demo_root.lane_count() {
+        let disk: SharedDisk = Arc::new(FileDisk::new(demo_root.lane_dir(number))?);
         let mut identity = Identity::read(&disk)?;
-        identity.hq_url = Some(hq_url(folder));
+        identity.hq_url = Some(hq_url(demo_root));
         identity.write(&disk)?;
     }
     Ok(())
 }
 
 fn store_name() -> String {
-    let settings = toml::from_str::<catalog::Settings>(sample::text_of("settings"));
+    let settings = toml::from_str::<catalog::Settings>(sample::file_text("settings"));
     settings.unwrap_or_default().store_name
 }
 
 /// Runs `lanemesh store create`.
-async fn create_store(folder: &DemoDir) -> anyhow::Result<()> {
-    let mut command = tokio::process::Command::from(program()?);
+async fn create_store(demo_root: &DemoDir) -> anyhow::Result<()> {
+    let mut command = tokio::process::Command::from(self_command()?);
     command
         .args(["store", "create", "--json", "--name", &store_name()])
-        .args(["--hq", &hq_url(folder), "--hq-token-file"])
-        .arg(folder.hq().join(hq::TOKEN_FILE))
-        .arg(folder.lane(1));
+        .args(["--hq", &hq_url(demo_root), "--hq-token-file"])
+        .arg(demo_root.hq_dir().join(hq::TOKEN_FILE))
+        .arg(demo_root.lane_dir(1));
     match run_json_command(command).await? {
         Ok(()) => Ok(()),
-        Err(why) => bail!("the store could not be created: {why}"),
+        Err(reason) => bail!("the store could not be created: {reason}"),
     }
 }
 
@@ -178,10 +185,10 @@ async fn run_json_command(
         return Ok(Ok(()));
     }
     let response: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
-    let why = response["error"]
+    let reason = response["error"]
         .as_str()
         .unwrap_or("it exited without an error message");
-    Ok(Err(why.to_owned()))
+    Ok(Err(reason.to_owned()))
 }
 
 /// Waits until the lane's API responds.
@@ -201,42 +208,45 @@ async fn wait_until_ready(member: &mut FleetMember) -> anyhow::Result<()> {
         }
     };
     let started = tokio::time::timeout(START_TIMEOUT, up).await;
-    let log = member.process.log().display().to_string();
+    let log = member.process.log_path().display().to_string();
     started.with_context(|| format!("{} is not responding; see {log}", member.dir.display()))?
 }
 
 /// Returns a client for the lane's current process.
 fn client(member: &FleetMember) -> anyhow::Result<LaneClient> {
-    let client = member.process.pid().and_then(|pid| client_of(member, pid));
-    let client = client.map(|client| client.authorized(sample::manager()));
+    let client = member
+        .process
+        .pid()
+        .and_then(|pid| lane_client(member, pid));
+    let client = client.map(|client| client.with_authorization(sample::manager_credentials()));
     client.with_context(|| format!("{} is not running", member.process.title))
 }
 
 async fn import_all(
-    folder: &mut DemoDir,
+    demo_root: &mut DemoDir,
     client: &LaneClient,
     catalog: Option<&Path>,
     console: &DemoConsole,
 ) -> anyhow::Result<()> {
-    let own = catalog.is_some() || folder.has_custom_catalog();
-    for file in sample::FILES {
+    let own = catalog.is_some() || demo_root.has_custom_catalog();
+    for file in sample::SAMPLE_FILES {
         let wanted = !own || NON_CATALOG_FILES.contains(&file.kind);
-        if wanted && !folder.is_imported(file.kind) {
+        if wanted && !demo_root.is_imported(file.kind) {
             let bytes = file.text.as_bytes().to_vec();
             let label = format!("sample {}", file.kind);
             import(client, Some(file.kind), bytes, &label, console).await?;
-            folder.mark_imported(file.kind)?;
+            demo_root.mark_imported(file.kind)?;
         }
     }
     if let Some(path) = catalog {
         let bytes = std::fs::read(path)
             .with_context(|| format!("cannot read the catalog {}", path.display()))?;
         let noted = format!("items:{}", blake3::hash(&bytes).to_hex());
-        if !folder.is_imported(&noted) {
-            folder.save_catalog(&bytes)?;
+        if !demo_root.is_imported(&noted) {
+            demo_root.save_catalog(&bytes)?;
             let label = format!("items from {}", path.display());
             import(client, Some("items"), bytes, &label, console).await?;
-            folder.mark_imported(&noted)?;
+            demo_root.mark_imported(&noted)?;
         }
     }
     Ok(())
@@ -249,25 +259,26 @@ async fn import(
     label: &str,
     console: &DemoConsole,
 ) -> anyhow::Result<()> {
-    let mut progress = |done: u64| console.progress(&format!("Importing {label}: {done} …"));
+    let mut progress = |done: u64| console.show_progress(&format!("Importing {label}: {done} …"));
     progress(0);
     let report = client.import(kind, bytes, &mut progress).await;
     console.clear_progress();
     let report = report.with_context(|| format!("cannot import {label}"))?;
-    let left_out = report["rows_skipped"].as_u64().unwrap_or(0);
-    if left_out > 0 {
+    let skipped = report["rows_skipped"].as_u64().unwrap_or(0);
+    if skipped > 0 {
         let first = report["problems"][0]["message"]
             .as_str()
             .unwrap_or_default();
         let row = &report["problems"][0]["row"];
         console.print_line(&format!(
-            "  Skipped {left_out} rows; the first is line {row}: {first}"
+            "  Skipped {skipped} rows; the first is line {row}: {first}"
         ));
     }
     Ok(())
 }
 
-/// Joins a new lane over multicast, falling back to lane 1's addresses if multicast is blocked.
+/// Adds a new lane to the store. The lane finds the store over multicast, or through lane 1's addresses if
+/// multicast is blocked.
 async fn join(
     member: &FleetMember,
     client: &LaneClient,
@@ -275,15 +286,15 @@ async fn join(
     console: &DemoConsole,
 ) -> anyhow::Result<()> {
     let title = &member.process.title;
-    console.progress(&format!("{title} is joining …"));
+    console.show_progress(&format!("{title} is joining …"));
     let invitation = client.invite().await?;
     *try_multicast = *try_multicast
         && client.status().await?.warnings.is_empty()
         && run_join(member, &invitation, &[]).await?.is_ok();
     if !*try_multicast
-        && let Err(why) = run_join(member, &invitation, &invitation.addresses).await?
+        && let Err(reason) = run_join(member, &invitation, &invitation.addresses).await?
     {
-        bail!("{title} could not join: {why}");
+        bail!("{title} could not join: {reason}");
     }
     Ok(())
 }
@@ -299,7 +310,7 @@ async fn run_join(
     } else {
         START_TIMEOUT.as_secs()
     };
-    let mut command = tokio::process::Command::from(program()?);
+    let mut command = tokio::process::Command::from(self_command()?);
     command
         .args(["join", "--json", "--code", invitation.code.as_str()])
         .args(["--lane-name", member.process.title.as_str()])
@@ -309,8 +320,8 @@ async fn run_join(
     run_json_command(command).await
 }
 
-/// Waits until all lanes are connected and have caught up with the first, since a lane lacks items until
-/// then. It waits as long as they make progress, and tells the user if they stall.
+/// Waits until all lanes are connected and have caught up with the first lane, because their catalogs are
+/// incomplete until then. If a lane stops making progress, this tells the user and stops waiting.
 async fn wait_until_connected(fleet: &Fleet, console: &DemoConsole) -> anyhow::Result<()> {
     let first = client(&fleet.lanes[0])?.status().await?;
     for member in &fleet.lanes {
@@ -347,7 +358,7 @@ async fn wait_until_caught_up(
             return Ok(false);
         }
         let title = &member.process.title;
-        console.progress(&match status.mode {
+        console.show_progress(&match status.mode {
             Mode::Connected => format!("{title} is catching up …"),
             _ => format!("{title} is looking for the other lanes …"),
         });

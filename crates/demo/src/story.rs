@@ -17,41 +17,42 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::RunningDemo;
-use super::board::{format_elapsed, grouped};
+use super::board::{format_elapsed, format_thousands};
 use super::monitor::{DemoTotals, FleetMonitor};
-use super::process::program;
-use super::result::{count_line, lane_totals};
+use super::process::self_command;
+use super::result::{fetch_lane_totals, format_totals_line};
 use super::robots::{
-    Crew, Pace, RetryingClient, RobotCashier, RobotError, RobotReport, WorkQueue, receipt_of,
+    Pace, RetryingClient, RobotCashier, RobotCrew, RobotError, RobotReport, WorkQueue, find_receipt,
 };
 
-/// The smallest store that keeps a quorum when its leader dies.
+/// The smallest number of lanes that keeps a quorum when the leader dies.
 pub const LANES_MIN: u32 = 3;
 
-/// The text printed after a successful story.
+/// The text printed after the story finishes successfully.
 pub const EPILOGUE: &str = "\
 The store kept selling through both failures, and the totals match to the cent.
 To break it yourself, run: cargo run -- demo --keep-running";
 
-/// How long any one thing may take before the story fails.
+/// How long the story waits for any condition before it fails.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(180);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The number of receipts that each working lane issues in one step of the story.
 const RECEIPTS_PER_STEP: u64 = 4;
-/// The number of items scanned before and after the takeover.
+/// The number of items scanned before and after another lane takes over the interrupted sale.
 const ITEMS_BEFORE: usize = 3;
 const ITEMS_AFTER: usize = 2;
-/// The number of items from which the interrupted sale is chosen, spread across the catalog.
-const CANDIDATES: usize = 20;
-/// How many times the leader may change while the story is ringing up a sale on it.
+/// The number of catalog items to consider for the interrupted sale. They are evenly spaced through the
+/// catalog.
+const CANDIDATE_ITEM_COUNT: usize = 20;
+/// The maximum number of leader changes to tolerate while the story tries to ring up a sale on the leader.
 const LEADER_CHANGES_MAX: u32 = 10;
 
 /// What happened in the story, for `--json`.
 #[derive(Clone, Debug, Serialize)]
-pub struct StoryFacts {
+pub struct StoryOutcome {
     killed_lane: u32,
     killed_pid: u32,
-    /// The reference of the interrupted sale's cart, by which it can be found in the journals.
+    /// The cart `reference` that identifies the interrupted sale in the journals.
     reference: Option<String>,
     lines_before_kill: usize,
     taken_over_by: u32,
@@ -64,9 +65,11 @@ pub(crate) async fn play(
     demo: &mut RunningDemo<'_>,
     work: &Arc<WorkQueue>,
     report: &mut RobotReport,
-) -> anyhow::Result<StoryFacts> {
+) -> anyhow::Result<StoryOutcome> {
     let items = demo.items()?;
-    let spread = items.iter().step_by(items.len().div_ceil(CANDIDATES));
+    let spread = items
+        .iter()
+        .step_by(items.len().div_ceil(CANDIDATE_ITEM_COUNT));
     let mut story = Story {
         codes: spread.map(|item| item.id.to_string()).collect(),
         lanes: (0..demo.fleet.lanes.len()).collect(),
@@ -91,8 +94,8 @@ struct Story<'a, 'b> {
     work: &'a Arc<WorkQueue>,
     report: &'a mut RobotReport,
     lanes: Vec<usize>,
-    /// The robot at each lane. Each is a crew of its own, so that it can be stopped alone.
-    crews: BTreeMap<usize, Crew>,
+    /// The robot at each lane. Each robot has its own [`RobotCrew`], so that it can be stopped individually.
+    crews: BTreeMap<usize, RobotCrew>,
     /// The items to try scanning in the interrupted sale.
     codes: Vec<String>,
 }
@@ -100,9 +103,9 @@ struct Story<'a, 'b> {
 /// The sale that was open on the leader when it was killed.
 struct InterruptedSale {
     lane: usize,
-    /// The number by which the store knows the lane.
+    /// The lane's number within the store, which may differ from its index in the fleet.
     lane_number: u32,
-    /// The lane that is free to take the sale over.
+    /// The idle lane that will take over the sale.
     neighbor: usize,
     cart: Cart,
     pid: u32,
@@ -111,19 +114,20 @@ struct InterruptedSale {
 
 impl Story<'_, '_> {
     async fn open_the_doors(&mut self) -> anyhow::Result<()> {
-        self.heading("The doors open");
+        self.print_heading("The doors open");
         let lanes = self.lanes.clone();
         let (leader, items) = self.wait_for_leader().await?;
-        self.say(&format!(
+        self.narrate(&format!(
             "{} lanes and head office are running, each in its own process. There is no store \
              server: the lanes share {} items and have elected {} as their leader.",
             lanes.len(),
-            grouped(items),
+            format_thousands(items),
             self.title(leader),
         ));
         for &lane in &lanes {
-            // A robot would wait forever for a person to finish a sale that they left open in an earlier run.
-            let mut cashier = self.step_in(lane).await?;
+            // A person may have left a sale open in an earlier run. Suspend it, or the robot would wait
+            // forever.
+            let mut cashier = self.sign_in_at(lane).await?;
             if cashier
                 .cart()
                 .await
@@ -133,8 +137,8 @@ impl Story<'_, '_> {
             }
             self.start_robot(lane);
         }
-        let sold = self.sell(&lanes, RECEIPTS_PER_STEP).await?;
-        self.say(&format!(
+        let sold = self.wait_for_sales(&lanes, RECEIPTS_PER_STEP).await?;
+        self.narrate(&format!(
             "Robot cashiers have rung up {sold} receipts. The leader uploads them to head office, \
              which has {} so far.",
             self.hq_receipts().await?
@@ -142,34 +146,42 @@ impl Story<'_, '_> {
         Ok(())
     }
 
-    /// Returns the number of receipts that head office is left with.
+    /// Cuts the link to head office, lets the lanes keep selling, and returns the number of receipts at head
+    /// office.
     async fn cut_the_internet(&mut self) -> anyhow::Result<u64> {
-        self.heading("The internet goes down");
-        self.demo.fleet.wan.set_cut(true);
+        self.print_heading("The internet goes down");
+        self.demo.fleet.wan.set_disconnected(true);
         let failing = |watch: &FleetMonitor| {
-            let leader = watch.leader()?;
-            watch.status(leader)?.hq.problem.as_ref().map(|_| leader)
+            let leader = watch.leader_index()?;
+            watch
+                .lane_status(leader)?
+                .hq
+                .problem
+                .as_ref()
+                .map(|_| leader)
         };
         let leader = self.wait_for("an upload to fail", failing).await?;
-        self.say(&format!(
+        self.narrate(&format!(
             "The demo cut the link to head office, and {} reports that its uploads fail.",
             self.title(leader)
         ));
-        let sold = self.sell(&self.lanes.clone(), RECEIPTS_PER_STEP).await?;
+        let sold = self
+            .wait_for_sales(&self.lanes.clone(), RECEIPTS_PER_STEP)
+            .await?;
         let at_hq = self.hq_receipts().await?;
-        self.say(&format!(
+        self.narrate(&format!(
             "The lanes keep selling: {sold} more receipts. Head office is stuck at {at_hq}."
         ));
         Ok(at_hq)
     }
 
     async fn kill_the_leader(&mut self) -> anyhow::Result<InterruptedSale> {
-        self.heading("The leader dies in the middle of a sale");
+        self.print_heading("The leader dies in the middle of a sale");
         for _ in 0..LEADER_CHANGES_MAX {
             let (lane, _) = self.wait_for_leader().await?;
             let neighbor = (lane + 1) % self.lanes.len();
             self.stop_robots(&[lane, neighbor]).await;
-            let mut cashier = self.step_in(lane).await?;
+            let mut cashier = self.sign_in_at(lane).await?;
             let reference = Some(cashier.sale.clone());
             cashier
                 .run(Command::Cart(CartCommand::OpenCart { reference }))
@@ -177,12 +189,13 @@ impl Story<'_, '_> {
             let seq = cashier.scan(&mut self.codes, ITEMS_BEFORE).await?;
             let (cart, view) = cashier.cart().await?;
             let replicated = |watch: &FleetMonitor| {
-                let status = watch.status(lane)?;
+                let status = watch.lane_status(lane)?;
                 let is_done = status.journal_seq >= seq && status.unreplicated_entries == 0;
                 is_done.then_some(status.is_leader)
             };
             if !self.wait_for("the scans to replicate", replicated).await? {
-                // Another lane was elected in the meantime, so try again there.
+                // Another lane became the leader in the meantime. Finish this sale and try again on the new
+                // leader.
                 cashier.pay().await?;
                 self.start_robot(lane);
                 self.start_robot(neighbor);
@@ -192,11 +205,11 @@ impl Story<'_, '_> {
             let pid = process.pid().context("the leader is not running")?;
             process.kill();
             let title = self.title(lane);
-            self.say(&format!(
+            self.narrate(&format!(
                 "{title}, the leader, has scanned part of a customer's cart: {}.",
                 describe(&cart, &view)
             ));
-            self.say(&format!(
+            self.narrate(&format!(
                 "Before the customer can pay, the demo kills {title} with SIGKILL (pid {pid})."
             ));
             return Ok(InterruptedSale {
@@ -211,22 +224,24 @@ impl Story<'_, '_> {
         bail!("the lanes kept electing new leaders")
     }
 
-    async fn take_over(&mut self, sale: &InterruptedSale) -> anyhow::Result<StoryFacts> {
-        self.heading("Another lane takes over the sale");
-        let leader = self.wait_for("a new leader", FleetMonitor::leader).await?;
-        self.say(&format!(
+    async fn take_over(&mut self, sale: &InterruptedSale) -> anyhow::Result<StoryOutcome> {
+        self.print_heading("Another lane takes over the sale");
+        let leader = self
+            .wait_for("a new leader", FleetMonitor::leader_index)
+            .await?;
+        self.narrate(&format!(
             "Within {:.1} s, the remaining lanes have elected {} as their leader.",
             sale.killed_at.elapsed().as_secs_f64(),
             self.title(leader)
         ));
-        let mut cashier = self.step_in(sale.neighbor).await?;
+        let mut cashier = self.sign_in_at(sale.neighbor).await?;
         cashier.take_over(sale).await?;
         let (cart, view) = cashier.cart().await?;
         ensure!(
             cart.lines == sale.cart.lines,
             "the takeover changed the cart"
         );
-        self.say(&format!(
+        self.narrate(&format!(
             "The customer moves to {}, which takes over the cart. Nothing is scanned twice: {}.",
             self.title(sale.neighbor),
             describe(&cart, &view)
@@ -237,7 +252,7 @@ impl Story<'_, '_> {
             receipt.cart == sale.cart.id,
             "the receipt is for another cart"
         );
-        self.say(&format!(
+        self.narrate(&format!(
             "The cashier scans the last {ITEMS_AFTER} items and takes {} {} in cash. Receipt {} \
              has all {} lines.",
             receipt.totals.total,
@@ -248,11 +263,11 @@ impl Story<'_, '_> {
         self.start_robot(sale.neighbor);
         let mut survivors = self.lanes.clone();
         survivors.retain(|lane| *lane != sale.lane);
-        let sold = self.sell(&survivors, RECEIPTS_PER_STEP).await?;
-        self.say(&format!(
+        let sold = self.wait_for_sales(&survivors, RECEIPTS_PER_STEP).await?;
+        self.narrate(&format!(
             "With one lane dead and no internet, the store rings up {sold} more receipts."
         ));
-        Ok(StoryFacts {
+        Ok(StoryOutcome {
             killed_lane: self.demo.fleet.lanes[sale.lane].number,
             killed_pid: sale.pid,
             reference: sale.cart.reference.clone(),
@@ -263,7 +278,7 @@ impl Story<'_, '_> {
     }
 
     async fn reconnect(&mut self, sale: &InterruptedSale, at_hq: u64) -> anyhow::Result<()> {
-        self.heading("Everything reconnects");
+        self.print_heading("Everything reconnects");
         let is_stuck = self.hq_receipts().await? == at_hq;
         ensure!(
             is_stuck,
@@ -271,14 +286,15 @@ impl Story<'_, '_> {
         );
         self.demo.fleet.reconnect()?;
         self.demo.fleet.lanes[sale.lane].start()?;
-        self.say("The demo restores the internet and restarts the dead lane.");
-        let connected =
-            |watch: &FleetMonitor| (watch.status(sale.lane)?.mode == Mode::Connected).then_some(());
+        self.narrate("The demo restores the internet and restarts the dead lane.");
+        let connected = |watch: &FleetMonitor| {
+            (watch.lane_status(sale.lane)?.mode == Mode::Connected).then_some(())
+        };
         self.wait_for("the killed lane to rejoin", connected)
             .await?;
         let mut client = RetryingClient::new(&self.demo.fleet.lanes[sale.lane].dir);
         let surrendered = async {
-            while client.view().await?.register.cart.is_some() {
+            while client.fetch_view().await?.register.cart.is_some() {
                 sleep(POLL_INTERVAL).await;
             }
             anyhow::Ok(())
@@ -286,35 +302,35 @@ impl Story<'_, '_> {
         timeout(WAIT_TIMEOUT, surrendered)
             .await
             .context("the killed lane kept the sale open")??;
-        self.say(&format!(
+        self.narrate(&format!(
             "{} recovers from its disk and rejoins. It learns that its sale was taken over and \
              gives up its copy, so the customer is charged only once.",
             self.title(sale.lane)
         ));
         self.start_robot(sale.lane);
-        self.sell(&[sale.lane], 1).await?;
+        self.wait_for_sales(&[sale.lane], 1).await?;
         self.stop_robots(&self.lanes.clone()).await;
         self.wait_until_settled().await?;
         let now = self.hq_receipts().await?;
         ensure!(now > at_hq, "head office did not catch up");
-        self.say(&format!(
+        self.narrate(&format!(
             "Head office catches up from {at_hq} to {now} receipts."
         ));
         Ok(())
     }
 
     async fn compare_totals(&mut self) -> anyhow::Result<()> {
-        self.heading("The store closes and checks its books");
+        self.print_heading("The store closes and checks its books");
         let deadline = Instant::now() + WAIT_TIMEOUT;
         let (rows, are_equal) = loop {
             let mut rows = Vec::new();
             for lane in &self.demo.fleet.lanes {
                 let mut store = DemoTotals::default();
-                let totals = lane_totals(std::slice::from_ref(lane)).await?;
+                let totals = fetch_lane_totals(std::slice::from_ref(lane)).await?;
                 totals.values().for_each(|one| store.merge(one));
                 rows.push((lane.process.title.clone(), store));
             }
-            let hq = self.demo.watch.hq().totals().await?;
+            let hq = self.demo.watch.hq_client().fetch_totals().await?;
             rows.push(("Head office".to_owned(), hq));
             // A follower may still be applying the last entries.
             let are_equal = rows.iter().all(|(_, totals)| *totals == hq);
@@ -323,9 +339,9 @@ impl Story<'_, '_> {
             }
             sleep(POLL_INTERVAL).await;
         };
-        self.say("Each process reports the whole store's sales from its own database:");
+        self.narrate("Each process reports the whole store's sales from its own database:");
         for (title, totals) in &rows {
-            self.say(&format!("  {}", count_line(title, totals)));
+            self.narrate(&format!("  {}", format_totals_line(title, totals)));
         }
         ensure!(are_equal, "the totals differ");
         Ok(())
@@ -333,9 +349,12 @@ impl Story<'_, '_> {
 
     /// Runs `lanemesh verify` and shows its output.
     async fn verify(&mut self) -> anyhow::Result<()> {
-        self.say("`lanemesh verify` audits the data of every lane and of head office:");
-        let mut command = tokio::process::Command::from(program()?);
-        command.arg("verify").arg("--hq").arg(self.demo.folder.hq());
+        self.narrate("`lanemesh verify` audits the data of every lane and of head office:");
+        let mut command = tokio::process::Command::from(self_command()?);
+        command
+            .arg("verify")
+            .arg("--hq")
+            .arg(self.demo.folder.hq_dir());
         command.args(self.demo.fleet.lanes.iter().map(|lane| &lane.dir));
         let output = command
             .stdin(Stdio::null())
@@ -344,14 +363,14 @@ impl Story<'_, '_> {
             .await?;
         let printed = [output.stdout, output.stderr].concat();
         for line in String::from_utf8_lossy(&printed).lines() {
-            self.say(line);
+            self.narrate(line);
         }
         ensure!(output.status.success(), "`lanemesh verify` found a problem");
         self.demo.console.print_line("");
         self.wait_until_settled().await
     }
 
-    fn heading(&self, text: &str) {
+    fn print_heading(&self, text: &str) {
         let elapsed = format_elapsed(self.demo.fleet.elapsed().as_secs());
         self.demo.console.clear_progress();
         self.demo
@@ -359,8 +378,8 @@ impl Story<'_, '_> {
             .print_line(&format!("\n{elapsed:<5} {}", text.to_uppercase()));
     }
 
-    fn say(&self, text: &str) {
-        self.demo.console.paragraph(text);
+    fn narrate(&self, text: &str) {
+        self.demo.console.print_paragraph(text);
     }
 
     fn title(&self, lane: usize) -> &str {
@@ -368,16 +387,16 @@ impl Story<'_, '_> {
     }
 
     async fn hq_receipts(&self) -> anyhow::Result<u64> {
-        Ok(self.demo.watch.hq().totals().await?.receipts)
+        Ok(self.demo.watch.hq_client().fetch_totals().await?.receipts)
     }
 
     fn start_robot(&mut self, lane: usize) {
         let cashier = RobotCashier {
-            pace: Pace::rush(),
+            pace: Pace::rushed(),
             ..self.demo.cashier(self.demo.fleet.lanes[lane].number)
         };
         self.crews
-            .insert(lane, Crew::start(vec![cashier], self.work));
+            .insert(lane, RobotCrew::start(vec![cashier], self.work));
     }
 
     /// Lets the robots at these lanes finish their baskets and leave.
@@ -390,8 +409,8 @@ impl Story<'_, '_> {
     }
 
     /// Signs in at a lane that has no robot.
-    async fn step_in(&mut self, lane: usize) -> anyhow::Result<ScriptedCashier> {
-        let seq = |watch: &FleetMonitor| Some(watch.status(lane)?.journal_seq);
+    async fn sign_in_at(&mut self, lane: usize) -> anyhow::Result<ScriptedCashier> {
+        let seq = |watch: &FleetMonitor| Some(watch.lane_status(lane)?.journal_seq);
         let seq = self.wait_for("the lane to respond", seq).await?;
         let robot = self.demo.cashier(self.demo.fleet.lanes[lane].number);
         let mut cashier = ScriptedCashier {
@@ -403,7 +422,8 @@ impl Story<'_, '_> {
             employee: EmployeeId::from(robot.person.number.as_str()),
             pin: Pin(robot.person.pin),
         });
-        // This is refused if the robot is still signed in, which is just as good.
+        // The lane refuses the sign-in if the robot is still signed in. Ignore that, because the robot's
+        // session works just as well.
         let _ = cashier.try_run(sign_in).await?;
         Ok(cashier)
     }
@@ -411,23 +431,23 @@ impl Story<'_, '_> {
     /// Polls the store until `observe` returns a value.
     async fn wait_for<T>(
         &mut self,
-        what: &str,
+        condition: &str,
         observe: impl Fn(&FleetMonitor) -> Option<T>,
     ) -> anyhow::Result<T> {
         let deadline = Instant::now() + WAIT_TIMEOUT;
         self.demo
             .console
-            .progress(&format!("      Waiting for {what} …"));
+            .show_progress(&format!("      Waiting for {condition} …"));
         loop {
             for note in self.demo.fleet.supervise() {
-                self.say(&note);
+                self.narrate(&note);
             }
             self.demo.watch.poll(self.demo.fleet).await;
             if let Some(value) = observe(&self.demo.watch) {
                 return Ok(value);
             }
             for crew in self.crews.values_mut() {
-                crew.collect(self.report);
+                crew.collect_reports(self.report);
                 ensure!(
                     !crew.is_idle(),
                     "a robot gave up: {}",
@@ -436,14 +456,15 @@ impl Story<'_, '_> {
             }
             ensure!(
                 Instant::now() < deadline,
-                "timed out waiting for {what}: see the logs in {}, or start over with --fresh",
+                "timed out waiting for {condition}: see the logs in {}, or start over with --fresh",
                 self.demo.folder.display_path().display()
             );
             sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Waits for a leader that the store can afford to lose. Returns it and the number of items it knows.
+    /// Waits until there is a leader and the other voters could form a quorum without it. Returns the
+    /// leader's index and the number of items in its catalog.
     async fn wait_for_leader(&mut self) -> anyhow::Result<(usize, u64)> {
         let is_expendable = |status: &LaneStatus| {
             let voters = || status.lanes.iter().filter(|peer| peer.voter);
@@ -451,8 +472,8 @@ impl Story<'_, '_> {
             others.count() > voters().count() / 2
         };
         self.wait_for("the lanes to elect a leader", |watch| {
-            let leader = watch.leader()?;
-            let status = watch.status(leader)?;
+            let leader = watch.leader_index()?;
+            let status = watch.lane_status(leader)?;
             is_expendable(status).then_some((leader, status.items))
         })
         .await
@@ -463,12 +484,13 @@ impl Story<'_, '_> {
         self.wait_for("head office to catch up", settled).await
     }
 
-    /// Waits until each of these lanes has issued `each` more receipts, and returns how many they issued.
-    async fn sell(&mut self, lanes: &[usize], each: u64) -> anyhow::Result<u64> {
+    /// Waits until every lane in `lanes` has issued `per_lane` more receipts, and returns the total that they
+    /// issued.
+    async fn wait_for_sales(&mut self, lanes: &[usize], per_lane: u64) -> anyhow::Result<u64> {
         let receipts = |watch: &FleetMonitor| -> Option<Vec<u64>> {
             lanes
                 .iter()
-                .map(|lane| Some(watch.status(*lane)?.receipts))
+                .map(|lane| Some(watch.lane_status(*lane)?.receipts))
                 .collect()
         };
         let before = self.wait_for("the lanes to respond", receipts).await?;
@@ -479,16 +501,17 @@ impl Story<'_, '_> {
                     .zip(&before)
                     .map(|(now, before)| now.saturating_sub(*before))
             };
-            sold().all(|sold| sold >= each).then(|| sold().sum())
+            sold().all(|sold| sold >= per_lane).then(|| sold().sum())
         })
         .await
     }
 }
 
-/// Rings up the interrupted sale one command at a time, so that the story knows where the sale stands.
+/// Rings up the interrupted sale one command at a time, so that the story can kill the lane at a known step.
 struct ScriptedCashier {
     client: RetryingClient,
-    /// The cart's reference and the prefix of the command ids. It is unique across runs.
+    /// An id that is unique across runs. It is used as the cart's reference and as the prefix for command
+    /// ids.
     sale: String,
     steps: u32,
 }
@@ -501,7 +524,7 @@ impl ScriptedCashier {
     ) -> anyhow::Result<Result<CommandOutput, RobotError>> {
         self.steps += 1;
         let id = Some(format!("{}/{}", self.sale, self.steps));
-        let response = timeout(WAIT_TIMEOUT, self.client.command(id, command)).await;
+        let response = timeout(WAIT_TIMEOUT, self.client.execute(id, command)).await;
         response.context("a lane is not responding")
     }
 
@@ -509,8 +532,8 @@ impl ScriptedCashier {
         Ok(self.try_run(command).await??)
     }
 
-    /// Scans the next `count` codes, skipping items that prompt for something, such as a weight.
-    /// Returns the journal sequence number of the last scan.
+    /// Scans the next `count` codes. Items that need more input, such as a weight, are skipped. Returns the
+    /// journal sequence number of the last scan.
     async fn scan(&mut self, codes: &mut [String], count: usize) -> anyhow::Result<u64> {
         let mut scanned = 0;
         for _ in 0..codes.len() * count {
@@ -544,7 +567,7 @@ impl ScriptedCashier {
     }
 
     async fn cart(&mut self) -> anyhow::Result<(Cart, LaneView)> {
-        let view = timeout(WAIT_TIMEOUT, self.client.view()).await;
+        let view = timeout(WAIT_TIMEOUT, self.client.fetch_view()).await;
         let mut view = view.context("a lane is not responding")??;
         Ok((view.register.cart.take().context("the cart is gone")?, view))
     }
@@ -552,7 +575,7 @@ impl ScriptedCashier {
     async fn pay(&mut self) -> anyhow::Result<Receipt> {
         let cash = Command::Tender(TenderCommand::TenderCash { amount: None });
         let done = self.run(cash).await?;
-        receipt_of(&done)
+        find_receipt(&done)
             .cloned()
             .context("paying did not complete the sale")
     }

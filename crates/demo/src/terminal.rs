@@ -5,10 +5,10 @@ use std::ffi::OsString;
 
 use devices::nexo::{PaymentBehavior, Simulator};
 
-/// One in this many cards is declined.
+/// How often a card is declined, as one in N.
 pub const DECLINED_ONE_IN: u64 = 8;
 
-/// The terminal of one lane.
+/// A lane's simulated card terminal.
 pub struct DemoTerminal {
     simulator: Simulator,
     lane: u32,
@@ -29,7 +29,7 @@ impl DemoTerminal {
     }
 
     /// Returns the command-line arguments that connect a lane to this terminal.
-    pub fn args(&self) -> [OsString; 2] {
+    pub fn lane_args(&self) -> [OsString; 2] {
         let at = format!("POI-{}@{}", self.lane, self.simulator.address());
         ["--terminal".into(), at.into()]
     }

@@ -32,12 +32,12 @@ impl WanRelay {
         Ok(())
     }
 
-    pub fn is_cut(&self) -> bool {
+    pub fn is_disconnected(&self) -> bool {
         *self.is_cut.borrow()
     }
 
-    /// Cuts or restores the connection. Cutting it drops the open connections and every new one.
-    pub fn set_cut(&self, is_cut: bool) {
+    /// Cuts or restores the link. While the link is cut, both existing and new connections are dropped.
+    pub fn set_disconnected(&self, is_cut: bool) {
         self.is_cut.send_replace(is_cut);
     }
 }

@@ -7,10 +7,10 @@ use serde::Deserialize;
 
 use crate::localizer::Localizer;
 use crate::receipt::{
-    approval_text, card_digits, write_signature_line, write_store_header, write_terminal_text,
+    approval_text, masked_card_text, write_signature_line, write_store_header, write_terminal_text,
 };
 use crate::{Align, Block, Document, Emphasis, ReceiptStyle};
-use i18n::{Text, paper};
+use i18n::{Text, printout};
 
 /// A document that accompanies a receipt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
@@ -20,7 +20,7 @@ pub enum ReceiptAttachment {
     GiftReceipt,
     /// The store's copy of the card payments and refunds. It exists only if a card was used.
     CardSlip,
-    /// A voucher for the store credit that the receipt issued, with the number needed to redeem it. It exists
+    /// A voucher for the store credit issued in the sale, showing the number needed to redeem it. It exists
     /// only if store credit was issued.
     StoreCredit,
 }
@@ -38,7 +38,7 @@ impl ReceiptAttachment {
     }
 
     /// Lays out the attachment, or returns `None` if the receipt does not have it.
-    pub fn document(self, receipt: &Receipt, style: &ReceiptStyle) -> Option<Document> {
+    pub fn build_document(self, receipt: &Receipt, style: &ReceiptStyle) -> Option<Document> {
         if !self.applies_to(receipt) {
             return None;
         }
@@ -74,55 +74,58 @@ fn issued_credits(receipt: &Receipt) -> impl Iterator<Item = (&str, Money)> {
 }
 
 fn gift_receipt(receipt: &Receipt, style: &ReceiptStyle) -> Document {
-    let mut doc = start_document(receipt, style, paper::GIFT_RECEIPT);
+    let mut doc = start_document(receipt, style, printout::GIFT_RECEIPT);
     let localizer = Localizer(style.language);
     doc.push(Block::Rule);
     for line in sold_lines(receipt) {
-        let quantity = localizer.quantity(line.quantity);
-        doc.columns(Emphasis::Plain, &line.description, &quantity);
+        let quantity = localizer.format_quantity(line.quantity);
+        doc.push_columns(Emphasis::Plain, &line.description, &quantity);
         if let Some(serial) = &line.detail.marks.serial {
-            let serial = paper::Serial { number: serial }.localize(localizer.0);
-            doc.columns(Emphasis::Plain, &format!("  {serial}"), "");
+            let serial = printout::Serial { number: serial }.localize(localizer.0);
+            doc.push_columns(Emphasis::Plain, &format!("  {serial}"), "");
         }
     }
     doc.push(Block::Rule);
     doc.push(Block::Blank);
-    doc.push(Block::Barcode(receipt.gift_code()));
+    doc.push(Block::Barcode(receipt.gift_barcode()));
     doc
 }
 
 fn card_slip(receipt: &Receipt, style: &ReceiptStyle) -> Document {
-    let mut doc = start_document(receipt, style, paper::CARD_SLIP);
+    let mut doc = start_document(receipt, style, printout::CARD_SLIP);
     let localizer = Localizer(style.language);
     for (amount, card) in card_payments(receipt) {
         let approval = &card.approval;
         doc.push(Block::Rule);
         let number = card.number.to_string();
-        let label = paper::CardPayment { number }.localize(localizer.0);
-        doc.columns(Emphasis::Plain, &label, &card.terminal);
+        let label = printout::CardPayment { number }.localize(localizer.0);
+        doc.push_columns(Emphasis::Plain, &label, &card.terminal);
         let transaction = &approval.transaction;
-        let label = paper::CardTransaction {
+        let label = printout::CardTransaction {
             id: &transaction.id,
         }
         .localize(localizer.0);
-        doc.columns(Emphasis::Plain, &label, "");
-        doc.columns(Emphasis::Plain, &transaction.time, "");
-        let details = [card_digits(approval), approval_text(approval, localizer)];
+        doc.push_columns(Emphasis::Plain, &label, "");
+        doc.push_columns(Emphasis::Plain, &transaction.time, "");
+        let details = [
+            masked_card_text(approval),
+            approval_text(approval, localizer),
+        ];
         for text in details.into_iter().flatten() {
-            doc.columns(Emphasis::Plain, &text, "");
+            doc.push_columns(Emphasis::Plain, &text, "");
         }
         if let Some(tip) = card.tip() {
-            let label = localizer.text(paper::TIP);
-            doc.columns(Emphasis::Plain, label, &localizer.money(tip));
+            let label = localizer.text(printout::TIP);
+            doc.push_columns(Emphasis::Plain, label, &localizer.format_money(tip));
         }
         write_terminal_text(&mut doc, &approval.slip);
         let label = if amount.is_negative() {
-            paper::CARD_REFUNDED
+            printout::CARD_REFUNDED
         } else {
-            paper::CHARGED
+            printout::CHARGED
         };
-        let charged = localizer.money(approval.amount);
-        doc.columns(Emphasis::Bold, localizer.text(label), &charged);
+        let charged = localizer.format_money(approval.amount);
+        doc.push_columns(Emphasis::Bold, localizer.text(label), &charged);
         if approval.signature {
             write_signature_line(&mut doc);
         }
@@ -135,14 +138,14 @@ pub fn requires_signature(receipt: &Receipt) -> bool {
     card_payments(receipt).any(|(_, card)| card.approval.signature)
 }
 
-/// The longest barcode that fits on an 80 mm roll. A longer code is printed without its store suffix, and
-/// also in full as a QR code.
+/// The maximum number of characters in a barcode that fits on an 80 mm roll. If a code is longer, the barcode
+/// omits the suffix that identifies the store, and the full code is printed as a QR code.
 const BARCODE_CHARS_MAX: usize = 20;
 
 /// Renders an employee badge as a printable PDF file.
-pub fn badge_pdf(holder: &str, code: &str) -> Vec<u8> {
+pub fn render_badge_pdf(holder: &str, code: &str) -> Vec<u8> {
     let mut doc = Document::new(catalog::Language::default());
-    doc.text(crate::Align::Center, Emphasis::Bold, holder);
+    doc.push_text(crate::Align::Center, Emphasis::Bold, holder);
     doc.push(Block::Barcode(code.to_owned()));
     doc.push(Block::Qr(code.to_owned()));
     crate::pdf::render(&doc, holder)
@@ -151,18 +154,19 @@ pub fn badge_pdf(holder: &str, code: &str) -> Vec<u8> {
 fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Document> {
     let (number, worth) =
         issued_credits(receipt).reduce(|(number, sum), (_, more)| (number, sum + more))?;
-    let mut doc = start_document(receipt, style, paper::STORE_CREDIT_TITLE);
+    let mut doc = start_document(receipt, style, printout::STORE_CREDIT_TITLE);
     let localizer = Localizer(style.language);
     doc.push(Block::Rule);
-    // Another store may have issued store credit with the same number.
-    let code = receipt.with_mark(number);
-    let label = paper::StoreCredit { number: &code }.localize(localizer.0);
-    doc.columns(Emphasis::Plain, &label, "");
-    let label = paper::Total {
+    // Add a suffix that identifies this store, because another store may have issued credit with the same
+    // number.
+    let code = receipt.append_store_mark(number);
+    let label = printout::StoreCredit { number: &code }.localize(localizer.0);
+    doc.push_columns(Emphasis::Plain, &label, "");
+    let label = printout::Total {
         currency: worth.currency().code(),
     }
     .localize(localizer.0);
-    doc.columns(Emphasis::Tall, &label, &localizer.money(worth));
+    doc.push_columns(Emphasis::Tall, &label, &localizer.format_money(worth));
     doc.push(Block::Rule);
     doc.push(Block::Blank);
     if code.len() > BARCODE_CHARS_MAX {
@@ -179,12 +183,16 @@ fn start_document(receipt: &Receipt, style: &ReceiptStyle, title: Text) -> Docum
     let localizer = Localizer(style.language);
     let mut doc = Document::new(style.language);
     write_store_header(&mut doc, receipt, style);
-    doc.text(Align::Center, Emphasis::Bold, localizer.text(title));
+    doc.push_text(Align::Center, Emphasis::Bold, localizer.text(title));
     doc.push(Block::Blank);
-    let label = paper::Receipt {
+    let label = printout::Receipt {
         number: &receipt.id,
     }
     .localize(localizer.0);
-    doc.columns(Emphasis::Plain, &label, &localizer.time(receipt.priced_at));
+    doc.push_columns(
+        Emphasis::Plain,
+        &label,
+        &localizer.format_date_time(receipt.priced_at),
+    );
     doc
 }

@@ -1,13 +1,15 @@
-//! Barcode encoding for the formats that draw the bars themselves.
+//! Barcode encoding for output formats that have to draw the bars themselves.
 
 use barcoders::sym::code128::Code128;
 
 /// The character that selects Code 128 set B in the barcode library.
 const SET_B: char = '\u{181}';
 
-/// Encodes text as Code 128. Returns the widths, in modules, of the alternating bars and spaces, starting
-/// with a bar, or `None` if the text cannot be encoded.
-pub(crate) fn code_128(text: &str) -> Option<Vec<u8>> {
+/// Encodes text as Code 128, or returns `None` if it cannot be encoded.
+///
+/// The result holds the widths of the alternating bars and spaces, starting with a bar. Widths are in
+/// modules, where a module is the width of the narrowest bar.
+pub(crate) fn encode_code_128(text: &str) -> Option<Vec<u8>> {
     let is_encodable = !text.is_empty() && text.bytes().all(|b| matches!(b, 0x20..=0x7E));
     let code = is_encodable
         .then(|| Code128::new(format!("{SET_B}{text}")))?
@@ -30,18 +32,18 @@ mod tests {
 
     #[test]
     fn code_128_matches_the_standard() {
-        // ISO/IEC 15417: start B, the data characters, the check character and stop. Each character has 11
-        // modules in three bars and three spaces. The stop character has 13 modules in four bars and three
-        // spaces.
-        let runs = code_128("1-000042").unwrap();
+        // Per ISO/IEC 15417, a barcode consists of the start B character, the data, a check character and a
+        // stop character. The stop character has four bars and three spaces, and is 13 modules wide. Every
+        // other character has three bars and three spaces, and is 11 modules wide.
+        let runs = encode_code_128("1-000042").unwrap();
         assert_eq!(runs.len(), (1 + 8 + 1) * 6 + 7);
         let modules: u32 = runs.iter().map(|run| u32::from(*run)).sum();
         assert_eq!(modules, (1 + 8 + 1) * 11 + 13);
         assert_eq!(runs[..6], [2, 1, 1, 2, 1, 4], "start B");
         assert_eq!(runs[6..12], [1, 2, 3, 2, 2, 1], "1");
         assert_eq!(runs[runs.len() - 7..], [2, 3, 3, 1, 1, 1, 2], "stop");
-        assert_eq!(code_128(""), None);
-        assert_eq!(code_128("é"), None);
-        assert_eq!(code_128("a\nb"), None);
+        assert_eq!(encode_code_128(""), None);
+        assert_eq!(encode_code_128("é"), None);
+        assert_eq!(encode_code_128("a\nb"), None);
     }
 }

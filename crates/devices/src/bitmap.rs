@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use qrcodegen::{QrCode, QrCodeEcc};
 use serde::{Deserialize, Serialize};
 
-/// The maximum image width, in dots of 1/8 mm. It matches the narrowest common printers.
+/// The maximum image width in dots, chosen to fit the narrowest common printers. A dot is 1/8 mm.
 const BITMAP_WIDTH_MAX: u32 = 384;
 /// The maximum image height in dots, which is 30 mm of paper.
 const BITMAP_HEIGHT_MAX: u32 = 240;
@@ -84,17 +84,17 @@ impl Bitmap {
     }
 
     /// Returns the number of bytes per row.
-    pub(crate) fn row_bytes(&self) -> usize {
+    pub(crate) fn bytes_per_row(&self) -> usize {
         self.width.div_ceil(8) as usize
     }
 
     /// Returns the rows from top to bottom. The leftmost dot is the most significant bit, and a set bit is
     /// black.
     pub(crate) fn rows(&self) -> impl Iterator<Item = &[u8]> {
-        self.dots.chunks_exact(self.row_bytes())
+        self.dots.chunks_exact(self.bytes_per_row())
     }
 
-    pub(crate) fn white(width: u32, height: u32) -> Bitmap {
+    pub(crate) fn new_white(width: u32, height: u32) -> Bitmap {
         let bytes = width.div_ceil(8) as usize * height as usize;
         Bitmap {
             width,
@@ -105,7 +105,7 @@ impl Bitmap {
 
     /// Widens every stroke by one dot, as printers do for emphasized text.
     pub(crate) fn embolden(&mut self) {
-        let bytes = self.row_bytes();
+        let bytes = self.bytes_per_row();
         for row in self.dots.chunks_exact_mut(bytes) {
             let mut carried = 0;
             for byte in row {
@@ -116,8 +116,8 @@ impl Bitmap {
         }
     }
 
-    pub(crate) fn blacken(&mut self, x: u32, y: u32) {
-        let index = y as usize * self.row_bytes() + (x / 8) as usize;
+    pub(crate) fn set_black(&mut self, x: u32, y: u32) {
+        let index = y as usize * self.bytes_per_row() + (x / 8) as usize;
         self.dots[index] |= 0x80 >> (x % 8);
     }
 }
@@ -175,7 +175,7 @@ impl GrayImage {
         })
     }
 
-    fn at(&self, x: u32, y: u32) -> u8 {
+    fn pixel_at(&self, x: u32, y: u32) -> u8 {
         let index = y as usize * self.width as usize + x as usize;
         self.pixels.get(index).copied().unwrap_or(u8::MAX)
     }
@@ -192,7 +192,7 @@ impl GrayImage {
                 let (mut sum, mut count) = (0, 0);
                 for from_y in (y * factor..(y + 1) * factor).filter(|y| *y < self.height) {
                     for from_x in (x * factor..(x + 1) * factor).filter(|x| *x < self.width) {
-                        sum += u32::from(self.at(from_x, from_y));
+                        sum += u32::from(self.pixel_at(from_x, from_y));
                         count += 1;
                     }
                 }
@@ -209,17 +209,17 @@ impl GrayImage {
 
     /// Converts to black and white by error diffusion (Floyd and Steinberg, 1976).
     fn dithered(&self) -> Bitmap {
-        let mut bitmap = Bitmap::white(self.width, self.height);
+        let mut bitmap = Bitmap::new_white(self.width, self.height);
         let row_len = self.width as usize + 2;
-        // The errors diffused to this row and the next, in sixteenths, with one element of padding on each
-        // side.
+        // The errors diffused to this row and the next, in sixteenths of a gray level. Each row has one
+        // element of padding on each side.
         let (mut errors, mut next_errors) = (vec![0_i32; row_len], vec![0_i32; row_len]);
         for y in 0..self.height {
             for x in 0..self.width {
                 let index = x as usize + 1;
-                let shade = i32::from(self.at(x, y)) + errors[index] / 16;
+                let shade = i32::from(self.pixel_at(x, y)) + errors[index] / 16;
                 let error = if shade < 128 {
-                    bitmap.blacken(x, y);
+                    bitmap.set_black(x, y);
                     shade
                 } else {
                     shade - 255
@@ -237,7 +237,7 @@ impl GrayImage {
 }
 
 fn luma(r: u8, g: u8, b: u8) -> u8 {
-    // Rec. ITU-R BT.601, in thousandths.
+    // The luma weights from Rec. ITU-R BT.601, in thousandths.
     let sum = 299 * u32::from(r) + 587 * u32::from(g) + 114 * u32::from(b);
     u8::try_from(sum / 1000).unwrap_or(u8::MAX)
 }
@@ -247,7 +247,8 @@ fn over_white(shade: u8, alpha: u8) -> u8 {
     u8::try_from((shade * alpha + 255 * (255 - alpha)) / 255).unwrap_or(u8::MAX)
 }
 
-/// The maximum payload of a QR code, in bytes. With more, the modules are too small for a phone camera.
+/// The maximum payload of a QR code, in bytes. A larger payload makes the QR modules too small for a phone
+/// camera.
 pub const QR_BYTES_MAX: usize = 300;
 
 /// A QR code with error correction level M.
@@ -255,7 +256,7 @@ pub(crate) struct Qr(QrCode);
 
 impl Qr {
     /// The quiet zone on each side, in modules.
-    pub(crate) const QUIET_ZONE: u32 = 4;
+    pub(crate) const QUIET_ZONE_MODULES: u32 = 4;
 
     /// Encodes a text. Returns `None` if it is empty or longer than [`QR_BYTES_MAX`] bytes.
     pub(crate) fn encode(text: &str) -> Option<Qr> {
@@ -265,13 +266,13 @@ impl Qr {
     }
 
     /// Returns the number of modules per side, excluding the quiet zone.
-    pub(crate) fn side(&self) -> u32 {
+    pub(crate) fn modules_per_side(&self) -> u32 {
         self.0.size().unsigned_abs()
     }
 
     /// Returns the horizontal runs of dark modules as `(x, y, length)`.
-    pub(crate) fn runs(&self) -> Vec<(u32, u32, u32)> {
-        let side = self.side();
+    pub(crate) fn dark_runs(&self) -> Vec<(u32, u32, u32)> {
+        let side = self.modules_per_side();
         let mut runs: Vec<(u32, u32, u32)> = Vec::new();
         for y in 0..side {
             let mut is_open = false;
@@ -290,13 +291,13 @@ impl Qr {
 
     /// Renders the code as a bitmap, at the largest module size that fits half the paper width.
     pub(crate) fn to_bitmap(&self) -> Bitmap {
-        let module = (BITMAP_HEIGHT_MAX / self.side()).clamp(2, 6);
-        let side = self.side() * module;
-        let mut bitmap = Bitmap::white(side, side);
-        for (x, y, run) in self.runs() {
+        let module = (BITMAP_HEIGHT_MAX / self.modules_per_side()).clamp(2, 6);
+        let side = self.modules_per_side() * module;
+        let mut bitmap = Bitmap::new_white(side, side);
+        for (x, y, run) in self.dark_runs() {
             for x in x * module..(x + run) * module {
                 for y in y * module..(y + 1) * module {
-                    bitmap.blacken(x, y);
+                    bitmap.set_black(x, y);
                 }
             }
         }
@@ -393,13 +394,13 @@ mod tests {
 
     #[test]
     fn a_qr_code_matches_the_standard() {
-        // ISO/IEC 18004: version 1 has 21 modules per side, a 7-module finder pattern in three corners, and
-        // the dark module next to the lower pattern.
+        // Per ISO/IEC 18004, a version 1 code has 21 modules per side. Three corners have a finder pattern
+        // that is 7 modules wide, and there is always a dark module next to the lower one.
         let qr = Qr::encode("LANEMESH").unwrap();
-        assert_eq!(qr.side(), 21);
+        assert_eq!(qr.modules_per_side(), 21);
         let rows: Vec<String> = {
             let mut dark = vec![vec!['.'; 21]; 21];
-            for (x, y, run) in qr.runs() {
+            for (x, y, run) in qr.dark_runs() {
                 (x..x + run).for_each(|x| dark[y as usize][x as usize] = '#');
             }
             dark.into_iter()

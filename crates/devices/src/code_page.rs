@@ -1,19 +1,21 @@
-//! Windows-1252, the code page that receipts are printed in.
+//! Windows-1252, the code page used to print receipts.
 //!
-//! Each character becomes exactly one byte, so columns stay aligned. A row with a character that is not in
-//! the code page is printed as an image. If no font has the character either, the closest ASCII letter or a
-//! question mark is printed instead. The table is from the WHATWG Encoding Standard, index windows-1252.
+//! Each character becomes exactly one byte, so columns stay aligned. If a row contains a character outside
+//! the code page, the row is printed as an image. If no font has the character either, the closest ASCII
+//! letter or a question mark is printed instead. The table is from the WHATWG Encoding Standard, index
+//! windows-1252.
 
 /// The byte printed for characters that cannot be represented.
 const REPLACEMENT: u8 = b'?';
 
-/// The characters 0x80 to 0x9F, where Windows-1252 differs from Latin-1. `\0` marks unassigned bytes.
+/// The characters for bytes 0x80 to 0x9F, where Windows-1252 differs from Latin-1. `\0` marks unassigned
+/// bytes.
 const HIGH: [char; 32] = [
     '€', '\0', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\0', 'Ž', '\0', '\0', '‘',
     '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\0', 'ž', 'Ÿ',
 ];
 
-/// Characters that look identical to one in the code page.
+/// Characters that look identical to a character in the code page, with the byte to print for them.
 const LOOKALIKES: &[(&str, u8)] = &[
     ("‐‑‒−", b'-'),
     ("\u{2002}\u{2003}\u{2009}\u{202f}", b' '),

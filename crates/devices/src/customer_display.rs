@@ -4,27 +4,33 @@ use catalog::Language;
 use model::Totals;
 
 use crate::localizer::Localizer;
-use i18n::paper;
+use i18n::printout;
 
-/// Returns one row each for the subtotal, discounts, deposits, tax and total. Zero discounts, deposits and
-/// tax are omitted.
-pub fn customer_display(totals: &Totals, language: Language) -> Vec<String> {
+/// Returns one row each for the subtotal, discounts, deposits, tax and total. The discount, deposit and tax
+/// rows are omitted if their amount is zero.
+pub fn customer_display_rows(totals: &Totals, language: Language) -> Vec<String> {
     let localizer = Localizer(language);
-    let row = |phrase, amount| format!("{} {}", localizer.text(phrase), localizer.money(amount));
+    let row = |phrase, amount| {
+        format!(
+            "{} {}",
+            localizer.text(phrase),
+            localizer.format_money(amount)
+        )
+    };
     let adjustments = [
-        (paper::DISCOUNTS, -totals.discount),
-        (paper::DEPOSITS, totals.deposits),
-        (paper::TAX, totals.tax_added),
+        (printout::DISCOUNTS, -totals.discount),
+        (printout::DEPOSITS, totals.deposits),
+        (printout::TAX, totals.tax_added),
     ];
     let adjustments = adjustments
         .into_iter()
         .filter(|(_, amount)| !amount.is_zero());
-    let mut rows = vec![row(paper::ITEMS, totals.gross)];
+    let mut rows = vec![row(printout::ITEMS, totals.gross)];
     rows.extend(adjustments.map(|(phrase, amount)| row(phrase, amount)));
-    let label = paper::Total {
+    let label = printout::Total {
         currency: totals.total.currency().code(),
     }
     .localize(localizer.0);
-    rows.push(format!("{label} {}", localizer.money(totals.total)));
+    rows.push(format!("{label} {}", localizer.format_money(totals.total)));
     rows
 }

@@ -9,11 +9,11 @@ use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 use crate::bitmap::{Bitmap, QR_BYTES_MAX, Qr};
 use crate::localizer::Localizer;
-use i18n::paper;
+use i18n::printout;
 
-/// The number of columns on an 80 mm roll. This is font A on a 42-column printer, the narrowest in common
-/// use.
-pub const COLUMNS: usize = 42;
+/// The number of characters per row on an 80 mm roll. The number varies between printers, and 42 is the
+/// smallest in common use for font A.
+pub const RECEIPT_COLUMNS: usize = 42;
 
 /// The maximum number of blocks in a document read from a peer or a file. This is a few meters of paper.
 const BLOCKS_MAX: usize = 4_000;
@@ -60,7 +60,8 @@ pub enum Block {
     Blank,
     /// A Code 128 barcode with its text below. Plain text output shows only the text.
     Barcode(String),
-    /// A QR code of a non-empty text of at most [`QR_BYTES_MAX`] bytes. Plain text output shows the text.
+    /// A QR code. Its text must be non-empty and at most [`QR_BYTES_MAX`] bytes long. Plain text output shows
+    /// the text instead.
     Qr(String),
     /// An image. Plain text output omits it.
     Image(Bitmap),
@@ -153,10 +154,10 @@ impl Document {
 
     /// Returns a copy that is marked as a reprint, so that it cannot be mistaken for the original.
     #[must_use]
-    pub fn as_reprint(&self) -> Document {
+    pub fn to_reprint(&self) -> Document {
         let mut copy = Document::new(self.language);
-        let reprint = Localizer(self.language).text(paper::REPRINT);
-        copy.text(Align::Center, Emphasis::Bold, reprint);
+        let reprint = Localizer(self.language).text(printout::REPRINT);
+        copy.push_text(Align::Center, Emphasis::Bold, reprint);
         copy.push(Block::Blank);
         copy.blocks.extend(self.blocks.iter().cloned());
         copy
@@ -185,16 +186,16 @@ impl Document {
     }
 
     /// Appends a QR code, or the text itself if it is too long to encode.
-    pub(crate) fn qr(&mut self, text: &str) {
+    pub(crate) fn push_qr(&mut self, text: &str) {
         let text = printable(text);
         match Qr::encode(&text) {
             Some(_) => self.push(Block::Qr(text)),
-            None => self.text(Align::Center, Emphasis::Plain, &text),
+            None => self.push_text(Align::Center, Emphasis::Plain, &text),
         }
     }
 
     /// Appends text of any length.
-    pub(crate) fn text(&mut self, align: Align, emphasis: Emphasis, text: &str) {
+    pub(crate) fn push_text(&mut self, align: Align, emphasis: Emphasis, text: &str) {
         let text = printable(text);
         let words: Vec<&str> = text.split_whitespace().collect();
         if !words.is_empty() {
@@ -207,7 +208,7 @@ impl Document {
     }
 
     /// Appends a preformatted row, which is wrapped only if it is too long.
-    pub(crate) fn verbatim(&mut self, text: &str) {
+    pub(crate) fn push_verbatim(&mut self, text: &str) {
         match printable(text).trim_end() {
             "" => self.push(Block::Blank),
             row => self.push(Block::Row {
@@ -220,7 +221,7 @@ impl Document {
 
     /// Appends text on the left and an amount on the right. Long text wraps, and the amount goes on its last
     /// row.
-    pub(crate) fn columns(&mut self, emphasis: Emphasis, left: &str, right: &str) {
+    pub(crate) fn push_columns(&mut self, emphasis: Emphasis, left: &str, right: &str) {
         self.push(Block::Columns {
             emphasis,
             left: printable(left),
@@ -235,13 +236,13 @@ pub(crate) struct TextRow {
     pub align: Align,
     pub emphasis: Emphasis,
     pub left: String,
-    /// Empty if the row is centered.
+    /// The right-aligned text. Empty if the row is centered.
     pub right: String,
 }
 
 impl TextRow {
     /// Joins both parts with enough spaces for the right part to end in the last column.
-    pub fn padded(&self, columns: usize) -> String {
+    pub fn to_padded_string(&self, columns: usize) -> String {
         let TextRow { left, right, .. } = self;
         if right.is_empty() {
             return left.clone();
@@ -253,7 +254,7 @@ impl TextRow {
 
 impl Block {
     /// Lays out this block as text rows of the given width. Barcodes, QR codes and images have no rows.
-    pub(crate) fn rows(&self, columns: usize) -> Vec<TextRow> {
+    pub(crate) fn to_rows(&self, columns: usize) -> Vec<TextRow> {
         let row = |align, emphasis, left| TextRow {
             align,
             emphasis,
@@ -272,7 +273,7 @@ impl Block {
                 Some((left, right)) if *align == Align::Left && !left.trim().is_empty() => {
                     two_column_rows(*emphasis, left.trim_end(), right, columns)
                 }
-                _ => wrap(text, columns)
+                _ => wrap_text(text, columns)
                     .into_iter()
                     .map(|text| row(*align, *emphasis, text))
                     .collect(),
@@ -299,7 +300,7 @@ fn two_column_rows(emphasis: Emphasis, left: &str, right: &str, columns: usize) 
     let available = columns.saturating_sub(right.width() + 1 + pad.len());
     let fits = available >= text.width().min(TEXT_COLUMNS_MIN);
     let width = if fits { available } else { columns - pad.len() };
-    let rows = wrap(text, width.max(1));
+    let rows = wrap_text(text, width.max(1));
     let mut rows: Vec<TextRow> = rows
         .into_iter()
         .map(|text| TextRow {
@@ -312,7 +313,7 @@ fn two_column_rows(emphasis: Emphasis, left: &str, right: &str, columns: usize) 
     match rows.last_mut().filter(|_| fits) {
         Some(last) => last.right = right.to_owned(),
         // An amount that is too wide to share a row with its text gets its own rows.
-        None => rows.extend(wrap(right, columns).into_iter().map(|right| TextRow {
+        None => rows.extend(wrap_text(right, columns).into_iter().map(|right| TextRow {
             align: Align::Left,
             emphasis,
             left: String::new(),
@@ -333,9 +334,9 @@ fn printable(text: &str) -> String {
         .collect()
 }
 
-/// Wraps text into rows of at most `width` columns. Rows break at spaces, and inside a word only if the word
-/// is longer than a row. CJK characters take two columns, and a combining mark stays with its base character.
-pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
+/// Wraps text into rows of at most `width` columns. Rows break at spaces. A word is split only if it is
+/// longer than a row. CJK characters take two columns, and a combining mark stays with its base character.
+pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
     let mut rows = Vec::new();
     let mut row = String::new();
     for word in text.split_whitespace() {
@@ -369,7 +370,8 @@ mod tests {
 
     #[test]
     fn text_is_wrapped_and_never_truncated() {
-        let check = |text: &str, width, expected: &[&str]| assert_eq!(wrap(text, width), expected);
+        let check =
+            |text: &str, width, expected: &[&str]| assert_eq!(wrap_text(text, width), expected);
         check("", 5, &[]);
         check("one", 5, &["one"]);
         check("one two", 7, &["one two"]);
@@ -420,8 +422,8 @@ mod tests {
     #[test]
     fn a_reprint_starts_with_a_reprint_notice() {
         let mut document = Document::new(Language::German);
-        document.text(Align::Left, Emphasis::Plain, "Brot");
-        let copy = document.as_reprint();
+        document.push_text(Align::Left, Emphasis::Plain, "Brot");
+        let copy = document.to_reprint();
         let text = crate::render_text(&copy);
         assert!(
             text.contains("NACHDRUCK") && text.ends_with("Brot\n"),
@@ -432,20 +434,20 @@ mod tests {
 
     /// Lays out a document as rows of the given width.
     fn rows(document: &Document, columns: usize) -> Vec<String> {
-        let rows = document.blocks().iter().flat_map(|b| b.rows(columns));
-        rows.map(|row| row.padded(columns)).collect()
+        let rows = document.blocks().iter().flat_map(|b| b.to_rows(columns));
+        rows.map(|row| row.to_padded_string(columns)).collect()
     }
 
     #[test]
     fn amounts_are_right_aligned() {
         let mut document = Document::default();
-        document.columns(Emphasis::Plain, "  deposit", "0.25");
+        document.push_columns(Emphasis::Plain, "  deposit", "0.25");
         let name = "A description that is longer than what fits beside it";
-        document.columns(Emphasis::Plain, name, "1234.56");
-        document.columns(Emphasis::Plain, "tab\there", "\x1b1.00");
-        document.columns(Emphasis::Plain, "牛奶 1 升", "1.00");
-        document.verbatim(&format!("{:<33}EUR 12.34", "TOTAL"));
-        for columns in [COLUMNS, 32] {
+        document.push_columns(Emphasis::Plain, name, "1234.56");
+        document.push_columns(Emphasis::Plain, "tab\there", "\x1b1.00");
+        document.push_columns(Emphasis::Plain, "牛奶 1 升", "1.00");
+        document.push_verbatim(&format!("{:<33}EUR 12.34", "TOTAL"));
+        for columns in [RECEIPT_COLUMNS, 32] {
             for row in rows(&document, columns) {
                 assert!(row.width() <= columns, "{row}");
                 assert!(!row.chars().any(char::is_control), "{row:?}");
@@ -461,7 +463,7 @@ mod tests {
     fn an_amount_too_wide_for_its_text_has_a_row_of_its_own() {
         let check = |left: &str, right: &str, expected: &[&str]| {
             let mut document = Document::default();
-            document.columns(Emphasis::Plain, left, right);
+            document.push_columns(Emphasis::Plain, left, right);
             assert_eq!(rows(&document, 20), expected);
         };
         check("Cashier Ann", "Lane 1", &["Cashier Ann   Lane 1"]);

@@ -41,8 +41,8 @@ pub(crate) const DRAWER_PULSE: [u8; 5] = [ESC, b'p', 0, 25, 250];
 
 /// DLE DC4 1 0 1: pulse the same pin for 100 ms in real time. This works even while the printer is offline.
 pub(crate) const DRAWER_PULSE_REAL_TIME: [u8; 5] = [DLE, 0x14, 1, 0, 1];
-/// GS r 1: transmit paper sensor status. The printer responds once everything sent before it has been
-/// printed.
+/// GS r 1: transmit paper sensor status. The printer responds only after it has printed everything sent
+/// before this command.
 pub(crate) const QUEUED_STATUS_REQUEST: [u8; 3] = [GS, b'r', 1];
 
 /// DLE EOT n: a real-time status request, which the printer answers immediately.
@@ -55,7 +55,7 @@ pub(crate) enum StatusQuery {
 }
 
 impl StatusQuery {
-    pub(crate) fn bytes(self) -> [u8; 3] {
+    pub(crate) fn to_bytes(self) -> [u8; 3] {
         [DLE, EOT, self as u8]
     }
 }
@@ -65,11 +65,11 @@ impl StatusQuery {
 pub(crate) enum StatusByte {
     /// A response to a [`StatusQuery`]: bits 1 and 4 are set, and bits 0 and 7 are clear.
     RealTime,
-    /// The first of the four bytes that some printers send unprompted when their status changes (automatic
-    /// status back, ASB): bit 4 is set, and bits 0, 1 and 7 are clear.
+    /// The first byte of an automatic status back (ASB) message: bit 4 is set, and bits 0, 1 and 7 are clear.
+    /// Some printers send this four-byte message unprompted when their status changes.
     Automatic,
-    /// A response to [`QUEUED_STATUS_REQUEST`], or one of the remaining three ASB bytes: bits 4 and 7 are
-    /// clear.
+    /// A response to [`QUEUED_STATUS_REQUEST`], or one of the last three bytes of an ASB message. Bits 4 and
+    /// 7 are clear.
     Queued,
     /// Anything else, such as flow control on a serial port.
     Other,
@@ -106,7 +106,7 @@ pub(crate) fn render(document: &Document, roll: Roll) -> Vec<u8> {
             Block::Barcode(text) => {
                 let contains_code =
                     |block: &Block| matches!(block, Block::Qr(qr) if qr.contains(text));
-                barcode(
+                print_barcode(
                     &mut out,
                     text,
                     roll,
@@ -121,10 +121,10 @@ pub(crate) fn render(document: &Document, roll: Roll) -> Vec<u8> {
             }
             Block::Image(dots) => print_centered_image(&mut out, dots),
             _ => {
-                for row in block.rows(roll.columns) {
+                for row in block.to_rows(roll.columns) {
                     let emphasis = row.emphasis;
                     match render_row(row, roll.columns, han) {
-                        RenderedRow::Text(row) => text(&mut out, &row, roll),
+                        RenderedRow::Text(row) => print_text_row(&mut out, &row, roll),
                         RenderedRow::Outlines(path) => {
                             print_outlines(&mut out, &path, emphasis, roll)
                         }
@@ -152,7 +152,7 @@ fn print_outlines(out: &mut Vec<u8>, path: &[PathElement], emphasis: Emphasis, r
     let up = column * f32::from(taller);
     let dots = transform_path(path, |x, y| (x * column, base - y * up));
     let width = u32::from(COLUMN_DOTS) * u32::try_from(roll.columns).expect("a row is short");
-    let mut image = raster::fill(dots, width, u32::from(ROW_DOTS * taller));
+    let mut image = raster::fill_path(dots, width, u32::from(ROW_DOTS * taller));
     if bold {
         image.embolden();
     }
@@ -160,7 +160,7 @@ fn print_outlines(out: &mut Vec<u8>, path: &[PathElement], emphasis: Emphasis, r
     raster_image(out, &image);
 }
 
-fn text(out: &mut Vec<u8>, row: &TextRow, roll: Roll) {
+fn print_text_row(out: &mut Vec<u8>, row: &TextRow, roll: Roll) {
     out.extend(justification(row.align));
     let (bold, size) = match row.emphasis {
         Emphasis::Plain => (0, 0x00),
@@ -175,7 +175,11 @@ fn text(out: &mut Vec<u8>, row: &TextRow, roll: Roll) {
     if row.emphasis != Emphasis::Plain {
         out.extend(on);
     }
-    out.extend(row.padded(roll.columns).chars().filter_map(encode_char));
+    out.extend(
+        row.to_padded_string(roll.columns)
+            .chars()
+            .filter_map(encode_char),
+    );
     out.push(LF);
     if row.emphasis != Emphasis::Plain {
         out.extend(off);
@@ -192,12 +196,12 @@ fn justification(align: Align) -> [u8; 3] {
 }
 
 /// Prints a Code 128 barcode. If it is too wide for the paper, prints a QR code and the text instead.
-fn barcode(out: &mut Vec<u8>, code: &str, roll: Roll, has_qr: bool) {
+fn print_barcode(out: &mut Vec<u8>, code: &str, roll: Roll, has_qr: bool) {
     let is_encodable = code.bytes().all(|b| matches!(b, 0x20..=0x7A));
-    // Add the start, check and stop characters. Each character has 11 modules of 2 dots, and the stop
-    // character has 2 extra modules.
+    // Compute the width, including the start, check and stop characters. Each character is 11 modules wide,
+    // except for the stop character, which is 13. A module is 2 dots wide.
     let dots = 2 * (11 * (code.len() + 3) + 2);
-    // A print head is up to one column wider than its text rows.
+    // The print head can be up to one column wider than a row of text.
     let max_dots = usize::from(COLUMN_DOTS) * (roll.columns + 1);
     let Some(length) = u8::try_from(code.len() + 2)
         .ok()
@@ -212,7 +216,7 @@ fn barcode(out: &mut Vec<u8>, code: &str, roll: Roll, has_qr: bool) {
             left: code.to_owned(),
             right: String::new(),
         };
-        return text(out, &row, roll);
+        return print_text_row(out, &row, roll);
     };
     out.extend(justification(Align::Center));
     out.extend(BARCODE_HEIGHT);
@@ -234,10 +238,10 @@ fn print_centered_image(out: &mut Vec<u8>, image: &Bitmap) {
     out.extend(justification(Align::Left));
 }
 
-/// GS v 0 m xL xH yL yH d1 … dk: a raster image, row by row, with eight dots per byte. There are newer
-/// commands for images and QR codes, but nearly all printers support this one.
+/// Sends `GS v 0 m xL xH yL yH d1 … dk`, which prints a raster image row by row, with eight dots per byte.
+/// Newer commands exist for images and QR codes, but nearly all printers support `GS v 0`.
 fn raster_image(out: &mut Vec<u8>, image: &Bitmap) {
-    let across = u16::try_from(image.row_bytes()).expect("an image is no wider than the paper");
+    let across = u16::try_from(image.bytes_per_row()).expect("an image is no wider than the paper");
     let rows: Vec<&[u8]> = image.rows().collect();
     for band in rows.chunks(BAND_ROWS) {
         let down = u16::try_from(band.len()).expect("a band has few rows");
@@ -248,8 +252,8 @@ fn raster_image(out: &mut Vec<u8>, image: &Bitmap) {
     }
 }
 
-/// Clears a dot wherever the image data happens to form a real-time command, because printers execute those
-/// even inside an image.
+/// Clears a dot wherever the image data happens to form a real-time command. Printers execute real-time
+/// commands even in the middle of image data.
 fn mask_real_time_commands(mut dots: Vec<u8>) -> Vec<u8> {
     const ENQ: u8 = 0x05;
     const DC4: u8 = 0x14;
@@ -269,17 +273,17 @@ mod tests {
     fn a_barcode_is_printed_only_if_it_is_scannable() {
         let check = |text: &str, roll: Roll, expected: bool| {
             let mut out = Vec::new();
-            barcode(&mut out, text, roll, false);
+            print_barcode(&mut out, text, roll, false);
             let printed = out.windows(3).any(|w| w == [GS, b'k', 73]);
             assert_eq!(printed, expected, "{text}");
         };
-        check("1-000042", Roll::MM_80, true);
-        check("12345678901234567890", Roll::MM_80, true);
-        check("123456789012345678901", Roll::MM_80, false);
-        check("12345678901234", Roll::MM_58, true);
-        check("123456789012345", Roll::MM_58, false);
-        check("1{2", Roll::MM_80, false);
-        check("é", Roll::MM_80, false);
+        check("1-000042", Roll::WIDTH_80_MM, true);
+        check("12345678901234567890", Roll::WIDTH_80_MM, true);
+        check("123456789012345678901", Roll::WIDTH_80_MM, false);
+        check("12345678901234", Roll::WIDTH_58_MM, true);
+        check("123456789012345", Roll::WIDTH_58_MM, false);
+        check("1{2", Roll::WIDTH_80_MM, false);
+        check("é", Roll::WIDTH_80_MM, false);
     }
 
     #[test]
@@ -287,7 +291,8 @@ mod tests {
         let dots = Qr::encode("https://example.com").unwrap().to_bitmap();
         let mut out = Vec::new();
         print_centered_image(&mut out, &dots);
-        // Version 2 at level M has 25 modules of 6 dots, which makes 150 dots or 19 bytes per row.
+        // At error correction level M, this is a version 2 code with 25 modules per side. At 6 dots per
+        // module, a row has 150 dots, or 19 bytes.
         let mut rest = out.strip_prefix(&[ESC, b'a', 1]).unwrap();
         for (down, high) in [(64_u8, 64_usize), (64, 64), (22, 22)] {
             rest = rest

@@ -3,13 +3,14 @@
 use std::ops::RangeInclusive;
 
 use catalog::Language;
-use i18n::{Text, paper};
+use i18n::{Text, printout};
 use model::BusinessDay;
 use strum::VariantArray;
 
-use crate::{COLUMNS, Document, ReceiptAttachment, escpos, html, pdf, text};
+use crate::{Document, RECEIPT_COLUMNS, ReceiptAttachment, escpos, html, pdf, text};
 
-/// The title of a document, used in the print queue and for an HTML page or PDF file.
+/// The title of a document. It appears in the print queue and is used as the title of HTML pages and PDF
+/// files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DocumentTitle<'a> {
     /// A receipt, with its number.
@@ -37,43 +38,43 @@ impl DocumentTitle<'_> {
             )
         };
         match self {
-            DocumentTitle::Receipt(number) => paper::Receipt { number }.localize(language),
+            DocumentTitle::Receipt(number) => printout::Receipt { number }.localize(language),
             DocumentTitle::Attachment(ReceiptAttachment::GiftReceipt, receipt) => {
-                paper::GiftReceiptOf { receipt }.localize(language)
+                printout::GiftReceiptOf { receipt }.localize(language)
             }
             DocumentTitle::Attachment(ReceiptAttachment::CardSlip, receipt) => {
-                paper::CardSlipOf { receipt }.localize(language)
+                printout::CardSlipOf { receipt }.localize(language)
             }
             DocumentTitle::Attachment(ReceiptAttachment::StoreCredit, receipt) => {
-                paper::StoreCreditOf { receipt }.localize(language)
+                printout::StoreCreditOf { receipt }.localize(language)
             }
-            DocumentTitle::SuspendTicket(number) => paper::Ticket { number }.localize(language),
-            DocumentTitle::ReportX => paper::REPORT_X.localize(language).to_owned(),
-            DocumentTitle::ReportZ(number) => paper::ReportZ { number }.localize(language),
-            DocumentTitle::StoreReportX(day) => of_day(paper::STORE_REPORT_X, day),
-            DocumentTitle::StoreReportZ(day) => of_day(paper::STORE_REPORT_Z, day),
+            DocumentTitle::SuspendTicket(number) => printout::Ticket { number }.localize(language),
+            DocumentTitle::ReportX => printout::REPORT_X.localize(language).to_owned(),
+            DocumentTitle::ReportZ(number) => printout::ReportZ { number }.localize(language),
+            DocumentTitle::StoreReportX(day) => of_day(printout::STORE_REPORT_X, day),
+            DocumentTitle::StoreReportZ(day) => of_day(printout::STORE_REPORT_Z, day),
         }
     }
 }
 
 /// The supported row widths, in columns.
-pub(crate) const ROW_COLUMNS: RangeInclusive<usize> = 32..=64;
+pub(crate) const ROW_COLUMNS_RANGE: RangeInclusive<usize> = 32..=64;
 
 /// The paper roll in a printer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Roll {
-    /// The row width in font A characters, which are 12 dots wide.
+    /// The number of characters per row in font A, whose characters are 12 dots wide.
     pub columns: usize,
     /// Whether the printer has a cutter. Otherwise the paper is torn off.
     pub has_cutter: bool,
 }
 
 impl Roll {
-    pub const MM_80: Roll = Roll {
-        columns: COLUMNS,
+    pub const WIDTH_80_MM: Roll = Roll {
+        columns: RECEIPT_COLUMNS,
         has_cutter: true,
     };
-    pub const MM_58: Roll = Roll {
+    pub const WIDTH_58_MM: Roll = Roll {
         columns: 32,
         has_cutter: true,
     };
@@ -83,7 +84,7 @@ impl Roll {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray, strum::IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
 pub enum DocumentFormat {
-    /// Plain text, [`crate::COLUMNS`] wide.
+    /// Plain text, [`crate::RECEIPT_COLUMNS`] characters wide.
     Text,
     /// Bytes for an ESC/POS printer with an 80 mm roll, cut at the end.
     Escpos,
@@ -113,8 +114,8 @@ impl DocumentFormat {
     /// Renders a document in this format. `title` is used by HTML and PDF.
     pub fn render(self, document: &Document, title: &str) -> Vec<u8> {
         match self {
-            DocumentFormat::Text => text::render(document, COLUMNS).into_bytes(),
-            DocumentFormat::Escpos => escpos::render(document, Roll::MM_80),
+            DocumentFormat::Text => text::render(document, RECEIPT_COLUMNS).into_bytes(),
+            DocumentFormat::Escpos => escpos::render(document, Roll::WIDTH_80_MM),
             DocumentFormat::Html => html::render(document, title).into_bytes(),
             DocumentFormat::Pdf => pdf::render(document, title),
         }

@@ -2,13 +2,13 @@
 
 use std::fmt::Write;
 
-use crate::barcode::code_128;
+use crate::barcode::encode_code_128;
 use crate::bitmap::Qr;
-use crate::{Align, Bitmap, Block, COLUMNS, Document, Emphasis};
+use crate::{Align, Bitmap, Block, Document, Emphasis, RECEIPT_COLUMNS};
 
 /// The height of a barcode, in modules.
 const BARCODE_HEIGHT: u32 = 40;
-/// The quiet zone on either side of a Code 128, in modules.
+/// The blank margin on either side of a Code 128 barcode, in modules.
 const QUIET_ZONE: u32 = 10;
 
 const STYLE: &str = "\
@@ -25,13 +25,12 @@ svg,img{display:block;width:70%;margin:.4em auto 0}\
 svg.qr{width:45%}img{height:auto;image-rendering:pixelated}\
 @media print{body{background:#fff}main{margin:0}}";
 
-/// Renders an HTML page with the given title.
 pub(crate) fn render(document: &Document, title: &str) -> String {
-    let title = escaped(title);
+    let title = escape_html(title);
     let mut out = format!(
         "<!doctype html>\n<html lang=\"{}\">\n<head>\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width\">\n<title>{title}</title>\n\
-         <style>{STYLE}main{{width:{COLUMNS}ch}}</style>\n</head>\n<body>\n<main>\n",
+         <style>{STYLE}main{{width:{RECEIPT_COLUMNS}ch}}</style>\n</head>\n<body>\n<main>\n",
         document.language().code()
     );
     for block in document.blocks() {
@@ -63,12 +62,13 @@ fn row(out: &mut String, align: Align, emphasis: Emphasis, text: &str) {
         Align::Left => None,
         Align::Center => Some("center"),
     };
-    paragraph(out, align, emphasis, &escaped(text));
+    paragraph(out, align, emphasis, &escape_html(text));
 }
 
-/// Isolates each side for bidirectional layout, so that a right-to-left name does not displace the amount.
+/// Writes a two-column row. Each column is isolated for bidirectional layout, so that a right-to-left name
+/// does not displace the amount.
 fn columns(out: &mut String, emphasis: Emphasis, left: &str, right: &str) {
-    let (left, right) = (escaped(left), escaped(right));
+    let (left, right) = (escape_html(left), escape_html(right));
     let both = format!("<bdi>{left}</bdi><bdi>{right}</bdi>");
     paragraph(out, Some("columns"), emphasis, &both);
 }
@@ -88,7 +88,7 @@ fn paragraph(out: &mut String, class: Option<&str>, emphasis: Emphasis, inside: 
 }
 
 fn barcode(out: &mut String, text: &str) {
-    if let Some(runs) = code_128(text) {
+    if let Some(runs) = encode_code_128(text) {
         let mut at = QUIET_ZONE;
         let mut path = String::new();
         for (place, run) in runs.iter().enumerate() {
@@ -99,7 +99,7 @@ fn barcode(out: &mut String, text: &str) {
             at += u32::from(*run);
         }
         let width = at + QUIET_ZONE;
-        let label = escaped(text);
+        let label = escape_html(text);
         writeln!(
             out,
             "<svg viewBox=\"0 0 {width} {BARCODE_HEIGHT}\" role=\"img\" aria-label=\"{label}\" \
@@ -116,12 +116,12 @@ fn qr(out: &mut String, text: &str) {
         return;
     };
     let mut path = String::new();
-    for (x, y, run) in qr.runs() {
-        let (x, y) = (x + Qr::QUIET_ZONE, y + Qr::QUIET_ZONE);
+    for (x, y, run) in qr.dark_runs() {
+        let (x, y) = (x + Qr::QUIET_ZONE_MODULES, y + Qr::QUIET_ZONE_MODULES);
         write!(path, "M{x} {y}h{run}v1h-{run}z").expect("writing to a String cannot fail");
     }
-    let width = qr.side() + 2 * Qr::QUIET_ZONE;
-    let label = escaped(text);
+    let width = qr.modules_per_side() + 2 * Qr::QUIET_ZONE_MODULES;
+    let label = escape_html(text);
     let svg = format!(
         "<svg class=\"qr\" viewBox=\"0 0 {width} {width}\" role=\"img\" aria-label=\"{label}\" \
          shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>"
@@ -135,7 +135,7 @@ fn qr(out: &mut String, text: &str) {
 }
 
 /// The printable width in dots, at 12 dots per column.
-const PAPER_DOTS: u32 = COLUMNS as u32 * 12;
+const PAPER_DOTS: u32 = RECEIPT_COLUMNS as u32 * 12;
 
 fn image(out: &mut String, picture: &Bitmap) {
     let percent = picture.width() * 100 / PAPER_DOTS;
@@ -147,7 +147,7 @@ fn image(out: &mut String, picture: &Bitmap) {
     .expect("writing to a String cannot fail");
 }
 
-fn escaped(text: &str) -> String {
+fn escape_html(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
@@ -168,7 +168,7 @@ mod tests {
     #[test]
     fn text_is_escaped() {
         let mut document = Document::default();
-        document.text(Align::Center, Emphasis::Bold, "<b>\"Salt & Vinegar\"</b>");
+        document.push_text(Align::Center, Emphasis::Bold, "<b>\"Salt & Vinegar\"</b>");
         document.push(Block::Barcode("a\"b<c".to_owned()));
         document.push(Block::Qr("https://a\"><b".to_owned()));
         let html = render(&document, "</title><script>");

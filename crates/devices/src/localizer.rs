@@ -2,7 +2,7 @@
 
 use catalog::Language;
 use i18n::Text;
-use model::{LocalTime, Tender, tender_name};
+use model::{LocalTime, Tender, localize_tender_kind};
 use money::{Money, Quantity, Rate};
 
 /// Formats values for a document in one language.
@@ -10,57 +10,58 @@ use money::{Money, Quantity, Rate};
 pub(crate) struct Localizer(pub Language);
 
 impl Localizer {
-    /// Returns a localized text that has no arguments.
+    /// Returns the translation of a message that has no arguments.
     pub fn text(self, text: Text) -> &'static str {
         text.localize(self.0)
     }
 
-    pub fn money(self, amount: Money) -> String {
-        self.decimal(&amount.to_string())
+    pub fn format_money(self, amount: Money) -> String {
+        self.format_decimal(&amount.to_string())
     }
 
-    pub fn quantity(self, quantity: Quantity) -> String {
-        self.decimal(&quantity.to_string())
+    pub fn format_quantity(self, quantity: Quantity) -> String {
+        self.format_decimal(&quantity.to_string())
     }
 
     /// Localizes a number that is written with a decimal point.
-    pub fn decimal(self, number: &str) -> String {
+    pub fn format_decimal(self, number: &str) -> String {
         self.0.format_decimal(number)
     }
 
-    pub fn rate(self, rate: Rate) -> String {
+    pub fn format_rate(self, rate: Rate) -> String {
         match self.0 {
             Language::English => rate.to_string(),
             Language::German | Language::French | Language::Spanish => {
-                self.decimal(&rate.to_string()).replace('%', " %")
+                self.format_decimal(&rate.to_string()).replace('%', " %")
             }
         }
     }
 
     /// Formats a date and time, to the minute.
-    pub fn time(self, at: LocalTime) -> String {
+    pub fn format_date_time(self, at: LocalTime) -> String {
         let iso = at.to_string();
         match iso.split_once(' ') {
-            Some((day, time)) => format!("{} {time}", self.day(day)),
+            Some((day, time)) => format!("{} {time}", self.format_date(day)),
             None => iso,
         }
     }
 
     /// Formats an ISO 8601 date.
-    pub fn day(self, iso: &str) -> String {
+    pub fn format_date(self, iso: &str) -> String {
         self.0.format_date(iso)
     }
 
-    /// Returns the name of a tender.
-    pub fn tender(self, tender: &Tender) -> &'static str {
+    pub fn tender_name(self, tender: &Tender) -> &'static str {
         let kind = tender.kind();
-        tender_name(kind, self.0).unwrap_or(kind)
+        localize_tender_kind(kind, self.0).unwrap_or(kind)
     }
 
     /// Returns the name of a tender type for totals and reports, or its id if this release does not know the
     /// type.
-    pub fn tender_type(self, kind: &str) -> String {
-        tender_name(kind, self.0).unwrap_or(kind).to_owned()
+    pub fn tender_type_name(self, kind: &str) -> String {
+        localize_tender_kind(kind, self.0)
+            .unwrap_or(kind)
+            .to_owned()
     }
 }
 
@@ -73,8 +74,8 @@ mod tests {
     #[test]
     fn document_texts_use_only_code_page_characters() {
         for language in Language::ALL {
-            let texts = i18n::TEXTS.source(language).lines();
-            for text in texts.filter(|text| text.starts_with("paper-")) {
+            let texts = i18n::TEXTS.fluent_source(language).lines();
+            for text in texts.filter(|text| text.starts_with("printout-")) {
                 let fits = |c| crate::code_page::encode_char(c).is_some();
                 assert!(text.chars().all(fits), "{text}");
             }
@@ -90,10 +91,10 @@ mod tests {
         let written = Language::ALL.map(|language| {
             let localizer = Localizer(language);
             [
-                localizer.money(Money::from_minor(-123_456, Currency::USD)),
-                localizer.quantity(Quantity::grams(455)),
-                localizer.rate(Rate::parse_percent("8.25").unwrap()),
-                localizer.time(at),
+                localizer.format_money(Money::from_minor(-123_456, Currency::USD)),
+                localizer.format_quantity(Quantity::from_grams(455)),
+                localizer.format_rate(Rate::parse_percent("8.25").unwrap()),
+                localizer.format_date_time(at),
             ]
         });
         let comma = |date: &str| ["-1234,56", "0,455 kg", "8,25 %", date].map(str::to_owned);

@@ -24,8 +24,8 @@ pub(crate) struct LoopbackServer {
 }
 
 impl LoopbackServer {
-    /// Serves connections one at a time. Port 0 picks any free port. Dropping the server waits for `serve` to
-    /// return, so `serve` must check the shutdown flag regularly.
+    /// Starts a server that passes one connection at a time to `serve`. Port 0 picks any free port. Dropping
+    /// the server waits for `serve` to return, so `serve` must check the shutdown flag regularly.
     pub fn start(
         port: u16,
         mut serve: impl FnMut(TcpStream, &ShutdownFlag) -> io::Result<()> + Send + 'static,

@@ -1,18 +1,19 @@
-//! Renders a document as a PDF file as wide as a paper roll, for email or archiving.
+//! Renders a document as a PDF file for email or archiving. The page is as wide as a paper roll.
 //!
-//! It uses the standard PDF fonts, so no fonts are embedded. Rows with characters that those fonts lack are
-//! drawn as outlines from the system fonts, and remain searchable. Source: ISO 32000-1.
+//! The file uses the standard PDF fonts, so no fonts are embedded. If a row contains characters that the
+//! standard fonts lack, the row is drawn as outlines from the system fonts. Such rows remain searchable.
+//! Source: ISO 32000-1.
 
 use harfrust::font::glyph::outline::PathElement;
 use pdf_writer::{Content, Finish, Name, Pdf, Rect, Ref, Str, TextStr};
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::barcode::code_128;
+use crate::barcode::encode_code_128;
 use crate::bitmap::Qr;
 use crate::code_page::encode_char;
 use crate::document::TextRow;
 use crate::typeset::{HanVariant, RenderedRow, render_row, transform_path};
-use crate::{Align, Bitmap, Block, COLUMNS, Document, Emphasis};
+use crate::{Align, Bitmap, Block, Document, Emphasis, RECEIPT_COLUMNS};
 
 /// The width of an 80 mm roll. All lengths are in points (1/72 inch).
 const PAGE_WIDTH: f32 = 226.77;
@@ -38,33 +39,39 @@ fn font_size() -> f32 {
 }
 
 fn columns() -> u16 {
-    u16::try_from(COLUMNS).expect("a row is short")
+    u16::try_from(RECEIPT_COLUMNS).expect("a row is short")
 }
 
 fn height_of_row(row: &TextRow) -> f32 {
-    font_size() * LEADING * stretch(row.emphasis)
+    font_size() * LEADING * vertical_scale(row.emphasis)
 }
 
 /// Returns the vertical scale factor for text with this emphasis.
-fn stretch(emphasis: Emphasis) -> f32 {
+fn vertical_scale(emphasis: Emphasis) -> f32 {
     match emphasis {
         Emphasis::Plain | Emphasis::Bold => 1.0,
         Emphasis::Tall => 2.0,
     }
 }
 
-fn height(block: &Block) -> f32 {
+fn block_height(block: &Block) -> f32 {
     let row = font_size() * LEADING;
     match block {
         Block::Barcode(_) => BARCODE_HEIGHT + 1.5 * row,
-        Block::Qr(text) => Qr::encode(text).map_or(0.0, |qr| length(qr.side()) * QR_MODULE + row),
-        Block::Image(bitmap) => length(bitmap.height()) * DOT + 0.5 * row,
-        _ => block.rows(COLUMNS).iter().map(height_of_row).sum(),
+        Block::Qr(text) => Qr::encode(text).map_or(0.0, |qr| {
+            count_to_f32(qr.modules_per_side()) * QR_MODULE + row
+        }),
+        Block::Image(bitmap) => count_to_f32(bitmap.height()) * DOT + 0.5 * row,
+        _ => block
+            .to_rows(RECEIPT_COLUMNS)
+            .iter()
+            .map(height_of_row)
+            .sum(),
     }
 }
 
 /// Converts a count of dots or modules to `f32`. The counts are small enough to convert exactly.
-fn length(count: u32) -> f32 {
+fn count_to_f32(count: u32) -> f32 {
     u16::try_from(count).map_or(0.0, f32::from)
 }
 
@@ -100,7 +107,7 @@ pub(crate) fn render(document: &Document, title: &str) -> Vec<u8> {
             .enumerate()
             .map(|(index, bitmap)| (image_name(index), image(&mut pdf, next(), bitmap)))
             .collect();
-        let total_height = blocks.iter().map(height).sum::<f32>() + 2.0 * MARGIN;
+        let total_height = blocks.iter().map(block_height).sum::<f32>() + 2.0 * MARGIN;
         let mut page = pdf.page(page_ref);
         page.media_box(Rect::new(0.0, 0.0, PAGE_WIDTH, total_height));
         page.parent(tree);
@@ -119,7 +126,7 @@ pub(crate) fn render(document: &Document, title: &str) -> Vec<u8> {
     pdf.finish()
 }
 
-/// Returns the resource name of a page's image, given its index.
+/// Returns the resource name for the image at `index` on a page.
 fn image_name(index: usize) -> String {
     format!("P{index}")
 }
@@ -143,11 +150,11 @@ fn pages(blocks: &[Block]) -> Vec<&[Block]> {
     let mut pages = Vec::new();
     let (mut from, mut total_height) = (0, 0.0);
     for (index, block) in blocks.iter().enumerate() {
-        if total_height + height(block) + 2.0 * MARGIN > PAGE_HEIGHT_MAX {
+        if total_height + block_height(block) + 2.0 * MARGIN > PAGE_HEIGHT_MAX {
             pages.push(&blocks[from..index]);
             (from, total_height) = (index, 0.0);
         }
-        total_height += height(block);
+        total_height += block_height(block);
     }
     pages.push(&blocks[from..]);
     pages
@@ -158,7 +165,7 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
     let mut top = total_height - MARGIN;
     let mut names = (0..).map(image_name);
     for block in blocks {
-        let bottom = top - height(block);
+        let bottom = top - block_height(block);
         match block {
             Block::Barcode(text) => {
                 draw_barcode(&mut content, top - BARCODE_HEIGHT, text);
@@ -172,8 +179,10 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
             }
             Block::Qr(text) => qr(&mut content, top, text),
             Block::Image(bitmap) => {
-                let (width, total_height) =
-                    (length(bitmap.width()) * DOT, length(bitmap.height()) * DOT);
+                let (width, total_height) = (
+                    count_to_f32(bitmap.width()) * DOT,
+                    count_to_f32(bitmap.height()) * DOT,
+                );
                 let left = (PAGE_WIDTH - width) / 2.0;
                 let name = names.next().unwrap_or_default();
                 content
@@ -184,7 +193,7 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
             }
             _ => {
                 let mut top = top;
-                for row in block.rows(COLUMNS) {
+                for row in block.to_rows(RECEIPT_COLUMNS) {
                     top -= height_of_row(&row);
                     text_row(&mut content, top, row, han);
                 }
@@ -198,8 +207,8 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
 fn text_row(content: &mut Content, bottom: f32, row: TextRow, han: HanVariant) {
     // The baseline is slightly above the bottom of the row.
     let base = bottom + font_size() * 0.3;
-    let (emphasis, text) = (row.emphasis, row.padded(COLUMNS));
-    match render_row(row, COLUMNS, han) {
+    let (emphasis, text) = (row.emphasis, row.to_padded_string(RECEIPT_COLUMNS));
+    match render_row(row, RECEIPT_COLUMNS, han) {
         RenderedRow::Text(row) => draw_text(content, base, &row),
         RenderedRow::Outlines(path) => {
             let mut mark = content.begin_marked_content_with_properties(Name(b"Span"));
@@ -212,7 +221,7 @@ fn text_row(content: &mut Content, bottom: f32, row: TextRow, han: HanVariant) {
 }
 
 fn draw_text(content: &mut Content, base: f32, row: &TextRow) {
-    let text = row.padded(COLUMNS);
+    let text = row.to_padded_string(RECEIPT_COLUMNS);
     let count = u16::try_from(text.width()).unwrap_or(u16::MAX);
     let free = f32::from(columns().saturating_sub(count)) * CHAR_WIDTH * font_size();
     let left = match row.align {
@@ -227,15 +236,15 @@ fn draw_text(content: &mut Content, base: f32, row: &TextRow) {
     content
         .begin_text()
         .set_font(font, font_size())
-        .set_text_matrix([1.0, 0.0, 0.0, stretch(row.emphasis), left, base])
+        .set_text_matrix([1.0, 0.0, 0.0, vertical_scale(row.emphasis), left, base])
         .show(Str(&letters))
         .end_text();
 }
 
-/// Fills a path whose coordinates are in columns.
+/// Fills a path whose coordinates are measured in column widths.
 fn draw_outlines(content: &mut Content, base: f32, path: &[PathElement], emphasis: Emphasis) {
     let column = CHAR_WIDTH * font_size();
-    let up = column * stretch(emphasis);
+    let up = column * vertical_scale(emphasis);
     let mut at = (0.0, 0.0);
     for element in transform_path(path, |x, y| (MARGIN + x * column, base + y * up)) {
         match element {
@@ -248,7 +257,7 @@ fn draw_outlines(content: &mut Content, base: f32, path: &[PathElement], emphasi
                 at = (x, y);
             }
             PathElement::QuadTo { cx0, cy0, x, y } => {
-                // PDF supports only cubic curves.
+                // PDF supports only cubic curves, so convert the quadratic curve to a cubic one.
                 let towards = |from: f32, to: f32| from + (to - from) * 2.0 / 3.0;
                 let (x1, y1) = (towards(at.0, cx0), towards(at.1, cy0));
                 content.cubic_to(x1, y1, towards(x, cx0), towards(y, cy0), x, y);
@@ -280,7 +289,7 @@ fn draw_outlines(content: &mut Content, base: f32, path: &[PathElement], emphasi
 }
 
 fn draw_barcode(content: &mut Content, bottom: f32, text: &str) {
-    let Some(runs) = code_128(text) else {
+    let Some(runs) = encode_code_128(text) else {
         return;
     };
     let modules: u16 = runs.iter().map(|run| u16::from(*run)).sum();
@@ -301,12 +310,12 @@ fn qr(content: &mut Content, top: f32, text: &str) {
     let Some(qr) = Qr::encode(text) else {
         return;
     };
-    let left = (PAGE_WIDTH - length(qr.side()) * QR_MODULE) / 2.0;
+    let left = (PAGE_WIDTH - count_to_f32(qr.modules_per_side()) * QR_MODULE) / 2.0;
     let top = top - font_size() * LEADING / 2.0;
-    for (x, y, run) in qr.runs() {
-        let bottom = top - length(y + 1) * QR_MODULE;
-        let from = left + length(x) * QR_MODULE;
-        content.rect(from, bottom, length(run) * QR_MODULE, QR_MODULE);
+    for (x, y, run) in qr.dark_runs() {
+        let bottom = top - count_to_f32(y + 1) * QR_MODULE;
+        let from = left + count_to_f32(x) * QR_MODULE;
+        content.rect(from, bottom, count_to_f32(run) * QR_MODULE, QR_MODULE);
     }
     content.fill_nonzero();
 }
@@ -320,13 +329,13 @@ mod tests {
         let check = |rows: usize, expected: usize| {
             let mut document = Document::default();
             for _ in 0..rows {
-                document.text(Align::Left, Emphasis::Plain, "Milk 1.99");
+                document.push_text(Align::Left, Emphasis::Plain, "Milk 1.99");
             }
             let pages = pages(document.blocks());
             assert_eq!(pages.len(), expected, "{rows} rows");
             assert_eq!(pages.iter().map(|page| page.len()).sum::<usize>(), rows);
             for page in pages {
-                let total_height: f32 = page.iter().map(height).sum();
+                let total_height: f32 = page.iter().map(block_height).sum();
                 assert!(total_height + 2.0 * MARGIN <= PAGE_HEIGHT_MAX);
             }
         };

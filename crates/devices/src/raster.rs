@@ -6,8 +6,8 @@ use crate::Bitmap;
 
 /// The number of scanlines sampled per row of dots.
 const SCANLINES_PER_DOT: usize = 4;
-/// The fraction of a dot that must be covered for it to be black. It is below one half so that thin strokes
-/// stay unbroken.
+/// The fraction of a dot that must be covered for the dot to be black. The threshold is below one half so
+/// that thin strokes stay unbroken.
 const COVERAGE_THRESHOLD: f32 = 0.42;
 /// The number of line segments that approximate a curve.
 const CURVE_SEGMENTS: u8 = 6;
@@ -16,11 +16,15 @@ type Point = (f32, f32);
 
 /// Fills a path into a bitmap. Coordinates are in dots from the top left corner, with y increasing downward.
 /// Anything outside the bitmap is clipped.
-pub(crate) fn fill(path: impl Iterator<Item = PathElement>, width: u32, height: u32) -> Bitmap {
-    // For each scanline, the x coordinate and winding direction of every edge that crosses it.
+pub(crate) fn fill_path(
+    path: impl Iterator<Item = PathElement>,
+    width: u32,
+    height: u32,
+) -> Bitmap {
+    // For each scanline, collect the x coordinate and winding direction of every edge that crosses it.
     let mut crossings: Vec<Vec<(f32, i32)>> = vec![Vec::new(); height as usize * SCANLINES_PER_DOT];
     flatten(path, |from, to| add_crossings(&mut crossings, from, to));
-    let mut bitmap = Bitmap::white(width, height);
+    let mut bitmap = Bitmap::new_white(width, height);
     let mut covered = vec![0.0_f32; width as usize];
     for (y, rows) in (0..).zip(crossings.chunks_exact_mut(SCANLINES_PER_DOT)) {
         covered.fill(0.0);
@@ -30,12 +34,13 @@ pub(crate) fn fill(path: impl Iterator<Item = PathElement>, width: u32, height: 
         let black = (0..).zip(&covered);
         let black =
             black.filter(|(_, part)| **part >= COVERAGE_THRESHOLD * SCANLINES_PER_DOT as f32);
-        black.for_each(|(x, _)| bitmap.blacken(x, y));
+        black.for_each(|(x, _)| bitmap.set_black(x, y));
     }
     bitmap
 }
 
-/// Adds one scanline's coverage of each dot, using the nonzero winding rule.
+/// Computes how much of each dot is covered along one scanline, and adds it to `covered`. Uses the nonzero
+/// winding rule.
 fn add_coverage(covered: &mut [f32], crossings: &mut [(f32, i32)]) {
     crossings.sort_by(|a, b| a.0.total_cmp(&b.0));
     let (mut depth, mut from) = (0, 0.0);
@@ -146,7 +151,7 @@ mod tests {
     #[test]
     fn covered_dots_are_black() {
         let check = |path: Vec<PathElement>, expected: [&str; 4]| {
-            let bitmap = fill(path.into_iter(), 6, 4);
+            let bitmap = fill_path(path.into_iter(), 6, 4);
             let drawn: Vec<String> = bitmap
                 .rows()
                 .map(|row| {

@@ -11,7 +11,7 @@ use money::{Money, Rate, Unit};
 
 use crate::localizer::Localizer;
 use crate::{Align, Bitmap, Block, Document, Emphasis};
-use i18n::paper;
+use i18n::printout;
 
 /// Whether a receipt is the original or a reprint.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,8 +31,8 @@ pub struct ReceiptStyle {
     pub footer: String,
     /// The image printed above the store's name.
     pub logo: Option<Bitmap>,
-    /// The text of a QR code printed below the footer, or empty for none. `{receipt}` is replaced with the
-    /// receipt's barcode text.
+    /// The text to print as a QR code below the footer. If empty, no QR code is printed. `{receipt}` is
+    /// replaced with the receipt's barcode text.
     pub qr: String,
     pub language: Language,
     pub kind: PrintKind,
@@ -61,7 +61,7 @@ pub(crate) struct ReceiptWriter {
 }
 
 impl ReceiptWriter {
-    /// Continues a document that has no tax table.
+    /// Creates a writer that appends to `doc`, for a document without a tax table.
     pub(crate) fn without_taxes(doc: Document) -> ReceiptWriter {
         ReceiptWriter {
             localizer: Localizer(doc.language()),
@@ -70,7 +70,7 @@ impl ReceiptWriter {
         }
     }
 
-    /// Continues an existing document.
+    /// Creates a writer that appends to `doc` and takes its tax letters from `totals`.
     pub(crate) fn new(doc: Document, totals: &Totals) -> ReceiptWriter {
         ReceiptWriter {
             tax_letters: tax_letters(totals),
@@ -93,14 +93,15 @@ impl ReceiptWriter {
     }
 
     /// Writes an indented row with details about the row above.
-    fn detail(&mut self, text: &str) {
-        self.doc.columns(Emphasis::Plain, &format!("  {text}"), "");
+    fn write_detail(&mut self, text: &str) {
+        self.doc
+            .push_columns(Emphasis::Plain, &format!("  {text}"), "");
     }
 
     /// Writes a label and an amount, leaving the tax letter column blank.
-    pub(crate) fn amount(&mut self, emphasis: Emphasis, label: &str, amount: Money) {
-        let amount = format!("{}  ", self.localizer.money(amount));
-        self.doc.columns(emphasis, label, &amount);
+    pub(crate) fn write_amount(&mut self, emphasis: Emphasis, label: &str, amount: Money) {
+        let amount = format!("{}  ", self.localizer.format_money(amount));
+        self.doc.push_columns(emphasis, label, &amount);
     }
 
     fn write_header(&mut self, receipt: &Receipt, style: &ReceiptStyle) {
@@ -112,46 +113,46 @@ impl ReceiptWriter {
         }
         let doc = &mut self.doc;
         if style.kind == PrintKind::Reprint {
-            doc.text(
+            doc.push_text(
                 Align::Center,
                 Emphasis::Bold,
-                localizer.text(paper::REPRINT),
+                localizer.text(printout::REPRINT),
             );
             doc.push(Block::Blank);
         }
         write_void_notice(doc, receipt, localizer);
-        let mut row = |left: &str, right: &str| doc.columns(Emphasis::Plain, left, right);
+        let mut row = |left: &str, right: &str| doc.push_columns(Emphasis::Plain, left, right);
         row(
-            &paper::Receipt {
+            &printout::Receipt {
                 number: &receipt.id,
             }
             .localize(localizer.0),
-            &localizer.time(receipt.priced_at),
+            &localizer.format_date_time(receipt.priced_at),
         );
         row(
-            &paper::Cashier {
+            &printout::Cashier {
                 name: &receipt.cashier_name,
             }
             .localize(localizer.0),
             &receipt.lane_name,
         );
         if let Some(customer) = &receipt.customer {
-            let label = paper::Customer { customer: "" }.localize(localizer.0);
+            let label = printout::Customer { customer: "" }.localize(localizer.0);
             row(label.trim_end(), &customer.to_string());
         }
         if let Some(reference) = &receipt.reference {
-            row(localizer.text(paper::REFERENCE), reference);
+            row(localizer.text(printout::REFERENCE), reference);
         }
         if let Some(certificate) = &receipt.detail.terms.customer_snapshot.exemption {
-            row(localizer.text(paper::TAX_EXEMPTION), certificate);
+            row(localizer.text(printout::TAX_EXEMPTION), certificate);
         }
     }
 
     /// Writes the banner that marks a training receipt as not valid.
     fn write_training_banner(&mut self) {
-        for phrase in [paper::TRAINING, paper::NO_RECEIPT] {
+        for phrase in [printout::TRAINING, printout::NO_RECEIPT] {
             let text = self.localizer.text(phrase);
-            self.doc.text(Align::Center, Emphasis::Tall, text);
+            self.doc.push_text(Align::Center, Emphasis::Tall, text);
         }
     }
 
@@ -160,7 +161,7 @@ impl ReceiptWriter {
         let localizer = self.localizer;
         let Some(total) = totals.lines.iter().find(|total| total.line == line.number) else {
             self.doc
-                .text(Align::Left, Emphasis::Plain, &line.description);
+                .push_text(Align::Left, Emphasis::Plain, &line.description);
             return;
         };
         let key = (
@@ -170,27 +171,27 @@ impl ReceiptWriter {
             total.tax_detail.exempt,
         );
         let letter = self.tax_letters.get(&key).copied().unwrap_or(' ');
-        let extended = format!("{} {letter}", localizer.money(total.extended));
+        let extended = format!("{} {letter}", localizer.format_money(total.extended));
         self.doc
-            .columns(Emphasis::Plain, &line.description, &extended);
+            .push_columns(Emphasis::Plain, &line.description, &extended);
         let (quantity, price) = (
-            localizer.quantity(line.quantity),
-            localizer.money(line.unit_price),
+            localizer.format_quantity(line.quantity),
+            localizer.format_money(line.unit_price),
         );
         match line.quantity.unit() {
             Unit::Each if line.quantity.pieces() == Some(1) => {}
-            Unit::Each => self.detail(&format!("{quantity} × {price}")),
-            unit => self.detail(&format!("{quantity} × {price} /{}", unit.symbol())),
+            Unit::Each => self.write_detail(&format!("{quantity} × {price}")),
+            unit => self.write_detail(&format!("{quantity} × {price} /{}", unit.symbol())),
         }
         self.write_line_details(line);
         for promotion in &total.promotions {
             let label = format!("  {}", promotion.name);
-            self.amount(Emphasis::Plain, &label, -promotion.amount);
+            self.write_amount(Emphasis::Plain, &label, -promotion.amount);
         }
         if let Some(deposit) = line.deposit.filter(|_| !total.deposit.is_zero()) {
-            let each = localizer.money(deposit);
-            let label = paper::DepositOf { quantity, each }.localize(localizer.0);
-            self.amount(Emphasis::Plain, &format!("  {label}"), total.deposit);
+            let each = localizer.format_money(deposit);
+            let label = printout::DepositOf { quantity, each }.localize(localizer.0);
+            self.write_amount(Emphasis::Plain, &format!("  {label}"), total.deposit);
         }
     }
 
@@ -199,24 +200,24 @@ impl ReceiptWriter {
         let (localizer, detail) = (self.localizer, &line.detail);
         if detail.tare_grams != 0 {
             let grams = detail.tare_grams.to_string();
-            self.detail(&paper::LessTare { grams }.localize(localizer.0));
+            self.write_detail(&printout::LessTare { grams }.localize(localizer.0));
         }
         if let Some(serial) = &detail.marks.serial {
-            self.detail(&paper::Serial { number: serial }.localize(localizer.0));
+            self.write_detail(&printout::Serial { number: serial }.localize(localizer.0));
         }
         if let Some(add_on) = &detail.marks.add_on {
-            self.detail(&paper::AddOn { code: add_on }.localize(localizer.0));
+            self.write_detail(&printout::AddOn { code: add_on }.localize(localizer.0));
         }
         if let Some(number) = &detail.gift_card {
-            self.detail(&match detail.returned {
-                None => paper::LoadedOnto { number }.localize(localizer.0),
-                Some(_) => paper::DeductedFrom { number }.localize(localizer.0),
+            self.write_detail(&match detail.returned {
+                None => printout::LoadedOnto { number }.localize(localizer.0),
+                Some(_) => printout::DeductedFrom { number }.localize(localizer.0),
             });
         }
         if let Some(changed) = &line.price_override {
             let by = changed.by.to_string();
-            self.detail(
-                &paper::PriceSetBy {
+            self.write_detail(
+                &printout::PriceSetBy {
                     by,
                     reason: &changed.reason,
                 }
@@ -224,22 +225,26 @@ impl ReceiptWriter {
             );
         }
         if let Some(of) = &detail.returned {
-            self.detail(&match &of.basis {
-                ReturnBasis::Receipted { receipt, line } => paper::Returned {
+            self.write_detail(&match &of.basis {
+                ReturnBasis::Receipted { receipt, line } => printout::Returned {
                     receipt,
                     line: line.to_string(),
                 }
                 .localize(localizer.0),
-                ReturnBasis::Unreceipted(back) if back.from == Returner::BottleReturn => {
-                    localizer.text(paper::DEPOSIT_REFUND).to_owned()
+                ReturnBasis::Unreceipted(unreceipted)
+                    if unreceipted.from == Returner::BottleReturn =>
+                {
+                    localizer.text(printout::DEPOSIT_REFUND).to_owned()
                 }
-                ReturnBasis::Unreceipted(_) => localizer.text(paper::RETURNED_WITHOUT).to_owned(),
+                ReturnBasis::Unreceipted(_) => {
+                    localizer.text(printout::RETURNED_WITHOUT).to_owned()
+                }
             });
         }
         if let Some(changed) = &detail.tax_override {
             let by = changed.by.to_string();
-            self.detail(
-                &paper::TaxSetBy {
+            self.write_detail(
+                &printout::TaxSetBy {
                     by,
                     reason: &changed.reason,
                 }
@@ -247,77 +252,86 @@ impl ReceiptWriter {
             );
         }
         for note in &detail.notes {
-            self.detail(note);
+            self.write_detail(note);
         }
     }
 
     fn write_totals(&mut self, totals: &Totals) {
         let localizer = self.localizer;
-        self.amount(Emphasis::Plain, localizer.text(paper::ITEMS), totals.gross);
-        // If the lines already show their discounts, only the total discount is needed here.
+        self.write_amount(
+            Emphasis::Plain,
+            localizer.text(printout::ITEMS),
+            totals.gross,
+        );
+        // If the lines above already show their discounts, print only the total discount here.
         if totals.lines.iter().any(|line| !line.promotions.is_empty()) {
-            let label = localizer.text(paper::DISCOUNTS);
-            self.amount(Emphasis::Plain, label, -totals.discount);
+            let label = localizer.text(printout::DISCOUNTS);
+            self.write_amount(Emphasis::Plain, label, -totals.discount);
         } else {
             for promotion in &totals.promotions {
-                self.amount(Emphasis::Plain, &promotion.name, -promotion.amount);
+                self.write_amount(Emphasis::Plain, &promotion.name, -promotion.amount);
             }
         }
         for (phrase, amount) in [
-            (paper::DEPOSITS, totals.deposits),
-            (paper::TAX, totals.tax_added),
+            (printout::DEPOSITS, totals.deposits),
+            (printout::TAX, totals.tax_added),
         ] {
             if !amount.is_zero() {
-                self.amount(Emphasis::Plain, localizer.text(phrase), amount);
+                self.write_amount(Emphasis::Plain, localizer.text(phrase), amount);
             }
         }
         let currency = totals.total.currency();
-        let label = paper::Total {
+        let label = printout::Total {
             currency: currency.code(),
         }
         .localize(localizer.0);
-        self.amount(Emphasis::Tall, &label, totals.total);
+        self.write_amount(Emphasis::Tall, &label, totals.total);
     }
 
     fn write_tenders(&mut self, receipt: &Receipt) {
         let localizer = self.localizer;
         for tender in &receipt.tenders {
-            self.amount(Emphasis::Plain, localizer.tender(tender), tender.amount());
+            self.write_amount(
+                Emphasis::Plain,
+                localizer.tender_name(tender),
+                tender.amount(),
+            );
             if let Some(detail) = tender_detail(tender, localizer) {
-                self.detail(&detail);
+                self.write_detail(&detail);
             }
             if let Tender::Card { amount, card } = tender {
                 self.write_card_details(card, tender.surcharge(), amount.is_negative());
             }
         }
-        self.amount(
+        self.write_amount(
             Emphasis::Bold,
-            localizer.text(paper::CHANGE),
+            localizer.text(printout::CHANGE),
             receipt.change,
         );
         let saved = receipt.totals.discount;
         // A return reverses the savings, so the amount can be negative. Show only actual savings.
         if !saved.is_zero() && !saved.is_negative() {
-            let saved = localizer.money(saved);
-            let saved = paper::Saved { amount: saved }.localize(localizer.0);
+            let saved = localizer.format_money(saved);
+            let saved = printout::Saved { amount: saved }.localize(localizer.0);
             self.doc.push(Block::Blank);
-            self.doc.text(Align::Center, Emphasis::Bold, &saved);
+            self.doc.push_text(Align::Center, Emphasis::Bold, &saved);
         }
         let points = receipt.totals.points_total();
         if points != 0 {
-            let earned = paper::PointsEarned { points }.localize(localizer.0);
-            self.doc.text(Align::Center, Emphasis::Plain, &earned);
+            let earned = printout::PointsEarned { points }.localize(localizer.0);
+            self.doc.push_text(Align::Center, Emphasis::Plain, &earned);
         }
         let coupons = receipt.detail.coupons_printed.iter();
         for coupon in coupons.filter(|_| !receipt.detail.training) {
-            let label = localizer.text(paper::NEXT_COUPON);
+            let label = localizer.text(printout::NEXT_COUPON);
             self.doc.push(Block::Blank);
-            self.doc.text(Align::Center, Emphasis::Bold, label);
+            self.doc.push_text(Align::Center, Emphasis::Bold, label);
             if let Some(day) = coupon.until {
-                let until = paper::CouponUntil { day }.localize(localizer.0);
-                self.doc.text(Align::Center, Emphasis::Plain, &until);
+                let until = printout::CouponUntil { day }.localize(localizer.0);
+                self.doc.push_text(Align::Center, Emphasis::Plain, &until);
             }
-            // A coupon code is too long for a barcode on most rolls, where the barcode block prints as text.
+            // Print the coupon code as a QR code too. On most rolls, the code is too long for a barcode, so
+            // the barcode block falls back to text.
             let code = coupon.to_presented().to_string();
             self.doc.push(Block::Qr(code.clone()));
             self.doc.push(Block::Barcode(code));
@@ -333,60 +347,61 @@ impl ReceiptWriter {
     ) {
         let (localizer, approval) = (self.localizer, &card.approval);
         if let Some(text) = approval_text(approval, localizer) {
-            self.detail(&text);
+            self.write_detail(&text);
         }
         let tip = card.tip().map(|tip| if is_refund { -tip } else { tip });
-        for (phrase, extra) in [(paper::TIP, tip), (paper::SURCHARGE, surcharge)] {
+        for (phrase, extra) in [(printout::TIP, tip), (printout::SURCHARGE, surcharge)] {
             if let Some(extra) = extra {
-                self.amount(Emphasis::Plain, localizer.text(phrase), extra);
+                self.write_amount(Emphasis::Plain, localizer.text(phrase), extra);
             }
         }
         if tip.or(surcharge).is_some() {
             let phrase = if is_refund {
-                paper::CARD_REFUNDED
+                printout::CARD_REFUNDED
             } else {
-                paper::CHARGED
+                printout::CHARGED
             };
-            self.amount(Emphasis::Plain, localizer.text(phrase), approval.amount);
+            self.write_amount(Emphasis::Plain, localizer.text(phrase), approval.amount);
         }
     }
 
     /// Writes each tax category with its rate, taxable amount and tax. If several authorities share a tax,
-    /// their portions are listed below it.
+    /// each authority's portion is listed below the category.
     pub(crate) fn write_taxes(&mut self, totals: &Totals) {
         let localizer = self.localizer;
         for tax in &totals.taxes {
             let letter = self.tax_letters.get(&tax_key(tax)).copied().unwrap_or(' ');
             let mut label = letter.to_string();
-            let included = tax.included.then(|| localizer.text(paper::INCLUDED));
+            let included = tax.included.then(|| localizer.text(printout::INCLUDED));
             for word in included.into_iter().chain([tax.name.as_str()]) {
                 label = format!("{label} {word}");
             }
-            // A tax with several authorities shows a rate for each of them instead.
+            // If several authorities share the tax, omit the combined rate. Each authority's rate is listed
+            // below.
             if tax.parts.is_empty() {
-                // Do not repeat the rate if the tax is named after it.
-                let rate = localizer.rate(tax.rate);
+                // Do not repeat the rate if the tax's name is just the rate.
+                let rate = localizer.format_rate(tax.rate);
                 if tax.name.replace(' ', "") != rate.replace(' ', "") {
                     label = format!("{label} {rate}");
                 }
                 if tax.exempt {
-                    label = format!("{label} {}", localizer.text(paper::EXEMPT));
+                    label = format!("{label} {}", localizer.text(printout::EXEMPT));
                 }
-                label = paper::Of {
+                label = printout::Of {
                     part: label,
-                    whole: localizer.money(tax.taxable),
+                    whole: localizer.format_money(tax.taxable),
                 }
                 .localize(localizer.0);
             }
-            self.amount(Emphasis::Plain, &label, tax.amount);
+            self.write_amount(Emphasis::Plain, &label, tax.amount);
             for part in &tax.parts {
-                let name = format!("    {} {}", part.name, localizer.rate(part.rate));
-                let label = paper::Of {
+                let name = format!("    {} {}", part.name, localizer.format_rate(part.rate));
+                let label = printout::Of {
                     part: name,
-                    whole: localizer.money(part.taxable),
+                    whole: localizer.format_money(part.taxable),
                 }
                 .localize(localizer.0);
-                self.amount(Emphasis::Plain, &label, part.amount);
+                self.write_amount(Emphasis::Plain, &label, part.amount);
             }
         }
     }
@@ -394,11 +409,12 @@ impl ReceiptWriter {
     fn write_footer(&mut self, receipt: &Receipt, style: &ReceiptStyle) {
         if !style.footer.trim().is_empty() {
             self.doc.push(Block::Blank);
-            self.doc.text(Align::Center, Emphasis::Plain, &style.footer);
+            self.doc
+                .push_text(Align::Center, Emphasis::Plain, &style.footer);
         }
         for note in &receipt.detail.notes {
             self.doc.push(Block::Blank);
-            self.doc.text(Align::Left, Emphasis::Plain, note);
+            self.doc.push_text(Align::Left, Emphasis::Plain, note);
         }
         for tender in &receipt.tenders {
             if let Tender::Card { card, .. } = tender
@@ -416,7 +432,7 @@ impl ReceiptWriter {
         if !style.qr.is_empty() && !receipt.detail.training {
             self.doc.push(Block::Blank);
             self.doc
-                .qr(&style.qr.replace("{receipt}", &receipt.barcode()));
+                .push_qr(&style.qr.replace("{receipt}", &receipt.barcode()));
         }
         self.doc.push(Block::Blank);
         if receipt.detail.training {
@@ -426,7 +442,7 @@ impl ReceiptWriter {
         }
     }
 
-    /// Writes the receipt's signature, as text and as a QR code with the signed data.
+    /// Writes the receipt's signature as text, and as a QR code that also contains the signed data.
     fn write_signature(&mut self, receipt: &Receipt) {
         let Some(signature) = &receipt.detail.signature else {
             return;
@@ -435,18 +451,18 @@ impl ReceiptWriter {
         self.doc.push(Block::Blank);
         match signature {
             Signature::Pending => {
-                let text = localizer.text(paper::SIGNER_FAILED);
-                self.doc.text(Align::Center, Emphasis::Bold, text);
+                let text = localizer.text(printout::SIGNER_FAILED);
+                self.doc.push_text(Align::Center, Emphasis::Bold, text);
             }
             Signature::Signed(link) => {
-                let label = paper::Signature {
+                let label = printout::Signature {
                     number: link.number,
                 }
                 .localize(localizer.0);
-                self.doc.text(Align::Center, Emphasis::Plain, &label);
+                self.doc.push_text(Align::Center, Emphasis::Plain, &label);
                 let text = &link.signature;
-                self.doc.text(Align::Center, Emphasis::Plain, text);
-                self.doc.qr(&link.code());
+                self.doc.push_text(Align::Center, Emphasis::Plain, text);
+                self.doc.push_qr(&link.qr_code_text());
             }
         }
     }
@@ -457,9 +473,9 @@ pub(crate) fn write_store_header(doc: &mut Document, receipt: &Receipt, style: &
     if let Some(logo) = &style.logo {
         doc.push(Block::Image(logo.clone()));
     }
-    doc.text(Align::Center, Emphasis::Tall, &receipt.store_name);
+    doc.push_text(Align::Center, Emphasis::Tall, &receipt.store_name);
     for row in &style.address {
-        doc.text(Align::Center, Emphasis::Plain, row);
+        doc.push_text(Align::Center, Emphasis::Plain, row);
     }
     doc.push(Block::Blank);
 }
@@ -469,44 +485,47 @@ fn write_void_notice(doc: &mut Document, receipt: &Receipt, localizer: Localizer
     let rows = match (&receipt.detail.voids, &receipt.detail.voided_by) {
         (Some(voids), _) => {
             let by = voids.reason.by.to_string();
-            let reason = paper::ByReason {
+            let reason = printout::ByReason {
                 by,
                 reason: &voids.reason.reason,
             }
             .localize(localizer.0);
             vec![
-                paper::Voids {
+                printout::Voids {
                     receipt: &voids.receipt,
                 }
                 .localize(localizer.0),
                 reason,
             ]
         }
-        (None, Some(by)) => vec![paper::VoidedBy { receipt: by }.localize(localizer.0)],
+        (None, Some(by)) => vec![printout::VoidedBy { receipt: by }.localize(localizer.0)],
         (None, None) => return,
     };
-    doc.text(Align::Center, Emphasis::Tall, localizer.text(paper::VOID));
+    doc.push_text(
+        Align::Center,
+        Emphasis::Tall,
+        localizer.text(printout::VOID),
+    );
     for row in rows {
-        doc.text(Align::Center, Emphasis::Plain, &row);
+        doc.push_text(Align::Center, Emphasis::Plain, &row);
     }
     doc.push(Block::Blank);
 }
 
-/// Writes text from a card terminal. Its columns are aligned with spaces, so rows that fit are left
-/// unchanged.
+/// Writes text from a card terminal. The terminal aligns its columns with spaces, so rows that fit the paper
+/// are left unchanged.
 pub(crate) fn write_terminal_text(doc: &mut Document, lines: &[String]) {
     for line in lines {
-        doc.verbatim(line);
+        doc.push_verbatim(line);
     }
 }
 
-/// Writes a signature line.
 pub(crate) fn write_signature_line(doc: &mut Document) {
-    let label = Localizer(doc.language()).text(paper::SIGN_HERE);
+    let label = Localizer(doc.language()).text(printout::SIGN_HERE);
     doc.push(Block::Blank);
     doc.push(Block::Blank);
     doc.push(Block::SignHere);
-    doc.text(Align::Left, Emphasis::Plain, label);
+    doc.push_text(Align::Left, Emphasis::Plain, label);
 }
 
 /// Returns the detail text for a tender, if it has any.
@@ -514,10 +533,13 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
     match tender {
         Tender::Cash { .. } | Tender::Rounding { .. } => None,
         Tender::ForeignCash { given, rate, .. } => {
-            let (foreign_amount, rate) = (localizer.money(*given), localizer.decimal(rate));
+            let (foreign_amount, rate) = (
+                localizer.format_money(*given),
+                localizer.format_decimal(rate),
+            );
             let currency = given.currency();
             Some(
-                paper::ForeignRate {
+                printout::ForeignRate {
                     amount: foreign_amount,
                     currency: currency.code(),
                     rate,
@@ -526,9 +548,9 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
             )
         }
         Tender::Voucher { number, face, .. } => Some(
-            paper::FaceValue {
+            printout::FaceValue {
                 number: number.expose(),
-                amount: localizer.money(*face),
+                amount: localizer.format_money(*face),
             }
             .localize(localizer.0),
         ),
@@ -536,14 +558,14 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
         Tender::Check { number, .. } => Some(number.clone()),
         Tender::StoreCredit { number, .. } => {
             let number = number.store_credit_label();
-            Some(paper::StoreCredit { number }.localize(localizer.0))
+            Some(printout::StoreCredit { number }.localize(localizer.0))
         }
         Tender::GiftCard {
             number, balance, ..
         } => Some(
-            paper::Balance {
+            printout::Balance {
                 number,
-                amount: localizer.money(*balance),
+                amount: localizer.format_money(*balance),
             }
             .localize(localizer.0),
         ),
@@ -552,13 +574,13 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
         } => {
             let (given, points) = (*points < 0, points.unsigned_abs());
             Some(if given {
-                paper::PointsCredited {
+                printout::PointsCredited {
                     points,
                     left: balance,
                 }
                 .localize(localizer.0)
             } else {
-                paper::PointsRedeemed {
+                printout::PointsRedeemed {
                     points,
                     left: balance,
                 }
@@ -566,14 +588,14 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
             })
         }
         Tender::Account { customer, .. } => {
-            Some(paper::Customer { customer }.localize(localizer.0))
+            Some(printout::Customer { customer }.localize(localizer.0))
         }
-        Tender::Card { card, .. } => card_digits(&card.approval),
+        Tender::Card { card, .. } => masked_card_text(&card.approval),
     }
 }
 
 /// Returns a card's brand and last digits.
-pub(crate) fn card_digits(approval: &CardApproval) -> Option<String> {
+pub(crate) fn masked_card_text(approval: &CardApproval) -> Option<String> {
     let brand = approval.brand.as_deref();
     let digits = approval.last_four.as_deref();
     let digits = digits.map(|digits| format!("**** {digits}"));
@@ -585,13 +607,13 @@ pub(crate) fn card_digits(approval: &CardApproval) -> Option<String> {
 /// supplied no code.
 pub(crate) fn approval_text(approval: &CardApproval, localizer: Localizer) -> Option<String> {
     if approval.charge_at.is_some() {
-        return Some(localizer.text(paper::CHARGED_LATER).to_owned());
+        return Some(localizer.text(printout::CHARGED_LATER).to_owned());
     }
     let code = approval.approval_code.as_deref()?;
     Some(if approval.offline {
-        paper::ApprovalOffline { code }.localize(localizer.0)
+        printout::ApprovalOffline { code }.localize(localizer.0)
     } else {
-        paper::Approval { code }.localize(localizer.0)
+        printout::Approval { code }.localize(localizer.0)
     })
 }
 

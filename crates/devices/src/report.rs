@@ -8,9 +8,8 @@ use money::{Currency, Money};
 
 use crate::localizer::Localizer;
 use crate::{Align, Block, Document, Emphasis};
-use i18n::{Text, paper};
+use i18n::{Text, printout};
 
-/// The kind of report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReportKind {
     X,
@@ -28,7 +27,6 @@ pub struct ReportNames {
     pub promotions: BTreeMap<String, String>,
 }
 
-/// The header of a report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReportHeader {
     pub store_name: String,
@@ -41,32 +39,36 @@ pub struct ReportHeader {
     pub names: ReportNames,
 }
 
-/// Lays out a report.
-pub fn report(header: &ReportHeader, tally: &Tally, currency: Currency) -> Document {
+/// Lays out an X or Z report.
+pub fn report_document(header: &ReportHeader, tally: &Tally, currency: Currency) -> Document {
     let localizer = Localizer(header.language);
     let mut doc = Document::new(header.language);
     let title = match header.kind {
-        ReportKind::X => localizer.text(paper::REPORT_X).to_owned(),
+        ReportKind::X => localizer.text(printout::REPORT_X).to_owned(),
         ReportKind::TrainingX => {
             format!(
                 "{} {}",
-                localizer.text(paper::TRAINING),
-                localizer.text(paper::REPORT_X)
+                localizer.text(printout::TRAINING),
+                localizer.text(printout::REPORT_X)
             )
         }
-        ReportKind::Z(number) => paper::ReportZ { number }.localize(localizer.0),
+        ReportKind::Z(number) => printout::ReportZ { number }.localize(localizer.0),
     };
-    doc.text(Align::Center, Emphasis::Tall, &header.store_name);
-    doc.text(Align::Center, Emphasis::Bold, &title);
+    doc.push_text(Align::Center, Emphasis::Tall, &header.store_name);
+    doc.push_text(Align::Center, Emphasis::Bold, &title);
     if header.reprint {
-        doc.text(
+        doc.push_text(
             Align::Center,
             Emphasis::Bold,
-            localizer.text(paper::REPRINT),
+            localizer.text(printout::REPRINT),
         );
     }
-    doc.text(Align::Center, Emphasis::Plain, &header.lane_name);
-    doc.text(Align::Center, Emphasis::Plain, &localizer.time(header.at));
+    doc.push_text(Align::Center, Emphasis::Plain, &header.lane_name);
+    doc.push_text(
+        Align::Center,
+        Emphasis::Plain,
+        &localizer.format_date_time(header.at),
+    );
     let mut writer = ReportWriter {
         doc: &mut doc,
         localizer,
@@ -90,158 +92,171 @@ impl ReportWriter<'_> {
     pub fn write_tally(&mut self, tally: &Tally) {
         self.write_sales(tally);
         let localizer = self.localizer;
-        let kind = |kind: &str| localizer.tender_type(kind);
-        self.write_breakdown(paper::TENDERS, &tally.tenders, &kind);
+        let kind = |kind: &str| localizer.tender_type_name(kind);
+        self.write_breakdown(printout::TENDERS, &tally.tenders, &kind);
         if tally.tips.count != 0 {
-            self.sum(paper::TIPS, &tally.tips);
+            self.write_sum(printout::TIPS, &tally.tips);
         }
         if tally.surcharges.count != 0 {
-            self.sum(paper::SURCHARGES, &tally.surcharges);
+            self.write_sum(printout::SURCHARGES, &tally.surcharges);
         }
-        self.section(paper::DRAWER);
-        self.sum(paper::FLOATS, &tally.floats);
-        self.sum(paper::PAID_IN, &tally.paid_in);
-        self.sum(paper::PAID_OUT, &tally.paid_out);
-        self.sum(paper::DROPS, &tally.drops);
-        self.sum(paper::OVER_SHORT, &tally.over_short);
+        self.write_section_title(printout::DRAWER);
+        self.write_sum(printout::FLOATS, &tally.floats);
+        self.write_sum(printout::PAID_IN, &tally.paid_in);
+        self.write_sum(printout::PAID_OUT, &tally.paid_out);
+        self.write_sum(printout::DROPS, &tally.drops);
+        self.write_sum(printout::OVER_SHORT, &tally.over_short);
         if tally.suspended_cash != 0 {
-            self.amount(paper::PAID_ON_SUSPENDED, tally.suspended_cash);
+            self.write_amount(printout::PAID_ON_SUSPENDED, tally.suspended_cash);
         }
-        self.row(&localizer.tender_type("cash"), tally.cash());
+        self.write_row(
+            &localizer.tender_type_name("cash"),
+            tally.expected_cash_minor(),
+        );
         if !tally.counts.is_empty() {
-            self.section(paper::COUNTED);
+            self.write_section_title(printout::COUNTED);
             for (of, sum) in &tally.counts {
                 self.write_drawer_count(of, sum);
             }
         }
         let names = self.names;
         let departments = tally.sales_by_department();
-        self.write_breakdown(paper::DEPARTMENTS, &departments, &|id| {
+        self.write_breakdown(printout::DEPARTMENTS, &departments, &|id| {
             display_name(&names.departments, id)
         });
         for (title, sums) in [
-            (paper::TAXES, &tally.taxes),
-            (paper::TAXABLE, &tally.taxable),
-            (paper::TAXES_BY_AUTHORITY, &tally.tax_parts),
-            (paper::TAXABLE_BY_AUTHORITY, &tally.taxable_parts),
+            (printout::TAXES, &tally.taxes),
+            (printout::TAXABLE, &tally.taxable),
+            (printout::TAXES_BY_AUTHORITY, &tally.tax_parts),
+            (printout::TAXABLE_BY_AUTHORITY, &tally.taxable_parts),
         ] {
             self.write_breakdown(title, sums, &str::to_owned);
         }
-        self.write_breakdown(paper::PROMOTIONS, &tally.promotions, &|id| {
+        self.write_breakdown(printout::PROMOTIONS, &tally.promotions, &|id| {
             display_name(&names.promotions, id)
         });
-        self.write_breakdown(paper::HOURS, &tally.hours, &str::to_owned);
+        self.write_breakdown(printout::HOURS, &tally.hours, &str::to_owned);
         // Include the id, because two cashiers may have the same name.
         self.write_breakdown(
-            paper::CASHIERS,
+            printout::CASHIERS,
             &tally.cashiers,
             &|id| match names.cashiers.get(id) {
                 Some(name) => format!("{id} {name}"),
                 None => id.to_owned(),
             },
         );
-        self.section(paper::COUNTS);
+        self.write_activity_counts(tally);
+    }
+
+    fn write_activity_counts(&mut self, tally: &Tally) {
+        self.write_section_title(printout::COUNTS);
         for (label, count) in [
-            (paper::SALES_VOIDED, tally.voided_sales),
-            (paper::LINES_VOIDED, tally.voided_lines),
-            (paper::PRICE_OVERRIDES, tally.price_overrides),
-            (paper::TAX_OVERRIDES, tally.tax_overrides),
-            (paper::SALES_SUSPENDED, tally.suspended),
-            (paper::SALES_RESUMED, tally.resumed),
-            (paper::APPROVALS, tally.approvals),
-            (paper::NO_SALES, tally.no_sales),
+            (printout::SALES_VOIDED, tally.voided_sales),
+            (printout::LINES_VOIDED, tally.voided_lines),
+            (printout::PRICE_OVERRIDES, tally.price_overrides),
+            (printout::TAX_OVERRIDES, tally.tax_overrides),
+            (printout::SALES_SUSPENDED, tally.suspended),
+            (printout::SALES_RESUMED, tally.resumed),
+            (printout::APPROVALS, tally.approvals),
+            (printout::NO_SALES, tally.no_sales),
         ] {
-            let label = localizer.text(label);
-            self.doc.columns(Emphasis::Plain, label, &count.to_string());
+            let label = self.localizer.text(label);
+            self.doc
+                .push_columns(Emphasis::Plain, label, &count.to_string());
         }
     }
 
-    /// Writes the reconciliation from gross sales to the total of all receipts. Each row adds to those before
-    /// it.
+    /// Writes the sales section, which starts with gross sales and adjusts them row by row to reach the total
+    /// of all receipts.
     fn write_sales(&mut self, tally: &Tally) {
         let sales = tally.sales();
         let less = |sum: Sum| Sum {
             amount: sum.amount.saturating_neg(),
             ..sum
         };
-        self.section(paper::SALES);
-        self.amount(paper::GROSS_SALES, sales.gross);
-        self.amount(paper::DISCOUNTS, sales.discounts.saturating_neg());
-        self.sum(paper::RETURNS, &less(sales.returns));
-        self.sum(paper::RECEIPTS_VOIDED, &less(sales.voids));
-        self.bold_amount(paper::NET_SALES, sales.net);
-        self.amount(paper::DEPOSITS, tally.deposits.amount);
-        self.amount(paper::TAX_ADDED, tally.tax_added);
+        self.write_section_title(printout::SALES);
+        self.write_amount(printout::GROSS_SALES, sales.gross);
+        self.write_amount(printout::DISCOUNTS, sales.discounts.saturating_neg());
+        self.write_sum(printout::RETURNS, &less(sales.returns));
+        self.write_sum(printout::RECEIPTS_VOIDED, &less(sales.voids));
+        self.write_bold_amount(printout::NET_SALES, sales.net);
+        self.write_amount(printout::DEPOSITS, tally.deposits.amount);
+        self.write_amount(printout::TAX_ADDED, tally.tax_added);
         for (phrase, sum) in [
-            (paper::GIFT_CARDS_LOADED, sales.gift_cards),
-            (paper::ACCOUNTS_PAID, sales.accounts_paid),
+            (printout::GIFT_CARDS_LOADED, sales.gift_cards),
+            (printout::ACCOUNTS_PAID, sales.accounts_paid),
         ] {
             if sum.count != 0 {
-                self.sum(phrase, &sum);
+                self.write_sum(phrase, &sum);
             }
         }
-        self.sum(paper::RECEIPTS, &tally.receipts);
-        self.amount(paper::TAX_INCLUDED, tally.tax_included);
+        self.write_sum(printout::RECEIPTS, &tally.receipts);
+        self.write_amount(printout::TAX_INCLUDED, tally.tax_included);
     }
 
-    pub fn section(&mut self, title: Text) {
+    pub fn write_section_title(&mut self, title: Text) {
         self.doc.push(Block::Rule);
         let title = self.localizer.text(title);
-        self.doc.text(Align::Left, Emphasis::Bold, title);
+        self.doc.push_text(Align::Left, Emphasis::Bold, title);
     }
 
-    fn row(&mut self, label: &str, minor: i64) {
+    fn write_row(&mut self, label: &str, minor: i64) {
         let amount = self
             .localizer
-            .money(Money::from_minor(minor, self.currency));
-        self.doc.columns(Emphasis::Plain, label, &amount);
+            .format_money(Money::from_minor(minor, self.currency));
+        self.doc.push_columns(Emphasis::Plain, label, &amount);
     }
 
-    fn amount(&mut self, label: Text, minor: i64) {
-        self.row(self.localizer.text(label), minor);
+    fn write_amount(&mut self, label: Text, minor: i64) {
+        self.write_row(self.localizer.text(label), minor);
     }
 
-    fn bold_amount(&mut self, label: Text, minor: i64) {
+    fn write_bold_amount(&mut self, label: Text, minor: i64) {
         let amount = self
             .localizer
-            .money(Money::from_minor(minor, self.currency));
+            .format_money(Money::from_minor(minor, self.currency));
         let label = self.localizer.text(label);
-        self.doc.columns(Emphasis::Bold, label, &amount);
+        self.doc.push_columns(Emphasis::Bold, label, &amount);
     }
 
-    fn sum(&mut self, label: Text, sum: &Sum) {
-        self.row_with_count(self.localizer.text(label), sum);
+    fn write_sum(&mut self, label: Text, sum: &Sum) {
+        self.write_row_with_count(self.localizer.text(label), sum);
     }
 
-    pub fn row_with_count(&mut self, label: &str, sum: &Sum) {
-        self.row(&format!("{label} ({})", sum.count), sum.amount);
+    pub fn write_row_with_count(&mut self, label: &str, sum: &Sum) {
+        self.write_row(&format!("{label} ({})", sum.count), sum.amount);
     }
 
-    /// Writes the drawer count for one currency or tender type, identified by `of`.
-    fn write_drawer_count(&mut self, of: &str, sum: &DrawerCountTotals) {
-        let currency = of.parse().unwrap_or(self.currency);
-        let name = self.localizer.tender_type(of);
+    /// Writes the drawer count for one currency or tender type.
+    fn write_drawer_count(&mut self, tender_or_currency: &str, sum: &DrawerCountTotals) {
+        let currency = tender_or_currency.parse().unwrap_or(self.currency);
+        let name = self.localizer.tender_type_name(tender_or_currency);
         let (tender, language) = (name.as_str(), self.localizer.0);
         let mut rows = vec![
-            (paper::Expected { tender }.localize(language), sum.expected),
             (
-                paper::TenderCounted { tender }.localize(language),
+                printout::Expected { tender }.localize(language),
+                sum.expected,
+            ),
+            (
+                printout::TenderCounted { tender }.localize(language),
                 sum.counted,
             ),
             (
-                paper::TenderOverShort { tender }.localize(language),
+                printout::TenderOverShort { tender }.localize(language),
                 sum.over_short(),
             ),
         ];
         if sum.dropped != 0 {
             rows.push((
-                paper::EarlierDrops { tender }.localize(language),
+                printout::EarlierDrops { tender }.localize(language),
                 sum.dropped,
             ));
         }
         for (label, minor) in rows {
-            let amount = self.localizer.money(Money::from_minor(minor, currency));
-            self.doc.columns(Emphasis::Plain, &label, &amount);
+            let amount = self
+                .localizer
+                .format_money(Money::from_minor(minor, currency));
+            self.doc.push_columns(Emphasis::Plain, &label, &amount);
         }
     }
 
@@ -249,9 +264,9 @@ impl ReportWriter<'_> {
         if sums.is_empty() {
             return;
         }
-        self.section(title);
+        self.write_section_title(title);
         for (name, sum) in sums {
-            self.row_with_count(&named(name), sum);
+            self.write_row_with_count(&named(name), sum);
         }
     }
 }

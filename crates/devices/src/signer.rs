@@ -1,7 +1,8 @@
-//! The built-in signing device, which uses a per-lane key held in software.
+//! The built-in receipt signer, which uses a per-lane key held in software.
 //!
 //! It signs with Ed25519 (RFC 8032). Signatures are deterministic, so a request whose response was lost can
-//! simply be repeated. Countries that require a certified device need one that implements the same interface.
+//! simply be repeated. Some countries require a certified signing device, which must implement the same
+//! interface.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
@@ -13,10 +14,10 @@ pub struct SoftwareSigner {
 }
 
 impl SoftwareSigner {
-    /// The length of a secret key, which consists of random bytes.
-    pub const SECRET_BYTES: usize = 32;
+    /// The length of a secret key, in bytes. Any random bytes form a valid key.
+    pub const SECRET_KEY_LEN: usize = 32;
 
-    pub fn new(secret: &[u8; SoftwareSigner::SECRET_BYTES]) -> SoftwareSigner {
+    pub fn new(secret: &[u8; SoftwareSigner::SECRET_KEY_LEN]) -> SoftwareSigner {
         SoftwareSigner {
             key: SigningKey::from_bytes(secret),
         }

@@ -7,21 +7,19 @@ use money::Currency;
 use crate::localizer::Localizer;
 use crate::report::{ReportNames, ReportWriter};
 use crate::{Align, Document, Emphasis};
-use i18n::paper;
+use i18n::printout;
 
-/// The header of a store report.
 #[derive(Clone, Copy, Debug)]
 pub struct StoreReportHeader<'a> {
     pub store_name: &'a str,
     pub day: &'a BusinessDay,
-    /// The employee who closed the day and the time of closing. If set, this is a Z report, and otherwise an
-    /// X report.
+    /// Who closed the day, and when. This is `Some` for a Z report and `None` for an X report.
     pub closed: Option<(&'a EmployeeId, LocalTime)>,
     pub at: LocalTime,
     /// Whether this is a reprint.
     pub reprint: bool,
     pub language: Language,
-    /// The number of the day's receipts that have not been replicated to the rest of the store yet.
+    /// The number of receipts from this day that have not been replicated to the rest of the store yet.
     pub unreplicated_receipts: u64,
     pub names: &'a ReportNames,
 }
@@ -37,7 +35,7 @@ pub struct StoreReportLane<'a> {
 }
 
 /// Lays out the report. `sum` is the tally of all lanes.
-pub fn store_report(
+pub fn store_report_document(
     header: &StoreReportHeader<'_>,
     lanes: &[StoreReportLane<'_>],
     sum: &Tally,
@@ -46,31 +44,35 @@ pub fn store_report(
     let localizer = Localizer(header.language);
     let mut doc = Document::new(header.language);
     let title = match header.closed {
-        Some(_) => paper::STORE_REPORT_Z,
-        None => paper::STORE_REPORT_X,
+        Some(_) => printout::STORE_REPORT_Z,
+        None => printout::STORE_REPORT_X,
     };
-    doc.text(Align::Center, Emphasis::Tall, header.store_name);
-    doc.text(Align::Center, Emphasis::Bold, localizer.text(title));
+    doc.push_text(Align::Center, Emphasis::Tall, header.store_name);
+    doc.push_text(Align::Center, Emphasis::Bold, localizer.text(title));
     if header.reprint {
-        doc.text(
+        doc.push_text(
             Align::Center,
             Emphasis::Bold,
-            localizer.text(paper::REPRINT),
+            localizer.text(printout::REPRINT),
         );
     }
-    doc.text(
+    doc.push_text(
         Align::Center,
         Emphasis::Bold,
-        &localizer.day(&header.day.to_string()),
+        &localizer.format_date(&header.day.to_string()),
     );
-    doc.text(Align::Center, Emphasis::Plain, &localizer.time(header.at));
+    doc.push_text(
+        Align::Center,
+        Emphasis::Plain,
+        &localizer.format_date_time(header.at),
+    );
     if let Some((by, at)) = header.closed {
-        let closed = paper::ClosedBy {
+        let closed = printout::ClosedBy {
             by,
-            time: localizer.time(at),
+            time: localizer.format_date_time(at),
         }
         .localize(localizer.0);
-        doc.text(Align::Center, Emphasis::Plain, &closed);
+        doc.push_text(Align::Center, Emphasis::Plain, &closed);
     }
     let mut writer = ReportWriter {
         doc: &mut doc,
@@ -78,27 +80,27 @@ pub fn store_report(
         currency,
         names: header.names,
     };
-    writer.section(paper::LANES);
+    writer.write_section_title(printout::LANES);
     for lane in lanes {
-        writer.row_with_count(lane.name, &lane.receipts);
+        writer.write_row_with_count(lane.name, &lane.receipts);
         if lane.late.count != 0 {
-            writer.row_with_count(
-                &paper::Late { lane: lane.name }.localize(localizer.0),
+            writer.write_row_with_count(
+                &printout::Late { lane: lane.name }.localize(localizer.0),
                 &lane.late,
             );
         }
         let name = lane.name;
         let status = match lane.status {
             LaneDayStatus::Closed => continue,
-            LaneDayStatus::Open => paper::NotClosed { lane: name }.localize(header.language),
-            LaneDayStatus::Missing => paper::Missing { lane: name }.localize(header.language),
+            LaneDayStatus::Open => printout::NotClosed { lane: name }.localize(header.language),
+            LaneDayStatus::Missing => printout::Missing { lane: name }.localize(header.language),
         };
-        writer.doc.text(Align::Left, Emphasis::Bold, &status);
+        writer.doc.push_text(Align::Left, Emphasis::Bold, &status);
     }
     if header.unreplicated_receipts != 0 {
-        let label = localizer.text(paper::NOT_SYNCED);
+        let label = localizer.text(printout::NOT_SYNCED);
         let count = header.unreplicated_receipts.to_string();
-        writer.doc.columns(Emphasis::Bold, label, &count);
+        writer.doc.push_columns(Emphasis::Bold, label, &count);
     }
     writer.write_tally(sum);
     doc

@@ -2,7 +2,7 @@
 
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::document::wrap;
+use crate::document::wrap_text;
 use crate::{Align, Block, Document};
 
 pub(crate) fn render(document: &Document, columns: usize) -> String {
@@ -14,14 +14,14 @@ pub(crate) fn render(document: &Document, columns: usize) -> String {
     for block in document.blocks() {
         let rows: Vec<String> = match block {
             Block::Barcode(text) => vec![centered(&format!("*{text}*"))],
-            Block::Qr(text) => wrap(text, columns)
+            Block::Qr(text) => wrap_text(text, columns)
                 .iter()
                 .map(|row| centered(row))
                 .collect(),
             _ => {
-                let rows = block.rows(columns).into_iter();
+                let rows = block.to_rows(columns).into_iter();
                 rows.map(|row| match row.align {
-                    Align::Left => row.padded(columns),
+                    Align::Left => row.to_padded_string(columns),
                     Align::Center => centered(&row.left),
                 })
                 .collect()

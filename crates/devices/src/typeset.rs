@@ -1,7 +1,8 @@
-//! Converts text in any script to glyph outlines using the system fonts, for printers and file formats that
-//! lack the characters.
+//! Converts text in any script to glyph outlines using the system fonts. This is needed when a printer or
+//! file format lacks the characters.
 //!
-//! Coordinates are in print columns. A row starts at x = 0, its baseline is at y = 0, and y increases upward.
+//! Coordinates are measured in column widths. A row starts at x = 0, its baseline is at y = 0, and y
+//! increases upward.
 
 use std::collections::BTreeMap;
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
@@ -22,19 +23,18 @@ use crate::{Align, Block, Document};
 /// The system fonts. They are loaded on first use, which takes a few tenths of a second.
 static FONTS: LazyLock<Mutex<Fonts>> = LazyLock::new(|| Mutex::new(Fonts::new(true)));
 
-/// Locks and returns the system fonts.
 fn fonts() -> MutexGuard<'static, Fonts> {
     FONTS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Returns the characters of a text that cannot be printed, because they are in neither the code page nor any
-/// system font.
+/// Returns the characters in `text` that cannot be printed because neither the code page nor any system font
+/// has them.
 pub fn missing_characters(text: &str) -> String {
     let others: Vec<char> = text.chars().filter(|c| encode_char(*c).is_none()).collect();
     if others.is_empty() {
         String::new()
     } else {
-        fonts().missing(&others)
+        fonts().missing_characters(&others)
     }
 }
 
@@ -66,8 +66,8 @@ fn is_in_code_page(row: &TextRow) -> bool {
     chars.all(|c| encode_char(c).is_some())
 }
 
-/// The language whose glyph variants are used for Han characters, which share code points across these
-/// languages.
+/// The language whose glyph variants are used for Han characters. Chinese, Japanese and Korean share Han code
+/// points but draw some of them differently.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum HanVariant {
     #[default]
@@ -111,7 +111,7 @@ fn script_of(c: char) -> Script {
 enum Spacing {
     /// One character per column, as on a printer.
     Monospace,
-    /// At their natural widths, with a Han character taking two columns.
+    /// Each character has its natural width. A Han character takes two columns.
     Proportional,
 }
 
@@ -124,7 +124,7 @@ impl Spacing {
     }
 
     /// Returns the font size in columns. A monospaced character is 0.6 times as wide as the font size.
-    fn size(self) -> f32 {
+    fn font_size(self) -> f32 {
         match self {
             Spacing::Monospace => 1.0 / 0.6,
             Spacing::Proportional => 2.0,
@@ -140,7 +140,7 @@ struct Fonts {
     files: SourceCache,
     /// The fonts loaded so far.
     loaded: Vec<(FontKey, Font)>,
-    /// The index in `loaded` of the font for each character, or `None` if no font has it.
+    /// Maps each character to the index of its font in `loaded`, or to `None` if no font has it.
     font_by_char: BTreeMap<(char, HanVariant), Option<usize>>,
 }
 
@@ -159,7 +159,7 @@ struct ShapedText {
 }
 
 impl Fonts {
-    /// Creates a collection with the system fonts, or an empty one.
+    /// Creates a font collection. The collection is empty unless `system_fonts` is set.
     fn new(system_fonts: bool) -> Fonts {
         let options = CollectionOptions {
             shared: false,
@@ -173,7 +173,7 @@ impl Fonts {
         }
     }
 
-    fn missing(&mut self, chars: &[char]) -> String {
+    fn missing_characters(&mut self, chars: &[char]) -> String {
         let mut missing = String::new();
         for c in chars {
             let is_known =
@@ -292,12 +292,12 @@ impl Fonts {
         if harfrust::shape(&ShaperFont::new(font), &mut buffer, ShapeOptions::new()).is_err() {
             return;
         }
-        let unit = piece.spacing.size() / f32::from(font.units_per_em());
+        let unit = piece.spacing.font_size() / f32::from(font.units_per_em());
         let outlines = font.outline_glyphs();
         for (glyph, place) in buffer.glyph_infos().iter().zip(buffer.glyph_positions()) {
             let mut path: Vec<PathElement> = Vec::new();
             if let Some(outline) = outlines.get(GlyphId::new(glyph.glyph_id)) {
-                // Likewise, a glyph that fails to draw is skipped.
+                // A glyph that fails to draw is skipped.
                 let options = DrawOptions::new();
                 if outline
                     .draw(&options, DrawMemory::Scratch, &mut path)
@@ -324,7 +324,7 @@ impl Fonts {
         if let Some(known) = self.font_by_char.get(&(c, han)) {
             return *known;
         }
-        let found = self.find(c, han).and_then(|font| {
+        let found = self.find_font(c, han).and_then(|font| {
             let known = self.loaded.iter().position(|(key, _)| *key == font.family);
             known.or_else(|| {
                 let (bytes, _) = font.blob.into_raw_parts();
@@ -338,7 +338,7 @@ impl Fonts {
     }
 
     /// Finds the first font that has a character, trying the fonts for its script before all others.
-    fn find(&mut self, c: char, han: HanVariant) -> Option<QueryFont> {
+    fn find_font(&mut self, c: char, han: HanVariant) -> Option<QueryFont> {
         let script = script_of(c);
         let key = match &script.tag().to_be_bytes() {
             b"Hani" | b"Hira" | b"Kana" | b"Hang" | b"Bopo" => {
@@ -430,6 +430,6 @@ mod tests {
         let readable = fonts.substitute_missing(&row, HanVariant::default());
         assert_eq!(readable.left, "Zubrówka ??");
         assert!(is_in_code_page(&readable) && !is_in_code_page(&row));
-        assert_eq!(fonts.missing(&['Ż', '牛', '奶', '牛']), "Ż牛奶");
+        assert_eq!(fonts.missing_characters(&['Ż', '牛', '奶', '牛']), "Ż牛奶");
     }
 }

@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::Duration;
 
-/// The timeout of a single read or write, and therefore the precision of all longer timeouts.
+/// The timeout for a single read or write. Longer timeouts are only accurate to within this duration.
 pub(crate) const IO_TIMEOUT: Duration = Duration::from_millis(50);
 
 /// Converts the result of a read or write to `None` if the call should be retried.
@@ -23,7 +23,7 @@ pub(crate) fn none_if_retryable(result: io::Result<usize>) -> io::Result<Option<
 }
 
 /// Connects to a network device, trying each of its addresses.
-pub(crate) fn dial(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream> {
+pub(crate) fn connect_tcp(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream> {
     let mut last_error = io::Error::new(ErrorKind::NotFound, "the host name has no addresses");
     for address in (host, port).to_socket_addrs()? {
         match TcpStream::connect_timeout(&address, timeout) {

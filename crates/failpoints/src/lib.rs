@@ -1,8 +1,9 @@
 //! Failpoints that inject bugs on purpose, to verify that the simulator's checks catch them.
 //!
-//! A failpoint in the product calls [`is`] or [`every`]. Without the `on` feature, both return a constant
-//! `false`, so production builds contain no trace of them. With the feature, one bug at a time can be enabled
-//! for the whole process. `simulations/src/mutants.rs` lists all the bugs and the scenarios that expose them.
+//! A failpoint is a call to [`is`] or [`every`] in production code. Without the `on` feature, both return a
+//! constant `false`, so production builds contain no trace of them. With the feature, one bug at a time can
+//! be enabled for the whole process. `simulations/src/mutants.rs` lists all the bugs and the scenarios that
+//! expose them.
 
 #[cfg(feature = "on")]
 mod enabled {
@@ -30,8 +31,8 @@ mod enabled {
         is(name) && COUNT.fetch_add(1, Ordering::Relaxed) % n == n - 1
     }
 
-    /// Returns a different number on each call, as a clock or hash map order would, or 0 if the named bug is
-    /// not enabled.
+    /// Returns a different number on each call to simulate nondeterminism, or 0 if the named bug is not
+    /// enabled.
     pub fn noise(name: &str) -> u64 {
         if is(name) {
             COUNT.fetch_add(1, Ordering::Relaxed)
@@ -87,7 +88,7 @@ mod tests {
     }
 }
 
-/// Marks a rare branch. A simulation sweep lists the marks that it never reached.
+/// Labels a rarely taken branch. A simulation sweep lists the labeled branches that it never reached.
 #[macro_export]
 macro_rules! sometimes {
     ($mark:literal) => {
@@ -99,12 +100,13 @@ thread_local! {
     static REACHED: std::cell::RefCell<std::collections::BTreeSet<&'static str>> = std::cell::RefCell::default();
 }
 
-/// See [`sometimes!`].
+/// Records that the branch with this label was taken. Called by [`sometimes!`].
 pub fn reach(mark: &'static str) {
     REACHED.with_borrow_mut(|reached| reached.insert(mark));
 }
 
-/// Returns and clears the marks that this thread has reached since the last call.
+/// Returns the labels of the [`sometimes!`] branches that this thread has taken since the last call, and
+/// resets the set.
 pub fn take_reached() -> std::collections::BTreeSet<&'static str> {
     REACHED.take()
 }

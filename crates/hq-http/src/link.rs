@@ -13,8 +13,8 @@ use reqwest::{Client, RequestBuilder, Response, StatusCode, Url};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use wire::{
-    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication, HqReceipt,
-    HqReceiptResponse, HqReservationRequest, HqReservationResponse, MESSAGE_BYTES_MAX,
+    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication,
+    HqReceipt, HqReceiptResponse, HqReservationRequest, HqReservationResponse, MESSAGE_BYTES_MAX,
 };
 
 use sync::{HqLink, HqLinkError};
@@ -23,10 +23,10 @@ use sync::{HqLink, HqLinkError};
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The maximum size in bytes of the response to a batch, which is only a cursor or a short error.
+/// The maximum size of a batch response, in bytes. The response contains only a cursor or a short error.
 const ACK_BYTES_MAX: usize = 64 * 1024;
 
-/// The maximum number of characters shown from an error response that is not in head office's JSON format.
+/// The maximum number of characters to show when an error response is not in head office's JSON format.
 const SHOWN_CHARS_MAX: usize = 200;
 
 /// An [`HqLink`] that talks to head office over HTTP.
@@ -38,13 +38,14 @@ pub struct HttpHqLink {
 
 /// The JSON body of an error response from head office.
 #[derive(Deserialize)]
-struct Problem {
+struct ErrorBody {
     error: String,
 }
 
 impl HttpHqLink {
-    /// Creates a client for the head office at `url`, such as `https://hq.example.com/lanemesh` or
-    /// `http://10.0.0.5:7800`, that authenticates with `token`. This does not open a connection.
+    /// Creates a client that authenticates with `token`. This does not open a connection.
+    ///
+    /// `url` is head office's address, such as `https://hq.example.com/lanemesh` or `http://10.0.0.5:7800`.
     ///
     /// Fails with [`HqLinkError::Refused`] if the URL or the token is invalid.
     pub fn new(url: &str, token: &str) -> Result<HttpHqLink, HqLinkError> {
@@ -106,9 +107,9 @@ impl HttpHqLink {
             .await
     }
 
-    /// Fetches the first publication for a store after number `after`, without recording any progress for
-    /// that store.
-    pub fn history(
+    /// Fetches a store's next publication, which is the first one with a number greater than `after`. Does
+    /// not record the store's progress.
+    pub fn peek_publication(
         &self,
         store: StoreId,
         after: u64,
@@ -151,7 +152,7 @@ fn is_loopback(url: &Url) -> bool {
 #[async_trait]
 impl HqLink for HttpHqLink {
     /// Reads the `Date` header, which every HTTP response has regardless of its status.
-    async fn time_ms(&self) -> Option<u64> {
+    async fn fetch_time_ms(&self) -> Option<u64> {
         let response = self.client.head(self.base.clone()).send().await.ok()?;
         let date = response.headers().get(reqwest::header::DATE)?;
         let time = jiff::fmt::rfc2822::DateTimeParser::new()
@@ -185,7 +186,11 @@ impl HqLink for HttpHqLink {
         Ok(next.publication)
     }
 
-    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
+    async fn fetch_receipt(
+        &self,
+        store: StoreId,
+        code: &str,
+    ) -> Result<Option<HqReceipt>, HqLinkError> {
         let url = self.url(&format!("v1/stores/{store}/receipts/{code}"))?;
         let found: HqReceiptResponse = self.send(self.client.get(url)).await?;
         Ok(found.receipt.map(|receipt| *receipt))
@@ -194,13 +199,13 @@ impl HqLink for HttpHqLink {
     async fn hold_return(
         &self,
         store: StoreId,
-        request: HoldReturn,
+        request: HoldReturnRequest,
     ) -> Result<HoldReturnResponse, HqLinkError> {
         self.post(&format!("v1/stores/{store}/returns"), &request)
             .await
     }
 
-    async fn reservations(
+    async fn request_reservations(
         &self,
         store: StoreId,
         request: HqReservationRequest,
@@ -224,7 +229,7 @@ async fn read_bounded(mut response: Response, bytes_max: usize) -> Result<Vec<u8
 }
 
 fn problem(status: StatusCode, body: &[u8]) -> String {
-    match serde_json::from_slice::<Problem>(body) {
+    match serde_json::from_slice::<ErrorBody>(body) {
         Ok(problem) => problem.error,
         Err(_) => {
             let text = String::from_utf8_lossy(body);

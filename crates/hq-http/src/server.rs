@@ -19,7 +19,7 @@ use axum::response::{IntoResponse, Json, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use futures::future::BoxFuture;
-use hq::{ENTRIES_PAGE_MAX, HqError, HqStore, OpenedStore, SqliteStore, TotalsFilter};
+use hq::{HqError, HqStore, OpenedStore, PAGE_ENTRIES_MAX, SqliteStore, TotalsFilter};
 use ledger::{LaneId, StoreId};
 use model::BusinessDay;
 use providers::{DiskError, SharedDisk, WorkerHandle};
@@ -30,8 +30,8 @@ use tokio::net::TcpListener;
 use tokio::sync::{broadcast, oneshot};
 use tokio::task::JoinHandle;
 use wire::{
-    HoldReturn, HqBatch, HqNextPublication, HqPublish, HqReceiptResponse, HqReservationRequest,
-    MESSAGE_BYTES_MAX,
+    HoldReturnRequest, HqBatch, HqNextPublication, HqPublishRequest, HqReceiptResponse,
+    HqReservationRequest, MESSAGE_BYTES_MAX,
 };
 
 use crate::token::{self, Token};
@@ -42,11 +42,12 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long in-flight requests may continue after shutdown starts.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Wakes long polls. Each message is a store that has new transfers, or `None` when head office shuts down.
+/// Wakes pending long polls. Each message is the id of a store that has new transfers, or `None` when head
+/// office shuts down.
 type TransferNotifier = broadcast::Sender<Option<StoreId>>;
 
-/// The largest publication number that a store may report. The limit is needed because reported numbers are
-/// trusted, and new publications are numbered above them.
+/// The largest publication number that a store may report. New publications are numbered higher than any
+/// reported number, so without this limit a single report could use up all the numbers.
 const PUBLICATION_NUMBER_MAX: u64 = 1 << 40;
 
 #[derive(Clone, Debug)]
@@ -192,7 +193,7 @@ fn router(store: Arc<dyn HqStore>, token: Token) -> Router {
         .route("/v1/quarantine", get(quarantined))
         .fallback(unknown_path)
         .layer(from_fn_with_state(token, require_token))
-        .route("/healthz", get(healthy))
+        .route("/healthz", get(health_check))
         .layer(DefaultBodyLimit::max(MESSAGE_BYTES_MAX))
         .layer(from_fn(enforce_timeout))
         .with_state(store)
@@ -201,7 +202,7 @@ fn router(store: Arc<dyn HqStore>, token: Token) -> Router {
 async fn enforce_timeout(request: Request, next: Next) -> Response {
     match tokio::time::timeout(REQUEST_TIMEOUT, next.run(request)).await {
         Ok(response) => response,
-        Err(_) => problem(
+        Err(_) => error_response(
             StatusCode::REQUEST_TIMEOUT,
             format!("The request took longer than {REQUEST_TIMEOUT:?}: send it again."),
         ),
@@ -214,7 +215,7 @@ async fn require_token(State(token): State<Token>, request: Request, next: Next)
     }
     let text = "The token is missing or wrong: send the contents of head office's hq-token file as \
      'Authorization: Bearer …'.";
-    let mut response = problem(StatusCode::UNAUTHORIZED, text.to_owned());
+    let mut response = error_response(StatusCode::UNAUTHORIZED, text.to_owned());
     let headers = response.headers_mut();
     headers.insert(
         WWW_AUTHENTICATE,
@@ -231,13 +232,13 @@ fn offered_token(headers: &HeaderMap) -> Option<&str> {
         .then_some(token.trim())
 }
 
-async fn healthy() -> Response {
+async fn health_check() -> Response {
     Json(json!({ "ok": true })).into_response()
 }
 
 async fn unknown_path() -> Response {
     let text = "Not found: head office's paths begin with /v1/.";
-    problem(StatusCode::NOT_FOUND, text.to_owned())
+    error_response(StatusCode::NOT_FOUND, text.to_owned())
 }
 
 async fn ingest_batch(
@@ -245,24 +246,24 @@ async fn ingest_batch(
     Path(store): Path<String>,
     body: Result<Bytes, BytesRejection>,
 ) -> Result<Response, Problem> {
-    let store: StoreId = id(&store)?;
+    let store: StoreId = parse_id(&store)?;
     let body = body.map_err(|rejection| unreadable_body(&rejection))?;
     let batch: HqBatch = wire::decode(&body).map_err(|error| {
-        Problem::bad(format!(
+        Problem::bad_request(format!(
             "The batch cannot be read ({error}). If this store runs a newer release, upgrade head \
              office."
         ))
     })?;
     if batch.store != store {
-        return Err(Problem::bad(format!(
+        return Err(Problem::bad_request(format!(
             "The batch belongs to store {}, not to store {store}.",
             batch.store
         )));
     }
-    cbor(&hq.ingest(batch, now_ms()).await?)
+    cbor_response(&hq.ingest(batch, now_ms()).await?)
 }
 
-fn cbor<T: Serialize>(message: &T) -> Result<Response, Problem> {
+fn cbor_response<T: Serialize>(message: &T) -> Result<Response, Problem> {
     let body = wire::encode(message)
         .map_err(|error| Problem(StatusCode::INTERNAL_SERVER_ERROR, error.to_string()))?;
     Ok(([(CONTENT_TYPE, "application/cbor")], body).into_response())
@@ -270,8 +271,8 @@ fn cbor<T: Serialize>(message: &T) -> Result<Response, Problem> {
 
 async fn publish(State(hq): Hq, body: Result<Bytes, BytesRejection>) -> Result<Response, Problem> {
     let body = body.map_err(|rejection| unreadable_body(&rejection))?;
-    let publish: HqPublish = wire::decode(&body).map_err(|error| {
-        Problem::bad(format!(
+    let publish: HqPublishRequest = wire::decode(&body).map_err(|error| {
+        Problem::bad_request(format!(
             "The publication cannot be read ({error}). If it was made by a newer release, \
              upgrade head office."
         ))
@@ -293,54 +294,53 @@ async fn next_publication(
     query: Result<Query<PublicationQuery>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
-    let store: StoreId = id(&store)?;
+    let store: StoreId = parse_id(&store)?;
     if query.after > PUBLICATION_NUMBER_MAX {
         let text = "The publication number is too large.";
-        return Err(Problem::bad(text.to_owned()));
+        return Err(Problem::bad_request(text.to_owned()));
     }
     let publication = hq.next_publication(store, query.after, now_ms()).await?;
-    cbor(&HqNextPublication { publication })
+    cbor_response(&HqNextPublication { publication })
 }
 
 async fn receipt(
     State(hq): Hq,
     Path((store, code)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    let receipt = hq.receipt(id(&store)?, &code).await?;
-    cbor(&HqReceiptResponse {
+    let receipt = hq.find_receipt(parse_id(&store)?, &code).await?;
+    cbor_response(&HqReceiptResponse {
         receipt: receipt.map(Box::new),
     })
 }
 
-/// Holds receipt lines for a return.
 async fn hold_return(
     State(hq): Hq,
     Path(store): Path<String>,
     body: Result<Bytes, BytesRejection>,
 ) -> Result<Response, Problem> {
-    let store: StoreId = id(&store)?;
+    let store: StoreId = parse_id(&store)?;
     let body = body.map_err(|rejection| unreadable_body(&rejection))?;
-    let request: HoldReturn = wire::decode(&body).map_err(|error| {
-        Problem::bad(format!(
+    let request: HoldReturnRequest = wire::decode(&body).map_err(|error| {
+        Problem::bad_request(format!(
             "The return request cannot be read ({error}). If this store runs a newer \
              release, upgrade head office."
         ))
     })?;
-    cbor(&hq.hold_return(store, request, now_ms()).await?)
+    cbor_response(&hq.hold_return(store, request, now_ms()).await?)
 }
 
-/// Handles a reservation request. An exchange is a long poll that responds as soon as the store has a
-/// transfer.
+/// Handles a reservation request. An `Exchange` request is a long poll that responds as soon as the store has
+/// a transfer.
 async fn reservations(
     State(hq): Hq,
     Extension(notifier): Extension<TransferNotifier>,
     Path(store): Path<String>,
     body: Result<Bytes, BytesRejection>,
 ) -> Result<Response, Problem> {
-    let store: StoreId = id(&store)?;
+    let store: StoreId = parse_id(&store)?;
     let body = body.map_err(|rejection| unreadable_body(&rejection))?;
     let request: HqReservationRequest = wire::decode(&body).map_err(|error| {
-        Problem::bad(format!(
+        Problem::bad_request(format!(
             "The request cannot be read ({error}). If this store runs a newer release, \
              upgrade head office."
         ))
@@ -349,17 +349,17 @@ async fn reservations(
         matches!(request, HqReservationRequest::Exchange { .. }),
         notifier.subscribe(),
     );
-    let (response, affected) = hq.reservations(store, request, now_ms()).await?;
+    let (response, affected) = hq.handle_reservations(store, request, now_ms()).await?;
     for other in affected {
         let _ = notifier.send(Some(other));
     }
     if !waits || response.has_transfers() {
-        return cbor(&response);
+        return cbor_response(&response);
     }
     let until = tokio::time::Instant::now() + wire::HQ_LONG_POLL_TIMEOUT;
     loop {
         match tokio::time::timeout_at(until, notifications.recv()).await {
-            Err(_) | Ok(Ok(None)) => return cbor(&response),
+            Err(_) | Ok(Ok(None)) => return cbor_response(&response),
             Ok(Ok(Some(other))) if other != store => continue,
             Ok(_) => {}
         }
@@ -367,9 +367,9 @@ async fn reservations(
             sent: Vec::new(),
             received: Vec::new(),
         };
-        let (response, _) = hq.reservations(store, again, now_ms()).await?;
+        let (response, _) = hq.handle_reservations(store, again, now_ms()).await?;
         if response.has_transfers() {
-            return cbor(&response);
+            return cbor_response(&response);
         }
     }
 }
@@ -382,8 +382,8 @@ async fn history(
 ) -> Result<Response, Problem> {
     let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
     let after = query.after.min(PUBLICATION_NUMBER_MAX);
-    let publication = hq.publication_after(id(&store)?, after).await?;
-    cbor(&HqNextPublication { publication })
+    let publication = hq.publication_after(parse_id(&store)?, after).await?;
+    cbor_response(&HqNextPublication { publication })
 }
 
 async fn publications(State(hq): Hq) -> Result<Response, Problem> {
@@ -428,7 +428,7 @@ async fn totals(
 ) -> Result<Response, Problem> {
     let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
     let filter = TotalsFilter {
-        store: query.store.as_deref().map(id).transpose()?,
+        store: query.store.as_deref().map(parse_id).transpose()?,
         day: query.day,
     };
     Ok(Json(json!({ "totals": hq.totals(filter).await? })).into_response())
@@ -448,11 +448,11 @@ async fn lane_entries(
     query: Result<Query<EntriesQuery>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
-    let store: StoreId = id(&query.store)?;
-    let lane: LaneId = id(&lane)?;
+    let store: StoreId = parse_id(&query.store)?;
+    let lane: LaneId = parse_id(&lane)?;
     let (from, limit) = (
         query.from.unwrap_or(1),
-        query.limit.unwrap_or(ENTRIES_PAGE_MAX),
+        query.limit.unwrap_or(PAGE_ENTRIES_MAX),
     );
     let page = hq.lane_entries(store, lane, from, limit).await?;
     Ok(Json(page).into_response())
@@ -469,24 +469,23 @@ async fn quarantined(
     query: Result<Query<QuarantineQuery>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
-    let store = query.store.as_deref().map(id).transpose()?;
-    Ok(Json(json!({ "quarantined": hq.quarantined(store).await? })).into_response())
+    let store = query.store.as_deref().map(parse_id).transpose()?;
+    Ok(Json(json!({ "quarantined": hq.quarantined_entries(store).await? })).into_response())
 }
 
 fn bad_query(rejection: &QueryRejection) -> Problem {
     Problem(rejection.status(), rejection.body_text())
 }
 
-fn id<T: std::str::FromStr<Err = model::IdError>>(text: &str) -> Result<T, Problem> {
+fn parse_id<T: std::str::FromStr<Err = model::IdError>>(text: &str) -> Result<T, Problem> {
     text.parse()
-        .map_err(|error: model::IdError| Problem::bad(error.to_string()))
+        .map_err(|error: model::IdError| Problem::bad_request(error.to_string()))
 }
 
-/// An error response.
 struct Problem(StatusCode, String);
 
 impl Problem {
-    fn bad(message: String) -> Problem {
+    fn bad_request(message: String) -> Problem {
         Problem(StatusCode::BAD_REQUEST, message)
     }
 }
@@ -511,10 +510,10 @@ impl From<HqError> for Problem {
 
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
-        problem(self.0, self.1)
+        error_response(self.0, self.1)
     }
 }
 
-fn problem(status: StatusCode, error: String) -> Response {
+fn error_response(status: StatusCode, error: String) -> Response {
     (status, Json(json!({ "error": error }))).into_response()
 }

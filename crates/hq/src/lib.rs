@@ -1,16 +1,16 @@
-//! Head office: ingests batches of the stores' journal entries, stores each entry once, acknowledges cursors,
-//! and totals receipts by store, day and lane.
+//! The core of head office. It ingests batches of journal entries from the stores, saves each entry once, and
+//! acknowledges how far each store has uploaded. It also totals receipts by store, day and lane.
 //!
 //! Invariants: acknowledged entries are on disk, and each lane's stored entries form a hash chain without
-//! gaps. An entry that does not fit is quarantined with a reason and does not block other lanes. Head office
-//! never modifies an entry or replicates one to a store.
+//! gaps. An entry that breaks its chain is quarantined with a reason and does not block other lanes. Head
+//! office never modifies an entry or replicates one to a store.
 //!
 //! In the other direction, head office publishes reference data as a numbered list. Each publication targets
-//! all stores or specific ones. A store requests the publication after the last one that it applied, and that
-//! number is all that head office knows about the store's reference data.
+//! all stores or specific ones. To request the next publication, a store sends the number of the last one
+//! that it applied. That number is all that head office knows about the store's reference data.
 //!
-//! Items sold in one store can be returned in another. Head office serves the receipt and holds the items for
-//! one return at a time, so that two stores cannot both refund them.
+//! Items sold in one store can be returned in another. Head office serves the receipt and reserves the items
+//! for one return at a time, so that two stores cannot both refund them.
 //!
 //! `HqStore` abstracts the database, and the server (`hq-http`) depends only on that trait.
 
@@ -24,10 +24,10 @@ pub use error::HqError;
 pub use offline::OfflineHq;
 pub use sqlite::{OpenedStore, SqliteStore};
 pub use store::{
-    ENTRIES_PAGE_MAX, EntryPage, HqStore, LaneSummary, PUBLICATIONS_LISTED_MAX,
+    EntryPage, HqStore, LaneSummary, PAGE_ENTRIES_MAX, PUBLICATIONS_LISTED_MAX,
     PublicationProgress, PublicationSummary, Publications, QuarantinedEntry, StoreSummary,
     StoredEntry, TotalRow, TotalsFilter,
 };
 
-/// The name of the text file in head office's data directory that holds the access token.
+/// The name of the text file that holds the access token. It is in head office's data directory.
 pub const TOKEN_FILE: &str = "hq-token";

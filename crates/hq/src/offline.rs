@@ -1,6 +1,6 @@
-//! Read-only access to head office's database by path, for verification and export tools.
+//! Read-only access to head office's database file, for verification and export tools.
 //!
-//! This module never writes, repairs, or locks the data directory, so it also works while head office is
+//! This module never modifies, repairs or locks the data directory, so it also works while head office is
 //! running. It reads a consistent snapshot of the database.
 
 use std::path::Path;
@@ -17,7 +17,6 @@ pub struct OfflineHq {
 }
 
 impl OfflineHq {
-    /// Opens the database in `dir`.
     pub fn open(dir: &Path) -> Result<OfflineHq, HqError> {
         let database = ReadOnlyDatabase::open(dir, &HQ_DATABASE)?;
         Ok(OfflineHq { database })
@@ -26,16 +25,16 @@ impl OfflineHq {
     fn read<T>(&self, read: impl FnOnce(&Reader<'_>) -> Result<T, HqError>) -> Result<T, HqError> {
         read(&Reader {
             connection: self.database.connection(),
-            error: &|error| self.database.error(error),
+            error: &|error| self.database.classify_error(error),
         })
     }
 
     /// Checks every page of the database file.
-    pub fn check(&self) -> Result<(), HqError> {
-        Ok(self.database.check()?)
+    pub fn check_integrity(&self) -> Result<(), HqError> {
+        Ok(self.database.check_integrity()?)
     }
 
-    /// Returns every known store with its lanes, cursor and counts, in order of id.
+    /// Returns every known store with its lanes, cursor and counts, sorted by id.
     pub fn stores(&self) -> Result<Vec<StoreSummary>, HqError> {
         self.read(|reader| reader.stores())
     }
@@ -56,8 +55,12 @@ impl OfflineHq {
         self.read(|reader| reader.lane_entries(store, lane, from, limit))
     }
 
-    /// Returns up to 1,000 quarantined entries of one store or of all stores, oldest first.
-    pub fn quarantined(&self, store: Option<StoreId>) -> Result<Vec<QuarantinedEntry>, HqError> {
-        self.read(|reader| reader.quarantined(store))
+    /// Returns up to 1,000 quarantined entries, oldest first. If `store` is `None`, entries from all stores
+    /// are included.
+    pub fn quarantined_entries(
+        &self,
+        store: Option<StoreId>,
+    ) -> Result<Vec<QuarantinedEntry>, HqError> {
+        self.read(|reader| reader.quarantined_entries(store))
     }
 }

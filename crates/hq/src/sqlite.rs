@@ -14,13 +14,13 @@ use ledger::{LaneId, Seq, StoreId};
 use providers::{SharedDisk, WorkerHandle};
 use rusqlite::Connection;
 use storage::{
-    Database, DatabaseConnection, DatabaseKind, Durability, Limits, QuarantinedFile,
-    nothing_to_verify, open_database, transact,
+    Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, QuarantinedFile,
+    open_database, skip_verification, transact,
 };
 use tokio::sync::{mpsc, oneshot};
 use wire::{
-    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt,
-    HqReservationRequest, HqReservationResponse,
+    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublishRequest,
+    HqReceipt, HqReservationRequest, HqReservationResponse,
 };
 
 use crate::{
@@ -31,10 +31,10 @@ use crate::{
 pub(crate) use read::Reader;
 
 /// The capacity of the request queue. When it is full, callers wait.
-const QUEUE_MAX: usize = 64;
+const QUEUE_CAPACITY: usize = 64;
 
-/// The head office schema. Lanes get local integer ids, so that entry rows do not repeat long ids. Lanes of
-/// different stores are separate rows even if they have the same lane id.
+/// The head office schema. Lanes get local integer ids, so that entry rows do not repeat long ids. Lanes in
+/// different stores get separate rows even if they have the same lane id.
 pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
     file: "hq.db",
     application_id: 0x4c4d_4851,
@@ -168,12 +168,11 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 1_000,
     cache_kib: 16 * 1024,
-    verify: nothing_to_verify,
+    verify: skip_verification,
 };
 
 type Job = Box<dyn FnOnce(&WorkerState) + Send>;
 
-/// The database and connection owned by the worker.
 struct WorkerState {
     database: Database,
     connection: DatabaseConnection,
@@ -197,13 +196,13 @@ impl SqliteStore {
     /// Opens the database in a data directory, creating a new one if it is missing or damaged.
     pub fn open(disk: SharedDisk) -> Result<OpenedStore, HqError> {
         let (database, connection, quarantined) =
-            open_database(&disk, &HQ_DATABASE, Limits::default())?;
+            open_database(&disk, &HQ_DATABASE, DatabaseLimits::default())?;
         let state = WorkerState {
             database,
             connection,
         };
-        let (jobs, queue) = mpsc::channel(QUEUE_MAX);
-        let closed = disk.spawn_worker(HQ_DATABASE.file, Box::pin(work(state, queue)));
+        let (jobs, queue) = mpsc::channel(QUEUE_CAPACITY);
+        let closed = disk.spawn_worker(HQ_DATABASE.file, Box::pin(run_worker(state, queue)));
         Ok(OpenedStore {
             store: SqliteStore { jobs },
             quarantined,
@@ -215,13 +214,13 @@ impl SqliteStore {
         &self,
         job: impl FnOnce(&WorkerState) -> Result<T, HqError> + Send + 'static,
     ) -> Result<T, HqError> {
-        let (answer, answered) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         let job: Job = Box::new(move |state| {
-            // The caller may be gone by now, but the commit stands.
-            let _ = answer.send(job(state));
+            // The caller may have dropped the receiver. The job's changes are committed regardless.
+            let _ = sender.send(job(state));
         });
         self.jobs.send(job).await.map_err(|_| HqError::Closed)?;
-        answered.await.map_err(|_| HqError::Closed)?
+        receiver.await.map_err(|_| HqError::Closed)?
     }
 
     /// Runs `write` in a single transaction.
@@ -231,7 +230,7 @@ impl SqliteStore {
     ) -> Result<T, HqError> {
         self.run(move |state| {
             transact(&state.database, &state.connection, |connection| {
-                let failed = |error| HqError::from(state.database.error("write", &error));
+                let failed = |error| HqError::from(state.database.classify_error("write", &error));
                 write(connection).map_err(failed)
             })
         })
@@ -243,7 +242,7 @@ impl SqliteStore {
         read: impl FnOnce(&Reader<'_>) -> Result<T, HqError> + Send + 'static,
     ) -> Result<T, HqError> {
         self.run(move |state| {
-            let error = |error: &rusqlite::Error| state.database.error("read", error);
+            let error = |error: &rusqlite::Error| state.database.classify_error("read", error);
             read(&Reader {
                 connection: &state.connection,
                 error: &error,
@@ -253,7 +252,7 @@ impl SqliteStore {
     }
 }
 
-async fn work(state: WorkerState, mut queue: mpsc::Receiver<Job>) {
+async fn run_worker(state: WorkerState, mut queue: mpsc::Receiver<Job>) {
     while let Some(job) = queue.recv().await {
         job(&state);
     }
@@ -262,16 +261,16 @@ async fn work(state: WorkerState, mut queue: mpsc::Receiver<Job>) {
 #[async_trait]
 impl HqStore for SqliteStore {
     async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck, HqError> {
-        ingest::check(&batch)?;
+        ingest::validate_batch(&batch)?;
         self.run(move |state| {
             transact(&state.database, &state.connection, |connection| {
-                let failed = |error| state.database.error("write", &error);
-                let known = ingest::epoch(connection, batch.store).map_err(failed)?;
+                let failed = |error| state.database.classify_error("write", &error);
+                let known = ingest::latest_epoch(connection, batch.store).map_err(failed)?;
                 if known.is_some_and(|known| ingest::is_stale_epoch(batch.epoch, known)) {
                     return Err(HqError::StaleEpoch(batch.store));
                 }
                 let cursor = ingest::ingest(connection, &batch, now_ms).map_err(failed)?;
-                let published = publish::last_for(connection, batch.store).map_err(failed)?;
+                let published = publish::latest_number(connection, batch.store).map_err(failed)?;
                 Ok::<_, HqError>(HqAck { cursor, published })
             })
         })
@@ -297,12 +296,16 @@ impl HqStore for SqliteStore {
             .await
     }
 
-    async fn quarantined(&self, store: Option<StoreId>) -> Result<Vec<QuarantinedEntry>, HqError> {
-        self.read(move |reader| reader.quarantined(store)).await
+    async fn quarantined_entries(
+        &self,
+        store: Option<StoreId>,
+    ) -> Result<Vec<QuarantinedEntry>, HqError> {
+        self.read(move |reader| reader.quarantined_entries(store))
+            .await
     }
 
-    async fn publish(&self, publish: HqPublish, now_ms: u64) -> Result<u64, HqError> {
-        publish::check(&publish)?;
+    async fn publish(&self, publish: HqPublishRequest, now_ms: u64) -> Result<u64, HqError> {
+        publish::validate_publication(&publish)?;
         self.write(move |connection| publish::publish(connection, publish, now_ms))
             .await
     }
@@ -315,12 +318,12 @@ impl HqStore for SqliteStore {
     ) -> Result<Option<HqPublication>, HqError> {
         self.write(move |connection| {
             publish::record_progress(connection, store, after, now_ms)?;
-            publish::next(connection, store, after)
+            publish::next_publication(connection, store, after)
         })
         .await
     }
 
-    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError> {
+    async fn find_receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError> {
         let code = code.to_owned();
         self.read(move |reader| reader.receipt(store, &code)).await
     }
@@ -328,14 +331,14 @@ impl HqStore for SqliteStore {
     async fn hold_return(
         &self,
         store: StoreId,
-        keep: HoldReturn,
+        request: HoldReturnRequest,
         now_ms: u64,
     ) -> Result<HoldReturnResponse, HqError> {
-        self.write(move |connection| receipts::hold_return(connection, store, &keep, now_ms))
+        self.write(move |connection| receipts::hold_return(connection, store, &request, now_ms))
             .await
     }
 
-    async fn reservations(
+    async fn handle_reservations(
         &self,
         store: StoreId,
         request: HqReservationRequest,
@@ -352,7 +355,7 @@ impl HqStore for SqliteStore {
         store: StoreId,
         after: u64,
     ) -> Result<Option<HqPublication>, HqError> {
-        self.write(move |connection| publish::next(connection, store, after))
+        self.write(move |connection| publish::next_publication(connection, store, after))
             .await
     }
 

@@ -5,31 +5,32 @@ use ledger::{DayTotal, Entry, EntryHash, LaneId, Seq, StoreId};
 use model::BusinessDay;
 use serde::{Deserialize, Serialize};
 use wire::{
-    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt,
-    HqReservationRequest, HqReservationResponse,
+    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublishRequest,
+    HqReceipt, HqReservationRequest, HqReservationResponse,
 };
 
 use crate::{HqError, as_hex};
 
 /// The maximum number of entries in one page of a lane's journal.
-pub const ENTRIES_PAGE_MAX: usize = 1_000;
+pub const PAGE_ENTRIES_MAX: usize = 1_000;
 
 /// Head office's storage. It is currently implemented on embedded SQLite and is designed to allow a
 /// PostgreSQL backend.
 #[async_trait]
 pub trait HqStore: Send + Sync + 'static {
-    /// Atomically ingests a batch and returns the cursor up to which the store's entries are durable. A batch
-    /// that starts after a gap is ignored, and the current cursor is returned. `now_ms` is head office's
-    /// wall-clock time in Unix milliseconds.
+    /// Atomically ingests a batch and returns the store's cursor. All entries up to the cursor are durable.
+    ///
+    /// If the batch would leave a gap after the cursor, it is ignored and the current cursor is returned.
+    /// `now_ms` is head office's wall-clock time in Unix milliseconds.
     ///
     /// Fails with [`HqError::BadBatch`] if the entries are not in order.
     async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck, HqError>;
-    /// Returns every known store, in order of id.
+    /// Returns every known store, sorted by id.
     async fn stores(&self) -> Result<Vec<StoreSummary>, HqError>;
     /// Returns totals ordered by store, day and lane.
     async fn totals(&self, filter: TotalsFilter) -> Result<Vec<TotalRow>, HqError>;
     /// Returns a lane's entries in order, starting at `from`. The page holds at most `limit` entries, capped
-    /// at [`ENTRIES_PAGE_MAX`].
+    /// at [`PAGE_ENTRIES_MAX`].
     ///
     /// Fails with [`HqError::UnknownStore`] or [`HqError::UnknownLane`] if either id is unknown.
     async fn lane_entries(
@@ -39,36 +40,42 @@ pub trait HqStore: Send + Sync + 'static {
         from: Seq,
         limit: usize,
     ) -> Result<EntryPage, HqError>;
-    /// Returns up to 1,000 quarantined entries of one store or of all stores, oldest first.
-    async fn quarantined(&self, store: Option<StoreId>) -> Result<Vec<QuarantinedEntry>, HqError>;
-    /// Publishes reference data and returns its number once it is durable. The number is greater than any
-    /// issued before and any that a store has reported applying, so numbers are not reused after a restore
-    /// from a backup. `now_ms` is head office's wall-clock time in Unix milliseconds.
+    /// Returns up to 1,000 quarantined entries, oldest first. If `store` is `None`, entries from all stores
+    /// are included.
+    async fn quarantined_entries(
+        &self,
+        store: Option<StoreId>,
+    ) -> Result<Vec<QuarantinedEntry>, HqError>;
+    /// Publishes reference data and returns the publication number once it is durable. `now_ms` is head
+    /// office's wall-clock time in Unix milliseconds.
+    ///
+    /// The number is greater than all earlier numbers, including those that stores have reported as applied.
+    /// This keeps numbers from being reused after head office is restored from a backup.
     ///
     /// Fails with [`HqError::BadPublication`] if no store could apply the publication.
-    async fn publish(&self, publish: HqPublish, now_ms: u64) -> Result<u64, HqError>;
-    /// Returns the first publication for a store after number `after`, and records that the store has applied
-    /// everything up to `after`.
+    async fn publish(&self, publish: HqPublishRequest, now_ms: u64) -> Result<u64, HqError>;
+    /// Returns the store's first publication with a number greater than `after`. Also records that the store
+    /// has applied everything up to `after`.
     async fn next_publication(
         &self,
         store: StoreId,
         after: u64,
         now_ms: u64,
     ) -> Result<Option<HqPublication>, HqError>;
-    /// Looks up a receipt by its barcode, including the returns made in stores other than `store`. Returns
-    /// `None` if no store has uploaded it.
-    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError>;
-    /// Holds receipt lines for a return, limited to what is still returnable, and responds once the hold is
-    /// durable. `now_ms` is head office's wall-clock time in Unix milliseconds.
+    /// Looks up a receipt by its barcode. The result includes the returns made in stores other than `store`.
+    /// Returns `None` if no store has uploaded the receipt.
+    async fn find_receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError>;
+    /// Places a hold on the items in a return, up to the quantities that are still returnable. Responds once
+    /// the hold is durable. `now_ms` is head office's wall-clock time in Unix milliseconds.
     async fn hold_return(
         &self,
         store: StoreId,
-        request: HoldReturn,
+        request: HoldReturnRequest,
         now_ms: u64,
     ) -> Result<HoldReturnResponse, HqError>;
     /// Handles a request about gift cards, points or coupons. Also returns the stores that now have transfers
     /// to process. `now_ms` is head office's wall-clock time in Unix milliseconds.
-    async fn reservations(
+    async fn handle_reservations(
         &self,
         store: StoreId,
         request: HqReservationRequest,
@@ -91,7 +98,7 @@ pub const PUBLICATIONS_LISTED_MAX: usize = 200;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Publications {
     pub publications: Vec<PublicationSummary>,
-    /// Every known store, in order of id.
+    /// Every known store, sorted by id.
     pub stores: Vec<PublicationProgress>,
 }
 
@@ -115,8 +122,8 @@ pub struct PublicationProgress {
     pub last: u64,
     /// The number of the last publication that the store has applied, or 0 if there is none.
     pub applied: u64,
-    /// The time of the store's last request by head office's clock, in Unix milliseconds, or 0 if it has made
-    /// none.
+    /// When the store last sent a request, in Unix milliseconds on head office's clock. This is 0 if the
+    /// store has never sent one.
     pub requested_ms: u64,
 }
 
@@ -130,7 +137,7 @@ pub struct StoreSummary {
     pub entries: u64,
     /// The number of quarantined entries.
     pub quarantined: u64,
-    /// The time of the store's last upload by head office's clock, in Unix milliseconds.
+    /// When the store last uploaded a batch, in Unix milliseconds on head office's clock.
     pub last_seen_ms: u64,
     /// The store's lanes, in order of lane number.
     pub lanes: Vec<LaneSummary>,
@@ -139,7 +146,7 @@ pub struct StoreSummary {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LaneSummary {
     pub lane: LaneId,
-    /// The lane number, or 0 if the store has sent only entries for this lane and never its details.
+    /// The lane number, or 0 if the store has uploaded this lane's entries but not its details.
     pub number: u32,
     pub name: String,
     /// The number of stored entries. Their sequence numbers run from 1 to this value without gaps.
@@ -180,8 +187,8 @@ pub struct StoredEntry {
 }
 
 impl StoredEntry {
-    /// Converts this to an [`Entry`] of `lane`, so that it can be verified or decoded.
-    pub fn entry(&self, lane: LaneId) -> Entry {
+    /// Converts this to an [`Entry`] for `lane`, so that it can be verified or decoded.
+    pub fn to_entry(&self, lane: LaneId) -> Entry {
         Entry {
             lane,
             seq: self.seq,
@@ -206,7 +213,7 @@ pub struct QuarantinedEntry {
     pub seq: Seq,
     pub global: u64,
     pub reason: String,
-    /// Whether the entry is also stored in its lane's journal. This is the case if it continues the hash
-    /// chain and only its content is a problem.
+    /// Whether the entry is also stored in its lane's journal. This is true if the entry continues the hash
+    /// chain and was quarantined only because of its content.
     pub stored: bool,
 }

@@ -1,7 +1,7 @@
 //! The lane's user-facing messages in every supported language, with one Fluent file per language in `texts`.
 //!
 //! The build script generates a type for each message (see `generate.rs`), so a wrong name or argument is a
-//! compile error: `paper::Slip { number }.localize(language)`. A message whose id is only known at run time,
+//! compile error: `printout::Slip { number }.localize(language)`. A message whose id is only known at run time,
 //! such as a refusal, is formatted by id: `TEXTS.format(language, "refusal-no-sale", [])`. Numbers, amounts
 //! and dates are passed as strings, already formatted by [`Language`]. This crate does no I/O and uses no
 //! clock.

@@ -33,9 +33,8 @@ impl Note {
         }])
     }
 
-    /// Appends the sentences of another note.
     #[must_use]
-    pub fn and(mut self, more: Note) -> Note {
+    pub fn followed_by(mut self, more: Note) -> Note {
         self.0.extend(more.0);
         self
     }

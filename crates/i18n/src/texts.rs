@@ -27,8 +27,7 @@ impl Texts {
         }
     }
 
-    /// Returns the Fluent source for a language.
-    pub fn source(&self, language: Language) -> &'static str {
+    pub fn fluent_source(&self, language: Language) -> &'static str {
         self.sources[language as usize]
     }
 
@@ -40,7 +39,7 @@ impl Texts {
             let resource = resource.unwrap_or_else(|(read, _)| read);
             let locales = language.code().parse().into_iter().collect();
             let mut bundle = FluentBundle::new_concurrent(locales);
-            // Printers would render Unicode isolation marks around arguments as garbage.
+            // Do not wrap arguments in Unicode isolation marks, because printers would print them as garbage.
             bundle.set_use_isolating(false);
             bundle.add_resource_overriding(resource);
             bundle
@@ -57,7 +56,8 @@ impl Texts {
         };
         match bundle.format_pattern(pattern, None, &mut Vec::new()) {
             Cow::Borrowed(text) => Some(text),
-            // Only messages with arguments need an allocation.
+            // Only messages with arguments are formatted into an owned string, and this method does not
+            // handle those.
             Cow::Owned(_) => None,
         }
     }

@@ -1,5 +1,5 @@
-//! Checks that all languages have the same messages and that every message is used, for this crate and every
-//! other crate with a `texts` directory.
+//! Checks that all languages have the same messages and that every message is used. This covers every crate
+//! with a `texts` directory.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -140,9 +140,9 @@ fn every_message_is_used() {
         for dir in source_dirs {
             read_sources(&dir, &mut sources);
         }
-        let index = SourceIndex::of(&sources);
+        let index = SourceIndex::from_source(&sources);
         for (id, shape) in shapes(&dir, Language::English) {
-            if !index.has(&id, !shape.arguments.is_empty()) {
+            if !index.is_used(&id, !shape.arguments.is_empty()) {
                 unused.push(id);
             }
         }
@@ -159,7 +159,7 @@ struct SourceIndex<'s> {
 }
 
 impl SourceIndex<'_> {
-    fn of(sources: &str) -> SourceIndex<'_> {
+    fn from_source(sources: &str) -> SourceIndex<'_> {
         let is_path = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
         let paths = sources.split(|c| !is_path(c)).map(|path| {
             let before = path.rmatch_indices("::").nth(1);
@@ -171,9 +171,9 @@ impl SourceIndex<'_> {
         }
     }
 
-    /// Whether a message is referenced by its generated type, by its id, or by an id built at run time from
-    /// its prefix.
-    fn has(&self, id: &str, has_arguments: bool) -> bool {
+    /// Returns whether the source code uses a message. The code may name the generated type, contain the id,
+    /// or build the id from its prefix at run time.
+    fn is_used(&self, id: &str, has_arguments: bool) -> bool {
         let (family, name) = generate::path(id, has_arguments);
         let path = match family {
             "" => name,

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use api::{
-    API_FILE, ApiAddress, CommandOutput, CommandRequest, LaneProblem, LaneStatus, LaneView,
+    API_ADDRESS_FILE, ApiAddress, CommandOutput, CommandRequest, LaneProblem, LaneStatus, LaneView,
     TOKEN_FILE,
 };
 use catalog::EmployeeId;
@@ -40,8 +40,8 @@ pub enum ClientError {
     BadResponse(String),
 }
 
-/// A request that is sent when it is awaited. It is boxed because an `async fn`, along with its deserializers,
-/// would be compiled again in every crate that calls it.
+/// A request that is sent when it is awaited. The future is boxed because an `async fn` would be recompiled
+/// in every calling crate, along with its deserializers.
 type Pending<'a, T> = BoxFuture<'a, Result<T, ClientError>>;
 
 /// A client for one lane's API.
@@ -69,7 +69,7 @@ impl LaneClient {
                 }),
             }
         };
-        let address: ApiAddress = serde_json::from_str(&read(API_FILE)?)
+        let address: ApiAddress = serde_json::from_str(&read(API_ADDRESS_FILE)?)
             .map_err(|_| ClientError::NotRunning(folder.to_owned()))?;
         let http = reqwest::Client::builder()
             .no_proxy()
@@ -85,9 +85,9 @@ impl LaneClient {
         })
     }
 
-    /// Returns a client that sends these manager or program credentials, which imports and invitations
-    /// require.
-    pub fn authorized(self, authorization: Authorization) -> LaneClient {
+    /// Returns a client that sends a manager's or a program's credentials. Imports and invitations require
+    /// credentials.
+    pub fn with_authorization(self, authorization: Authorization) -> LaneClient {
         LaneClient {
             authorization,
             ..self
@@ -128,17 +128,17 @@ impl LaneClient {
     }
 
     /// Fetches a path and returns the JSON response.
-    pub fn json(&self, path: &str) -> Pending<'static, serde_json::Value> {
+    pub fn get_json(&self, path: &str) -> Pending<'static, serde_json::Value> {
         self.get(path)
     }
 
     /// Fetches a path and returns the response as text, such as a rendered document.
-    pub fn text(&self, path: &str) -> Pending<'static, String> {
+    pub fn get_text(&self, path: &str) -> Pending<'static, String> {
         let request = self.request(Method::GET, path);
         Box::pin(async move {
             let response = send(request).await?;
             if !response.status().is_success() {
-                return Err(failed(response).await);
+                return Err(error_from_response(response).await);
             }
             let text = response.text().await;
             text.map_err(|error| ClientError::Unreachable(error.to_string()))
@@ -146,7 +146,7 @@ impl LaneClient {
     }
 
     /// Returns the unit price of the item with this code, or the reason it cannot be sold.
-    pub fn price(&self, code: &str) -> Pending<'static, Result<PriceCheck, LaneProblem>> {
+    pub fn check_price(&self, code: &str) -> Pending<'static, Result<PriceCheck, LaneProblem>> {
         let code: String = code.bytes().map(|byte| format!("%{byte:02X}")).collect();
         let request = self.request(Method::GET, &format!("/v1/prices/{code}"));
         Box::pin(async move {
@@ -154,7 +154,7 @@ impl LaneClient {
             match response.status() {
                 StatusCode::OK => Ok(Ok(body(response).await?)),
                 StatusCode::CONFLICT => Ok(Err(body(response).await?)),
-                _ => Err(failed(response).await),
+                _ => Err(error_from_response(response).await),
             }
         })
     }
@@ -163,16 +163,16 @@ impl LaneClient {
         self.get("/v1/totals")
     }
 
-    /// Executes a command. The outer error is a connection error, after which the command may or may not have
-    /// been executed. In that case, resend it with the same id.
-    pub fn command(
+    /// Executes a command. The outer error means that the connection failed, so the command may or may not
+    /// have been executed. In that case, resend it with the same id.
+    pub fn execute(
         &self,
         request: &CommandRequest,
     ) -> Pending<'static, Result<CommandOutput, LaneProblem>> {
         self.post_refusable("/v1/commands", request)
     }
 
-    /// Requests approval of a command at this lane and every reachable one.
+    /// Requests approval of a command. The request is shown at this lane and at every reachable lane.
     pub fn request_approval(
         &self,
         command: &Command,
@@ -182,7 +182,7 @@ impl LaneClient {
         self.post_refusable("/v1/approvals", &payload)
     }
 
-    /// Approves the request with the given id, from this lane or another.
+    /// Approves the request with the given id. The request may come from any lane.
     pub fn approve(
         &self,
         id: &str,
@@ -207,27 +207,27 @@ impl LaneClient {
                 StatusCode::CONFLICT | StatusCode::SERVICE_UNAVAILABLE => {
                     Ok(Err(body(response).await?))
                 }
-                _ => Err(failed(response).await),
+                _ => Err(error_from_response(response).await),
             }
         })
     }
 
     /// Waits up to ten seconds for the lane's journal to be committed through `seq`, and returns the last
     /// committed sequence number.
-    pub fn wait_committed(&self, seq: u64) -> Pending<'static, u64> {
+    pub fn wait_until_committed(&self, seq: u64) -> Pending<'static, u64> {
         fetch_number(
             self.request(Method::GET, &format!("/v1/committed?seq={seq}")),
             "applied_seq",
         )
     }
 
-    /// Opens an invitation.
+    /// Creates an invitation for a new lane to join the store.
     pub fn invite(&self) -> Pending<'static, Invitation> {
         fetch(self.request(Method::POST, "/v1/invitations"))
     }
 
     /// Removes a lane from the store.
-    pub fn retire(&self, lane: LaneId, manager: &str, pin: &str) -> Pending<'static, ()> {
+    pub fn retire_lane(&self, lane: LaneId, manager: &str, pin: &str) -> Pending<'static, ()> {
         let path = format!("/v1/lanes/{lane}/retire");
         let body = serde_json::json!({ "manager": manager, "pin": pin });
         self.post_no_content(&path, &body)
@@ -265,7 +265,7 @@ impl LaneClient {
             if response.status().is_success() {
                 Ok(())
             } else {
-                Err(failed(response).await)
+                Err(error_from_response(response).await)
             }
         })
     }
@@ -299,7 +299,7 @@ impl LaneClient {
         bytes: Vec<u8>,
         progress: &'a mut (dyn FnMut(u64) + Send),
     ) -> Pending<'a, serde_json::Value> {
-        self.import_with(
+        self.import_with_options(
             &Vec::from_iter(kind.map(|kind| ("kind", kind))),
             bytes,
             progress,
@@ -307,7 +307,7 @@ impl LaneClient {
     }
 
     /// Like [`LaneClient::import`], but accepts any of the options `kind`, `map` and `dry_run`.
-    pub fn import_with<'a>(
+    pub fn import_with_options<'a>(
         &self,
         options: &[(&str, &str)],
         bytes: Vec<u8>,
@@ -320,7 +320,7 @@ impl LaneClient {
         Box::pin(async move {
             let response = send(request).await?;
             if !response.status().is_success() {
-                return Err(failed(response).await);
+                return Err(error_from_response(response).await);
             }
             let mut stream = response.bytes_stream();
             let mut rest = Vec::new();
@@ -381,7 +381,7 @@ fn fetch<T: DeserializeOwned + 'static>(request: RequestBuilder) -> Pending<'sta
         if response.status().is_success() {
             body(response).await
         } else {
-            Err(failed(response).await)
+            Err(error_from_response(response).await)
         }
     })
 }
@@ -403,7 +403,7 @@ async fn body<T: DeserializeOwned>(response: Response) -> Result<T, ClientError>
     serde_json::from_slice(&bytes).map_err(|error| ClientError::BadResponse(error.to_string()))
 }
 
-async fn failed(response: Response) -> ClientError {
+async fn error_from_response(response: Response) -> ClientError {
     let status = response.status();
     let text = response.text().await.unwrap_or_default();
     let message = serde_json::from_str::<serde_json::Value>(&text)

@@ -1,7 +1,8 @@
-//! Changes to employees other than imports: changing a PIN and recording that an employee has left.
+//! Changes an employee's PIN, or records that an employee has left. All other employee changes are made
+//! through imports.
 //!
-//! Like imports, both are committed through Raft and need a quorum. Employees are never deleted, so their
-//! past actions stay attributed to them.
+//! Like imports, these changes are committed through Raft and need a quorum. Employees are never deleted, so
+//! their past actions stay attributed to them.
 
 use api::LaneProblem;
 use catalog::{Employee, EmployeeId, Record, Role};
@@ -11,7 +12,7 @@ use model::{Pin, Refusal};
 
 use crate::pins;
 
-/// Changes an employee's PIN after verifying the current one.
+/// Changes an employee's PIN after verifying the current PIN.
 pub async fn change_pin(
     lane: &Lane,
     number: &EmployeeId,
@@ -29,15 +30,15 @@ pub async fn change_pin(
     save(lane, number, changed).await
 }
 
-/// Records that an employee has left, as confirmed by a manager. The last manager cannot leave.
-pub async fn deactivate(
+/// Records that an employee has left, as confirmed by a manager. Fails if the employee is the last manager.
+pub async fn deactivate_employee(
     lane: &Lane,
     number: &EmployeeId,
     manager: &EmployeeId,
     pin: &Pin,
 ) -> Result<(), LaneProblem> {
     let manager = &lane.authenticate(manager, pin, Role::Manager).await?.id;
-    let employees = lane.read(|tables| StoreView::new(tables).employees());
+    let employees = lane.read_committed(|tables| StoreView::new(tables).employees());
     let employees = employees.map_err(|error| unavailable(&error))?;
     let Some(employee) = employees.iter().find(|known| known.id == *number) else {
         let employee = number.to_string();
@@ -54,7 +55,7 @@ pub async fn deactivate(
         left: true,
         ..employee.clone()
     };
-    // Otherwise the old badge would work again if they were rehired.
+    // Revoke the badge, so that it does not work again if the employee is rehired.
     lane.revoke_credential(
         manager.clone(),
         ledger::CredentialHolder::Employee(number.clone()),
@@ -64,7 +65,7 @@ pub async fn deactivate(
 }
 
 fn refused(lane: &Lane, refusal: Refusal) -> LaneProblem {
-    LaneProblem::refused(refusal, lane.view().borrow().language)
+    LaneProblem::from_refusal(refusal, lane.view().borrow().language)
 }
 
 fn unavailable(error: &dyn std::fmt::Display) -> LaneProblem {

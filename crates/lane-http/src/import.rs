@@ -9,7 +9,7 @@ use std::io::{Cursor, Read};
 
 use axum::body::Bytes;
 use catalog::{
-    ColumnMap, ColumnUse, Import, ImportKind, ImportProblem, ImportSummary, Record, Reference,
+    ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, Record, Reference,
     Settings,
 };
 use flate2::read::MultiGzDecoder;
@@ -56,17 +56,17 @@ pub struct ImportReport {
     pub kind: String,
     /// The number of rows imported. For promotions and settings, this counts files.
     pub imported: u64,
-    /// The price book version from which the whole import is in effect.
+    /// The first price book version that includes the whole import.
     pub version: u64,
     pub problems: Vec<ImportProblem>,
     /// The number of rows that were not imported.
     pub rows_skipped: u64,
-    /// The total number of problems. A row can have several, and the total can exceed the length of
-    /// `problems`.
+    /// The total number of problems, which can exceed the length of `problems`. A row can have several
+    /// problems.
     pub problem_count: u64,
     pub ignored_columns: Vec<String>,
     /// How each column was interpreted.
-    pub columns: Vec<ColumnUse>,
+    pub columns: Vec<ColumnMapping>,
     pub summary: ImportSummary,
     /// Characters in item names that cannot be printed on receipts, because no font on the lane's computer
     /// has them.
@@ -79,7 +79,7 @@ pub struct ImportReport {
 }
 
 impl ImportReport {
-    fn count(&mut self, (rows, outcome): BatchResult) -> Result<(), ImportError> {
+    fn record_batch(&mut self, (rows, outcome): BatchResult) -> Result<(), ImportError> {
         let imported = self.imported;
         match outcome.map_err(|failure| ImportError::Failed { failure, imported })? {
             Outcome::Refused { reason } => return Err(ImportError::Refused { reason, imported }),
@@ -144,7 +144,8 @@ async fn parse_and_commit(
     Ok(report)
 }
 
-/// A reader that fails at its limit, unlike `Receive`, which would silently end in the middle of a row.
+/// A reader that fails when it reaches its size limit. A plain `Take` would silently stop in the middle of a
+/// row.
 struct Bounded<R>(std::io::Take<R>);
 
 impl<R: Read> Read for Bounded<R> {
@@ -175,13 +176,13 @@ async fn import_rows(
     kind: Option<ImportKind>,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
-    let (currency, taxes) = lane.read(|tables| {
+    let (currency, taxes) = lane.read_committed(|tables| {
         let store = StoreView::new(tables);
         Ok((store.settings().currency, store.taxes()?))
     })?;
     let (rows, report) = open_rows(source, kind, currency, lane.providers().random.clone());
     let kind = rows.kind();
-    // Read the next batch of rows while the current one is being committed.
+    // Read the next batch of rows while the current batch is being committed.
     let (sender, mut batches) = tokio::sync::mpsc::channel(1);
     let (reader, rows) = (lane.clone(), rows.with_taxes(taxes));
     let reading = tokio::task::spawn_blocking(move || read_batches(&reader, rows, report, &sender));
@@ -199,7 +200,7 @@ async fn import_rows(
                 changes.push_back(commit_batch(lane, source, kind, records));
             }
             Some(changed) = changes.next() => {
-                done.count(changed)?;
+                done.record_batch(changed)?;
                 progress(done.imported);
             }
             else => break,
@@ -221,10 +222,10 @@ fn read_batches(
 ) -> Result<ImportReport, LaneError> {
     let mut characters = BTreeSet::new();
     loop {
-        let records = lane.read(|tables| {
+        let records = lane.read_committed(|tables| {
             let store = StoreView::new(tables);
-            let records = next_records(|| rows.next_for(&store), &mut report);
-            store.check().map(|()| records)
+            let records = next_records(|| rows.next_merged_record(&store), &mut report);
+            store.check_read_errors().map(|()| records)
         })?;
         characters.extend(records.iter().flat_map(non_ascii_characters));
         if records.is_empty() || batches.blocking_send(records).is_err() {
@@ -297,7 +298,7 @@ async fn commit_batch(
         source.author.clone(),
     );
     if source.dry_run {
-        match lane.read(|tables| StoreView::new(tables).last_manager_refusal(&records)) {
+        match lane.read_committed(|tables| StoreView::new(tables).last_manager_refusal(&records)) {
             Ok(Some(reason)) => (rows, Ok(Outcome::Refused { reason })),
             _ => (rows, Ok(Outcome::Done)),
         }
@@ -329,17 +330,17 @@ async fn import_promotions(
     lane: &Lane,
     source: &ImportSource,
 ) -> Result<ImportReport, ImportError> {
-    let currency = lane.read(|tables| Ok(StoreView::new(tables).settings().currency))?;
+    let currency = lane.read_committed(|tables| Ok(StoreView::new(tables).settings().currency))?;
     let (text, mut report) = read_promotions(source, currency)?;
     if let Some(text) = text {
         report
             .warnings
-            .extend(crate::unknown_names::in_promotions(lane, &text).await?);
-        report.summary = lane.read(|tables| {
+            .extend(crate::unknown_names::check_promotions(lane, &text).await?);
+        report.summary = lane.read_committed(|tables| {
             validation::summarize_promotion_changes(&StoreView::new(tables), &text)
         })?;
         let records = vec![Record::Promotions(text)];
-        report.count(commit_batch(lane, source, None, records).await)?;
+        report.record_batch(commit_batch(lane, source, None, records).await)?;
     }
     Ok(report)
 }
@@ -378,15 +379,15 @@ fn read_promotions(
 }
 
 async fn import_settings(lane: &Lane, source: &ImportSource) -> Result<ImportReport, ImportError> {
-    let old = lane.read(|tables| Ok(StoreView::new(tables).settings()))?;
+    let old = lane.read_committed(|tables| Ok(StoreView::new(tables).settings()))?;
     let (settings, summary) = read_settings(&old, &read_text(source)?)?;
     let mut report = ImportReport {
         summary,
-        warnings: crate::unknown_names::in_settings(lane, &settings).await?,
+        warnings: crate::unknown_names::check_settings(lane, &settings).await?,
         ..ImportReport::new("settings")
     };
     let records = vec![Record::Settings(settings)];
-    report.count(commit_batch(lane, source, None, records).await)?;
+    report.record_batch(commit_batch(lane, source, None, records).await)?;
     Ok(report)
 }
 
@@ -399,8 +400,8 @@ fn read_settings(old: &Settings, text: &str) -> Result<(Settings, ImportSummary)
     }
 }
 
-/// Reads a whole file without a lane, so that head office can publish it. `report.imported` is the number of
-/// rows. Each store merges the rows with its own data.
+/// Reads a whole file without a running lane, so that head office can publish it. Each store later merges the
+/// rows with its own data. In the returned report, `imported` is the number of rows read.
 pub fn read_records(
     source: &ImportSource,
     currency: Currency,
@@ -425,7 +426,7 @@ pub fn read_records(
     let (mut rows, mut report) = open_rows(source, kind, currency, random);
     let mut all = Vec::new();
     loop {
-        let mut records = next_records(|| rows.next_row(), &mut report);
+        let mut records = next_records(|| rows.next_row_record(), &mut report);
         if records.is_empty() {
             report.summary.notes = rows.summary().notes;
             return Ok((all, report));

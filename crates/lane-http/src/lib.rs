@@ -1,5 +1,6 @@
-//! A lane's local API, which offers everything its window can do as JSON over HTTP on loopback. It is meant
-//! for scripts, tests and a store's own kiosk. This crate contains the server, a client and the file imports.
+//! A lane's local API, served as JSON over HTTP on loopback. It can do everything that the checkout window
+//! can, and is meant for scripts, tests and a store's own kiosk. This crate contains the server, a client and
+//! the file imports.
 
 mod client;
 mod employees;

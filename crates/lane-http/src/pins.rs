@@ -10,8 +10,8 @@ use providers::Random;
 
 static MEMORY_KIB: AtomicU32 = AtomicU32::new(Params::DEFAULT_M_COST);
 
-/// Sets the memory cost of the hashes that this process makes from now on. A hash records its own cost, so
-/// existing hashes still verify.
+/// Sets the memory cost for new hashes in this process. Each hash records its own cost, so existing hashes
+/// can still be verified.
 pub fn set_memory_cost_for_tests(kib: u32) {
     MEMORY_KIB.store(kib.max(Params::MIN_M_COST), Ordering::Relaxed);
 }
@@ -27,17 +27,18 @@ fn argon2() -> Argon2<'static> {
 
 /// Hashes a PIN and returns the hash as a PHC string.
 pub fn hash(pin: &str, random: &dyn Random) -> String {
-    let salt = SaltString::encode_b64(&random.id()).expect("sixteen bytes are a salt");
+    let salt = SaltString::encode_b64(&random.next_id()).expect("sixteen bytes are a salt");
     argon2()
         .hash_password(pin.as_bytes(), &salt)
         .expect("the parameters are valid")
         .to_string()
 }
 
-/// Whether the PIN is the employee's. This takes about 20 ms whether or not it matches.
-pub fn matches(employee: &Employee, pin: &Pin) -> bool {
+/// Returns whether `pin` is the employee's PIN. This takes about 20 ms whether or not it matches.
+pub fn verify_pin(employee: &Employee, pin: &Pin) -> bool {
     let Ok(hash) = PasswordHash::new(&employee.pin_hash) else {
-        // An unknown employee has no hash. Hash anyway, so that the timing does not reveal that.
+        // An unknown employee has no stored hash. Hash the PIN anyway, so that the timing does not reveal
+        // whether the employee exists.
         let mut unused = [0; 32];
         let _ = argon2().hash_password_into(pin.0.as_bytes(), &[0; 16], &mut unused);
         std::hint::black_box(unused);
@@ -74,8 +75,8 @@ mod tests {
                 .pin_hash
                 .starts_with("$argon2id$v=19$m=19456,t=2,p=1$")
         );
-        assert!(matches(&employee, &Pin("4711".to_owned())));
-        assert!(!matches(&employee, &Pin("4712".to_owned())));
+        assert!(verify_pin(&employee, &Pin("4711".to_owned())));
+        assert!(!verify_pin(&employee, &Pin("4712".to_owned())));
         assert!(!format!("{employee:?}").contains("argon2id"));
     }
 }

@@ -1,5 +1,5 @@
-//! The local API server, which offers everything the window can do as JSON over HTTP on loopback. It is meant
-//! for scripts, tests and a store's own kiosk.
+//! The local API server, which uses JSON over HTTP on loopback. The API can do everything that the checkout
+//! window can, and is meant for scripts, tests and a store's own kiosk.
 //!
 //! Every request must carry the token from the lane's data directory, so only users who can read that
 //! directory can control the lane. `GET /v1/openapi.json` returns an OpenAPI description generated from the
@@ -62,7 +62,7 @@ const COMMAND_BYTES_MAX: usize = 64 * 1024;
 const IMPORT_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// How long a request to `/v1/committed` may wait.
 const COMMIT_WAIT_TIMEOUT: Duration = Duration::from_secs(10);
-/// How many progress messages a slow reader may fall behind.
+/// The maximum number of import progress messages that are queued for a slow client.
 const PROGRESS_MAX: usize = 64;
 
 /// The path of the OpenAPI description, which is the only path that needs no token.
@@ -96,7 +96,7 @@ impl From<LookupError> for ApiError {
     fn from(error: LookupError) -> ApiError {
         match error {
             LookupError::NotFound(problem) => ApiError(StatusCode::NOT_FOUND, problem),
-            LookupError::Failed(problem) => failure(problem),
+            LookupError::Failed(problem) => to_api_error(problem),
         }
     }
 }
@@ -309,7 +309,7 @@ async fn authorize(State(local): Shared, request: Request, next: Next) -> Respon
         .and_then(|value| value.to_str().ok())
         .and_then(|value| value.strip_prefix("Bearer "));
     let expected = blake3::hash(local.token.as_bytes());
-    // Compare hashes, because their comparison is constant-time.
+    // Compare hashes instead of the tokens, because `blake3::Hash` compares in constant time.
     if credentials.is_some_and(|credentials| blake3::hash(credentials.as_bytes()) == expected) {
         return next.run(request).await;
     }
@@ -335,15 +335,15 @@ async fn command(
     State(local): Shared,
     Json(request): Json<CommandRequest>,
 ) -> Result<Json<CommandOutput>, ApiError> {
-    to_response(local.lane.command(request).await)
+    to_response(local.lane.execute(request).await)
 }
 
 /// Converts the result of a command into an HTTP response.
 fn to_response(answer: CommandResult) -> Result<Json<CommandOutput>, ApiError> {
-    answer.map(Json).map_err(failure)
+    answer.map(Json).map_err(to_api_error)
 }
 
-fn failure(problem: LaneProblem) -> ApiError {
+fn to_api_error(problem: LaneProblem) -> ApiError {
     let status = match problem {
         LaneProblem::Refused { .. } => StatusCode::CONFLICT,
         LaneProblem::Stopped { .. } | LaneProblem::Unavailable { .. } => {
@@ -354,7 +354,7 @@ fn failure(problem: LaneProblem) -> ApiError {
 }
 
 async fn events(State(local): Shared) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    let facts = BroadcastStream::new(local.lane.events()).map(|event| match event {
+    let facts = BroadcastStream::new(local.lane.subscribe_events()).map(|event| match event {
         Ok(event) => sse("event", event.as_ref() as &LaneEvent),
         // The subscriber was too slow and must fetch the view again.
         Err(_) => Event::default().event("missed").data("{}"),
@@ -397,7 +397,7 @@ async fn committed(
 ) -> Result<Json<Applied>, ApiError> {
     let applied = local
         .lane
-        .wait_committed(query.seq, COMMIT_WAIT_TIMEOUT)
+        .wait_until_committed(query.seq, COMMIT_WAIT_TIMEOUT)
         .await;
     let applied_seq = applied.map_err(unavailable)?;
     Ok(Json(Applied { applied_seq }))
@@ -413,7 +413,7 @@ async fn search(
     State(local): Shared,
     Query(query): Query<ItemQuery>,
 ) -> Result<Json<Vec<ItemMatch>>, ApiError> {
-    let found = local.lane.search(&query.search).await;
+    let found = local.lane.search_items(&query.search).await;
     Ok(Json(found.map_err(unavailable)?))
 }
 
@@ -427,7 +427,7 @@ async fn item(State(local): Shared, Path(code): Path<String>) -> Result<Json<Ite
 /// Looks up the item for a code.
 fn find_item(local: &ServerState, code: &str) -> Result<Option<Item>, ApiError> {
     let this_year = local.lane.view().borrow().now.year();
-    let found = local.lane.read(|tables| {
+    let found = local.lane.read_committed(|tables| {
         let store = StoreView::new(tables);
         let settings = store.settings();
         let internal = store.item_by_code(&ItemCode::Internal(code.to_owned()));
@@ -442,7 +442,7 @@ fn find_item(local: &ServerState, code: &str) -> Result<Option<Item>, ApiError> 
                 ScannedCode::Coupon(_) => None,
             }
         });
-        store.check()?;
+        store.check_read_errors()?;
         Ok(found)
     });
     found.map_err(unavailable)
@@ -458,14 +458,15 @@ struct TotalRow {
     total: DayTotal,
 }
 
-/// Totals by tender reveal how much should be in a drawer, so they require permission to read reports.
+/// Returns the totals per lane and day. Totals by tender reveal how much cash should be in a drawer, so
+/// including them requires permission to read reports.
 async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, ApiError> {
     let may_see_tenders = local.lane.require_permission(Permission::ReportX).is_ok();
     let (totals, lanes) = local
         .lane
-        .read(|tables| {
+        .read_committed(|tables| {
             let store = StoreView::new(tables);
-            Ok((store.totals()?, store.lanes()?))
+            Ok((store.daily_totals()?, store.lanes()?))
         })
         .map_err(unavailable)?;
     let rows: Vec<_> = totals
@@ -524,7 +525,7 @@ impl Exception {
 async fn exceptions(State(local): Shared) -> Result<Json<Vec<Exception>>, ApiError> {
     let list = local
         .lane
-        .read(|tables| StoreView::new(tables).exception_list());
+        .read_committed(|tables| StoreView::new(tables).exception_list());
     let list = list.map_err(unavailable)?.into_iter();
     let localized = list.map(|record| Exception::localize(record, local.language()));
     Ok(Json(localized.collect()))
@@ -538,7 +539,8 @@ struct SettleRequest {
     pin: Pin,
     /// A description of how the exception was resolved. Only the first 500 characters are kept.
     decision: String,
-    /// For a `record-conflict`: whether to apply head office's version after all.
+    /// Whether to resolve the conflict by applying head office's version of the record. Only used for a
+    /// `record-conflict` exception.
     #[serde(default)]
     accept_published: bool,
 }
@@ -555,7 +557,11 @@ async fn settle(
     Json(request): Json<SettleRequest>,
 ) -> Result<Json<SettledException>, ApiError> {
     let credentials = Authorization::Manager(request.manager.as_str().into(), request.pin);
-    let manager = local.lane.authorize(&credentials).await.map_err(failure)?;
+    let manager = local
+        .lane
+        .authorize(&credentials)
+        .await
+        .map_err(to_api_error)?;
     let settled = local
         .lane
         .settle_exception(manager, number, &request.decision, request.accept_published)
@@ -584,10 +590,14 @@ async fn retire(
     Json(request): Json<RetireRequest>,
 ) -> Result<Json<RetiredLane>, ApiError> {
     let credentials = Authorization::Manager(request.manager.as_str().into(), request.pin);
-    let manager = local.lane.authorize(&credentials).await.map_err(failure)?;
+    let manager = local
+        .lane
+        .authorize(&credentials)
+        .await
+        .map_err(to_api_error)?;
     match local
         .lane
-        .retire(lane, &manager)
+        .retire_lane(lane, &manager)
         .await
         .map_err(unavailable)?
     {
@@ -603,7 +613,7 @@ async fn invite(
     State(local): Shared,
     Author(author): Author,
 ) -> Result<Json<Invitation>, ApiError> {
-    let code = local.lane.invite_as(&author).await.map_err(failure)?;
+    let code = local.lane.invite_as(&author).await.map_err(to_api_error)?;
     let network = &local.lane.providers().network;
     let addresses: Vec<String> = network
         .local_addresses()
@@ -611,7 +621,7 @@ async fn invite(
         .map(|address| format!("{address}/p2p/{}", network.local_peer()))
         .collect();
     Ok(Json(Invitation {
-        code: code.text(),
+        code: code.to_text(),
         valid_minutes: INVITATION_MINUTES,
         addresses,
     }))

@@ -1,4 +1,5 @@
-//! Checks the names in promotions and settings against the store's catalog.
+//! Checks that the items, departments and attributes named in promotions and settings exist in the store's
+//! catalog.
 
 use catalog::{Reference, Settings};
 use lane::{Lane, LaneError};
@@ -6,15 +7,18 @@ use ledger::StoreView;
 use promotions::{CheckItem, PromotionFile, UnknownNames};
 
 /// The number of items read at once.
-const PAGE: usize = 1000;
+const PAGE_SIZE: usize = 1000;
 
-/// Returns a warning for each name in a promotion file that matches nothing in the catalog.
-pub(crate) async fn in_promotions(lane: &Lane, text: &str) -> Result<Vec<String>, LaneError> {
+/// Checks the items, departments and other catalog references in a promotion file. Returns a warning for each
+/// one that matches nothing.
+pub(crate) async fn check_promotions(lane: &Lane, text: &str) -> Result<Vec<String>, LaneError> {
     let file = PromotionFile::parse(text).unwrap_or_default();
     let mut names = UnknownNames::new(&file);
     let mut after = None;
     while !names.is_empty() {
-        let page = lane.read(|tables| StoreView::new(tables).items_after(after.as_ref(), PAGE))?;
+        let page = lane.read_committed(|tables| {
+            StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE)
+        })?;
         let Some(last) = page.last() else { break };
         after = Some(last.id.clone());
         for item in page {
@@ -25,9 +29,9 @@ pub(crate) async fn in_promotions(lane: &Lane, text: &str) -> Result<Vec<String>
     Ok(names.findings().iter().map(ToString::to_string).collect())
 }
 
-/// Returns a warning for each name in the sales bans and tender rules that matches nothing. A misspelled name
-/// would let a restricted item be sold anyway.
-pub(crate) async fn in_settings(
+/// Checks the items, departments and attributes named in the sales bans and tender rules. Returns a warning
+/// for each one that is not in the catalog, because a misspelling would let a restricted item be sold.
+pub(crate) async fn check_settings(
     lane: &Lane,
     settings: &Settings,
 ) -> Result<Vec<String>, LaneError> {
@@ -39,7 +43,7 @@ pub(crate) async fn in_settings(
         .chain(settings.not_sold.iter().map(|ban| &ban.goods))
         .collect();
     let mut warnings = Vec::new();
-    lane.read(|tables| {
+    lane.read_committed(|tables| {
         let store = StoreView::new(tables);
         for goods in &filters {
             for id in goods.items.iter().filter(|id| store.item(id).is_none()) {
@@ -58,12 +62,14 @@ pub(crate) async fn in_settings(
                 ));
             }
         }
-        store.check()
+        store.check_read_errors()
     })?;
     let mut attributes: Vec<_> = filters.iter().flat_map(|goods| &goods.attributes).collect();
     let mut after = None;
     while !attributes.is_empty() {
-        let page = lane.read(|tables| StoreView::new(tables).items_after(after.as_ref(), PAGE))?;
+        let page = lane.read_committed(|tables| {
+            StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE)
+        })?;
         let Some(last) = page.last() else { break };
         after = Some(last.id.clone());
         for item in page {

@@ -1,4 +1,5 @@
-//! Authorizes changes to the store and access to customer data, and records both in the journal.
+//! Authorizes callers to change the store or to access customer data, and records both actions in the
+//! journal.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,13 +12,13 @@ use ledger::{
 };
 use model::{Pin, Refusal};
 
-use crate::register::authority::{Authority, NO_MANAGER};
+use crate::register::authority::{Authority, NO_MANAGER_AUTHOR};
 use crate::replies::unavailable;
 use crate::{InvitationCode, Lane, MANAGER_TIMEOUT, ProposeFailure, audit_trail, validation};
 
 /// The prefix that marks the author of a change as a program.
-const PROGRAM: &str = "program: ";
-const CATCH_UP_POLL: Duration = Duration::from_millis(10);
+const PROGRAM_PREFIX: &str = "program: ";
+const CATCH_UP_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The credentials that a caller presents to change the store.
 #[derive(Clone, Default)]
@@ -36,34 +37,36 @@ impl Lane {
     /// are checked separately for each change.
     pub async fn authorize(&self, authorization: &Authorization) -> Result<String, LaneProblem> {
         if !self.has_managers().await? {
-            return Ok(NO_MANAGER.to_owned());
+            return Ok(NO_MANAGER_AUTHOR.to_owned());
         }
         let holder = match authorization {
             Authorization::Manager(number, pin) => {
                 return Ok(self.authenticate(number, pin, Role::Manager).await?.id.0);
             }
             Authorization::Token(token) => {
-                self.read(|tables| StoreView::new(tables).holder_of(token))
+                self.read_committed(|tables| StoreView::new(tables).credential_holder(token))
             }
             Authorization::None => Ok(None),
         };
         match holder.map_err(unavailable)? {
-            Some(CredentialHolder::Program(name)) => Ok(format!("{PROGRAM}{name}")),
-            _ => Err(self.refusal(Refusal::NotAllowed {
+            Some(CredentialHolder::Program(name)) => Ok(format!("{PROGRAM_PREFIX}{name}")),
+            _ => Err(self.refusal_problem(Refusal::NotAllowed {
                 needs: Role::Manager,
             })),
         }
     }
 
-    /// Whether the store has a manager. A lane that has just joined or lost its state may not know about the
-    /// managers yet, so this returns `false` only after the lane has applied its own latest entry, and
-    /// therefore everything before it.
+    /// Whether the store has a manager.
+    ///
+    /// A lane that has just joined or lost its state may not know about the managers yet. This method
+    /// therefore returns `false` only after the lane has caught up, meaning that it has applied its own
+    /// latest journal entry.
     async fn has_managers(&self) -> Result<bool, LaneProblem> {
         let seq = self.shared.register.state.borrow().seq;
         let clock = &self.shared.core.clock;
-        let deadline = clock.monotonic() + MANAGER_TIMEOUT;
-        while clock.monotonic() < deadline {
-            let known = self.read(|tables| {
+        let deadline = clock.monotonic_time() + MANAGER_TIMEOUT;
+        while clock.monotonic_time() < deadline {
+            let known = self.read_committed(|tables| {
                 let own = StoreView::new(tables).lane(self.identity().lane)?;
                 Ok((Authority::new(tables).has_managers()?, own))
             });
@@ -72,7 +75,7 @@ impl Lane {
                 return Ok(has_managers);
             }
             self.shared.flush_signal.flush(seq);
-            clock.sleep(CATCH_UP_POLL).await;
+            clock.sleep(CATCH_UP_POLL_INTERVAL).await;
         }
         Err(unavailable(ProposeFailure::NoQuorum))
     }
@@ -82,10 +85,10 @@ impl Lane {
         author: &str,
         mut needed: impl Iterator<Item = TokenScope>,
     ) -> Result<(), String> {
-        let Some(name) = author.strip_prefix(PROGRAM) else {
+        let Some(name) = author.strip_prefix(PROGRAM_PREFIX) else {
             return Ok(());
         };
-        let all = self.read(|tables| StoreView::new(tables).credentials());
+        let all = self.read_committed(|tables| StoreView::new(tables).credentials());
         let all = all.map_err(|error| error.to_string())?;
         let token = all.get(&CredentialHolder::Program(name.to_owned()));
         match needed.find(|scope| !token.is_some_and(|token| token.scopes.contains(scope))) {
@@ -97,8 +100,8 @@ impl Lane {
         }
     }
 
-    /// Validates a proposal and journals its changes. Returns the author and the sequence number of the last
-    /// audit entry, or the reason for refusal.
+    /// Validates a proposal and records its changes in the audit trail. Returns the author and the sequence
+    /// number of the last audit entry. The error is the reason for refusing the proposal.
     pub(crate) async fn validate_and_audit(
         &self,
         proposal: &Proposal,
@@ -112,8 +115,9 @@ impl Lane {
                 return Err(reason);
             }
         }
-        let found =
-            self.read(|tables| audit_trail::proposal_changes(proposal, &StoreView::new(tables)));
+        let found = self.read_committed(|tables| {
+            audit_trail::proposal_changes(proposal, &StoreView::new(tables))
+        });
         let found = found.map_err(|error| error.to_string())?;
         let Some((by, changes)) = found.filter(|(_, changes)| !changes.is_empty()) else {
             return Ok(None);
@@ -121,16 +125,17 @@ impl Lane {
         let seq = self
             .shared
             .register
-            .audit(&by, AuditAction::Changed(changes))
+            .append_audit(&by, AuditAction::Changed(changes))
             .await?;
         Ok(Some((by, seq)))
     }
 
     async fn journal_change(&self, by: &str, what: String, after: &str) -> Result<(), LaneProblem> {
-        let action = AuditAction::Changed(vec![audit_trail::change(what, None, Some(after))]);
+        let action =
+            AuditAction::Changed(vec![audit_trail::audited_change(what, None, Some(after))]);
         self.shared
             .register
-            .audit(by, action)
+            .append_audit(by, action)
             .await
             .map(drop)
             .map_err(unavailable)
@@ -155,7 +160,11 @@ impl Lane {
     }
 
     /// Permanently removes a lane from the store on behalf of an authorized manager.
-    pub async fn retire(&self, lane: LaneId, manager: &str) -> Result<Outcome, ProposeFailure> {
+    pub async fn retire_lane(
+        &self,
+        lane: LaneId,
+        manager: &str,
+    ) -> Result<Outcome, ProposeFailure> {
         let command = Proposal::Retire {
             lane,
             reason: DepartureReason::Retired,
@@ -163,7 +172,8 @@ impl Lane {
             now_ms: self.shared.core.clock.wall_ms(),
         };
         let outcome = self.propose(&command).await?;
-        // A failure here is only logged, because the store's lane record also names the manager.
+        // A failure to journal the retirement is only logged. The store's record of the lane also names the
+        // manager, so the information is not lost.
         if !matches!(outcome, Outcome::Refused { .. })
             && let Err(problem) = self
                 .journal_change(manager, format!("lane {lane}"), "retired")
@@ -184,11 +194,11 @@ impl Lane {
     ) -> Result<(), LaneProblem> {
         const DECISION_CHARS_MAX: usize = 500;
         if catalog::contains_card_data(decision) {
-            return Err(self.refusal(Refusal::CardData));
+            return Err(self.refusal_problem(Refusal::CardData));
         }
         let decision: String = decision.trim().chars().take(DECISION_CHARS_MAX).collect();
         if decision.is_empty() {
-            return Err(self.refusal(Refusal::ReasonNeeded));
+            return Err(self.refusal_problem(Refusal::ReasonNeeded));
         }
         let at = self
             .with_context(|_, context| context.now)
@@ -206,26 +216,29 @@ impl Lane {
         .await
     }
 
-    /// Issues a badge or token on behalf of an authenticated manager. Only its hash is stored.
+    /// Issues a badge or token on behalf of an authenticated manager and returns its secret. Only the hash of
+    /// the secret is stored.
     pub async fn issue_credential(
         &self,
         manager: EmployeeId,
         holder: CredentialHolder,
         scopes: BTreeSet<TokenScope>,
     ) -> Result<String, LaneProblem> {
-        if catalog::any_card_data(&holder) {
-            return Err(self.refusal(Refusal::CardData));
+        if catalog::value_contains_card_data(&holder) {
+            return Err(self.refusal_problem(Refusal::CardData));
         }
         let random = &self.shared.providers.random;
         let secret = match &holder {
-            CredentialHolder::Program(_) => format!("{:032x}", u128::from_be_bytes(random.id())),
+            CredentialHolder::Program(_) => {
+                format!("{:032x}", u128::from_be_bytes(random.next_id()))
+            }
             CredentialHolder::Employee(id) => {
-                let known = self.read(|tables| Ok(StoreView::new(tables).employee(id)));
+                let known = self.read_committed(|tables| Ok(StoreView::new(tables).employee(id)));
                 if known.map_err(unavailable)?.is_none_or(|known| known.left) {
                     let employee = id.to_string();
-                    return Err(self.refusal(Refusal::UnknownEmployee { employee }));
+                    return Err(self.refusal_problem(Refusal::UnknownEmployee { employee }));
                 }
-                Pin::badge(random.u64()).0
+                Pin::new_badge(random.next_u64()).0
             }
         };
         let credential = Some(Credential::new(&secret, scopes));
@@ -238,13 +251,13 @@ impl Lane {
         Ok(secret)
     }
 
-    /// Revokes a badge or a token; returns whether there was one.
+    /// Revokes the holder's badge or token. Returns `false` if the holder had none.
     pub async fn revoke_credential(
         &self,
         manager: EmployeeId,
         holder: CredentialHolder,
     ) -> Result<bool, LaneProblem> {
-        let all = self.read(|tables| StoreView::new(tables).credentials());
+        let all = self.read_committed(|tables| StoreView::new(tables).credentials());
         if !all.map_err(unavailable)?.contains_key(&holder) {
             return Ok(false);
         }
@@ -257,22 +270,22 @@ impl Lane {
         Ok(true)
     }
 
-    /// Journals which employee viewed which customers, and fails unless someone is signed in. Call this
+    /// Journals that the signed-in employee viewed `customers`. Fails if nobody is signed in. Call this
     /// before displaying customer data.
     pub(crate) async fn audit_customer_access(
         &self,
         mut customers: Vec<CustomerId>,
     ) -> Result<(), LaneProblem> {
         let by = self.require_role(Role::Cashier)?.employee;
-        // Do not journal unknown numbers, because they may come from a swiped payment card.
-        customers.retain(|number| matches!(self.customer(number), Ok(Some(_))));
+        // Do not journal unknown customer numbers, because they may come from a swiped payment card.
+        customers.retain(|number| matches!(self.read_customer_profile(number), Ok(Some(_))));
         if customers.is_empty() {
             return Ok(());
         }
         let action = AuditAction::ViewedCustomers(customers);
         self.shared
             .register
-            .audit(&by.0, action)
+            .append_audit(&by.0, action)
             .await
             .map(drop)
             .map_err(unavailable)

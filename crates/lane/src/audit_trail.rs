@@ -1,8 +1,7 @@
 //! Computes the field-level changes that a proposal makes, for the audit trail in the journal.
 //!
-//! A journal can never be erased, so PIN hashes and customers' personal details are withheld. To keep large
-//! imports cheap, unchanged records are skipped and large numbers of new records are counted instead of
-//! listed.
+//! A journal can never be erased, so PIN hashes and customers' personal details are withheld. Two rules keep
+//! large imports cheap: unchanged records are skipped, and a large batch of new records is logged as a count.
 
 use std::collections::BTreeSet;
 
@@ -11,11 +10,13 @@ use ledger::{AuditedChange, CredentialHolder, Proposal, StoreView, TableError};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-/// If a proposal adds more items or customers than this, they are counted instead of listed.
+/// The maximum number of new items or customers that are listed individually. Above this limit, only their
+/// count is recorded.
 const NEW_LISTED_MAX: usize = 50;
-/// Longer values are truncated.
+/// The maximum length of a recorded value. Longer values are truncated.
 const VALUE_BYTES_MAX: usize = 2000;
-/// The customer fields that affect prices and credit. Only these have their values recorded.
+/// The customer fields that affect prices and credit. The values of all other customer fields are left out of
+/// the audit trail.
 const CUSTOMER_TERMS: [&str; 6] = [
     "tier",
     "on_account",
@@ -26,7 +27,7 @@ const CUSTOMER_TERMS: [&str; 6] = [
 ];
 const WITHHELD: &str = "(withheld)";
 
-pub fn change(what: String, before: Option<&str>, after: Option<&str>) -> AuditedChange {
+pub fn audited_change(what: String, before: Option<&str>, after: Option<&str>) -> AuditedChange {
     let truncate = |text: &str| {
         let kept = text
             .char_indices()
@@ -76,7 +77,7 @@ pub fn proposal_changes(
             });
             (
                 author.clone(),
-                vec![change(what, before.as_deref(), after.as_deref())],
+                vec![audited_change(what, before.as_deref(), after.as_deref())],
             )
         }
         Proposal::Settle {
@@ -84,13 +85,13 @@ pub fn proposal_changes(
             settlement,
             accept_published,
         } => {
-            let mut changes = vec![change(
+            let mut changes = vec![audited_change(
                 format!("exception {number}"),
                 None,
                 Some(&settlement.decision),
             )];
             if *accept_published {
-                changes.extend(record_changes(&store.held_back(*number)?, store)?);
+                changes.extend(record_changes(&store.held_back_records(*number)?, store)?);
             }
             (settlement.by.clone(), changes)
         }
@@ -107,48 +108,53 @@ fn record_changes(
     for record in records {
         match record {
             Record::Item(new) => match store.item(&new.id) {
-                Some(old) => diff.item(old, new),
+                Some(old) => diff.compare_item(old, new),
                 None => new_items.push((&new.id.0, new)),
             },
             Record::Customer(new) => match store.customer(&new.id) {
-                Some(old) => diff.record("customer", &new.id.0, Some(&old), new),
+                Some(old) => diff.compare_record("customer", &new.id.0, Some(&old), new),
                 None => new_customers.push((&new.id.0, new)),
             },
-            Record::Department(new) => diff.record(
+            Record::Department(new) => diff.compare_record(
                 "department",
                 &new.id.0,
                 store.department(&new.id).as_ref(),
                 new,
             ),
-            Record::Tax(new) => diff.record("tax", &new.id.0, store.tax(&new.id).as_ref(), new),
+            Record::Tax(new) => {
+                diff.compare_record("tax", &new.id.0, store.tax(&new.id).as_ref(), new)
+            }
             Record::Employee(new) => {
-                diff.record("employee", &new.id.0, store.employee(&new.id).as_ref(), new)
+                diff.compare_record("employee", &new.id.0, store.employee(&new.id).as_ref(), new)
             }
             Record::Recall(new) => {
-                diff.record("recall", &new.item.0, store.recall(&new.item).as_ref(), new)
+                diff.compare_record("recall", &new.item.0, store.recall(&new.item).as_ref(), new)
             }
             Record::Stock { item, milli } => {
-                if let Some(old) = store.stock_known(item)? {
-                    diff.record("stock in thousandths of", &item.0, Some(&old), milli);
+                if let Some(old) = store.tracked_stock_milli(item)? {
+                    diff.compare_record("stock in thousandths of", &item.0, Some(&old), milli);
                 }
             }
             Record::Row(_) | Record::SettingsPatch(_) => {}
-            Record::Settings(new) => diff.values("setting", &json!(*store.settings()), &json!(new)),
+            Record::Settings(new) => {
+                diff.compare_values("setting", &json!(*store.settings()), &json!(new))
+            }
             Record::Promotions(new) => {
                 let old = store.promotions_at(store.version())?;
                 let old = old.unwrap_or_default();
-                diff.values("promotion", &promotions(&old), &promotions(new));
+                diff.compare_values("promotion", &parse_promotions(&old), &parse_promotions(new));
             }
         }
     }
-    diff.added("item", &new_items);
-    diff.added("customer", &new_customers);
-    store.check()?;
+    diff.list_new_records("item", &new_items);
+    diff.list_new_records("customer", &new_customers);
+    store.check_read_errors()?;
     Ok(diff.0)
 }
 
-/// Parses a promotion file into a map of its promotions by id, plus its other top-level keys.
-fn promotions(text: &str) -> Value {
+/// Parses a promotion file into a map. The map holds each promotion under its id, as well as the file's other
+/// top-level keys.
+fn parse_promotions(text: &str) -> Value {
     let mut file: Map<String, Value> = toml::from_str(text).unwrap_or_default();
     if let Some(Value::Array(list)) = file.remove("promotion") {
         file.extend(
@@ -171,11 +177,11 @@ fn value_to_text(value: &Value) -> Option<String> {
 struct Diff(Vec<AuditedChange>);
 
 impl Diff {
-    fn item(&mut self, mut old: Item, new: &Item) {
+    fn compare_item(&mut self, mut old: Item, new: &Item) {
         // A price change is by far the most common change, so detect it without serializing the item.
         if old.price != new.price {
             let (before, after) = (old.price.to_string(), new.price.to_string());
-            self.0.push(change(
+            self.0.push(audited_change(
                 format!("item {} price", new.id),
                 Some(&before),
                 Some(&after),
@@ -184,15 +190,15 @@ impl Diff {
         old.price = new.price;
         old.price_since = new.price_since;
         old.earlier_prices.clone_from(&new.earlier_prices);
-        self.record("item", &new.id.0, Some(&old), new);
+        self.compare_record("item", &new.id.0, Some(&old), new);
     }
 
-    fn added<T: Serialize + PartialEq>(&mut self, kind: &str, new: &[(&String, &T)]) {
+    fn list_new_records<T: Serialize + PartialEq>(&mut self, kind: &str, new: &[(&String, &T)]) {
         if let [(first, _), .., (last, _)] = new
             && new.len() > NEW_LISTED_MAX
         {
             let count = format!("{} added", new.len());
-            self.0.push(change(
+            self.0.push(audited_change(
                 format!("{kind}s {first} to {last}"),
                 None,
                 Some(&count),
@@ -200,23 +206,29 @@ impl Diff {
             return;
         }
         for (id, record) in new {
-            self.record(kind, id, None, *record);
+            self.compare_record(kind, id, None, *record);
         }
     }
 
-    fn record<T: Serialize + PartialEq>(&mut self, kind: &str, id: &str, old: Option<&T>, new: &T) {
+    fn compare_record<T: Serialize + PartialEq>(
+        &mut self,
+        kind: &str,
+        id: &str,
+        old: Option<&T>,
+        new: &T,
+    ) {
         if old != Some(new) {
-            self.values(&format!("{kind} {id}"), &json!(old), &json!(new));
+            self.compare_values(&format!("{kind} {id}"), &json!(old), &json!(new));
         }
     }
 
-    fn values(&mut self, what: &str, old: &Value, new: &Value) {
+    fn compare_values(&mut self, what: &str, old: &Value, new: &Value) {
         if old == new {
             return;
         }
         let is_customer = what.starts_with("customer ");
-        // Adding or removing a record is a single change. Customers and employees are compared field by field
-        // instead, because some of their fields must be withheld.
+        // Adding or removing a record normally counts as a single change. Customers and employees are always
+        // compared field by field, because some of their fields must be left out of the audit trail.
         let is_person = is_customer || what.starts_with("employee ");
         let objects: Vec<_> = [old, new]
             .into_iter()
@@ -228,7 +240,7 @@ impl Diff {
                 .flat_map(Map::keys)
                 .collect::<BTreeSet<_>>()
             {
-                self.values(&format!("{what} {field}"), &old[field], &new[field]);
+                self.compare_values(&format!("{what} {field}"), &old[field], &new[field]);
             }
             return;
         }
@@ -243,7 +255,10 @@ impl Diff {
                 }
             })
         });
-        self.0
-            .push(change(what.to_owned(), before.as_deref(), after.as_deref()));
+        self.0.push(audited_change(
+            what.to_owned(),
+            before.as_deref(),
+            after.as_deref(),
+        ));
     }
 }

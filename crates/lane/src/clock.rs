@@ -1,11 +1,14 @@
-//! The clock that a lane uses for sales. It follows the machine's clock unless there is evidence that it is
-//! wrong.
+//! The clock that a lane uses for sales. It follows the machine's clock unless there is evidence that the
+//! machine's clock is wrong.
 //!
-//! - A machine clock that is behind the journal, is far ahead of it, or jumps is *in doubt*. The lane then
-//!   counts forward from the last trusted time and starts no new sale until the time is confirmed.
-//! - Peers and head office act as witnesses, and the time with the most support wins. A corrected lane does
-//!   not report its time to others, so a wrong time cannot outlive its source.
-//! - If there are no witnesses, or they are evenly split and hours apart, a person must confirm the date.
+//! - The machine's clock is *in doubt* if it jumps, or if it is behind or far ahead of the last time in the
+//!   journal. The lane then counts forward from the last trusted time and starts no new sale until the time
+//!   is confirmed.
+//! - Peers and head office act as *witnesses*: they report their times, and the time with the most support
+//!   wins. Once a lane has adopted the witnesses' time, it stops reporting its own. This keeps a wrong time
+//!   from circulating after the clock that produced it is gone.
+//! - A person must confirm the date if there are no witnesses, or if the vote is tied between times that are
+//!   hours apart.
 //!
 //! The machine's own clock is never changed.
 
@@ -22,17 +25,18 @@ use storage::{Journal, StorageError};
 const HOUR_MS: i64 = 3_600_000;
 /// Two clocks agree if they differ by no more than this.
 const TOLERANCE_MS: i64 = 5 * 60_000;
-/// A tie between times that are closer than this is not worth interrupting a cashier for.
+/// If the vote on the time is tied, the cashier is asked to confirm only when the tied times differ by more
+/// than this.
 const DISPUTE_MS: i64 = 2 * HOUR_MS;
 /// How long a lane may be powered off before it asks for the date at startup.
 const OFF_MS_MAX: i64 = 14 * 24 * HOUR_MS;
 /// How long a machine may sleep before the lane asks for the date. Sleep is indistinguishable from a forward
 /// clock jump.
 const ASLEEP_MS_MAX: i64 = 20 * HOUR_MS;
-/// How long a witness's report remains valid.
+/// How long a time report from a peer or head office remains valid.
 const VOTE_AGE_MS_MAX: i64 = 60_000;
 const CORRECTION_POLL_INTERVAL: Duration = Duration::from_secs(5);
-/// How many of the journal's most recent entries are searched for a time.
+/// The maximum number of recent journal entries to search for the time of the last event.
 const ENTRIES_MAX: usize = 1000;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,7 +69,8 @@ struct State {
     monotonic_ms: i64,
     /// The correction added to the machine's time.
     offset_ms: i64,
-    /// The clock holds at this time instead of going backward, unless it is corrected.
+    /// The earliest time that the clock may return, which keeps it from going backward. Only a correction
+    /// lowers this value.
     floor_ms: i64,
     votes: BTreeMap<Witness, Vote>,
 }
@@ -108,7 +113,8 @@ impl State {
         self.votes
             .retain(|_, vote| monotonic_ms - vote.received_ms <= VOTE_AGE_MS_MAX);
         if jump_ms.abs() > TOLERANCE_MS {
-            // The monotonic clock may have been paused, which would make the votes stale.
+            // Discard the stored time reports. They are relative to the monotonic clock, which may have been
+            // paused when the machine's clock jumped.
             self.votes.clear();
             let ahead_ms_max = if self.source == Source::Guess {
                 OFF_MS_MAX
@@ -119,8 +125,8 @@ impl State {
         }
     }
 
-    /// Returns the times with the most support, this lane's first. A time confirmed by a person outweighs one
-    /// clock but not two.
+    /// Returns the times with the most votes. If this lane's time is among them, it comes first. Each clock
+    /// has one vote, or one and a half if a person confirmed its time.
     fn majority_times(&self) -> Vec<i64> {
         let own =
             (self.source != Source::Guess).then(|| (self.now_ms(), self.source == Source::Person));
@@ -148,7 +154,7 @@ fn is_disputed(times: &[i64]) -> bool {
 }
 
 /// Converts milliseconds to `i64`, clamped so that sums of times cannot overflow.
-fn signed(ms: impl TryInto<i64>) -> i64 {
+fn to_signed_ms(ms: impl TryInto<i64>) -> i64 {
     ms.try_into().unwrap_or(i64::MAX).min(1 << 56)
 }
 
@@ -158,14 +164,14 @@ pub struct LaneClock {
 }
 
 impl LaneClock {
-    /// `last_ms` is the last time in the lane's journal.
+    /// Creates a clock. `last_ms` is the most recent time in the lane's journal.
     pub fn new(machine: SharedClock, last_ms: Option<u64>) -> Arc<LaneClock> {
         let machine_ms = machine.wall_ms();
-        let floor_ms = signed(last_ms.unwrap_or(machine_ms).max(LocalTime::EARLIEST_MS));
+        let floor_ms = to_signed_ms(last_ms.unwrap_or(machine_ms).max(LocalTime::EARLIEST_MS));
         let mut state = State {
             source: Source::Machine,
-            machine_ms: signed(machine_ms),
-            monotonic_ms: signed(machine.monotonic().as_millis()),
+            machine_ms: to_signed_ms(machine_ms),
+            monotonic_ms: to_signed_ms(machine.monotonic_time().as_millis()),
             offset_ms: 0,
             floor_ms,
             votes: BTreeMap::new(),
@@ -178,8 +184,8 @@ impl LaneClock {
     fn state(&self) -> MutexGuard<'_, State> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.advance(
-            signed(self.machine.wall_ms()),
-            signed(self.machine.monotonic().as_millis()),
+            to_signed_ms(self.machine.wall_ms()),
+            to_signed_ms(self.machine.monotonic_time().as_millis()),
         );
         state
     }
@@ -199,8 +205,9 @@ impl LaneClock {
         }
     }
 
-    /// Returns the time to report to peers, or `None` if this lane's time is a guess or came from witnesses.
-    pub fn report(&self) -> Option<wire::TimeReport> {
+    /// Returns the time to report to peers, or `None` if this lane's time is an estimate or was adopted from
+    /// other clocks.
+    pub fn time_report(&self) -> Option<wire::TimeReport> {
         let state = self.state();
         matches!(state.source, Source::Machine | Source::Person).then(|| wire::TimeReport {
             unix_ms: state.now_ms().unsigned_abs(),
@@ -208,7 +215,7 @@ impl LaneClock {
         })
     }
 
-    /// Records new reports from witnesses and adopts the majority's time.
+    /// Records time reports from peers or head office, and adopts the majority's time.
     pub fn record_reports(
         &self,
         reports: impl IntoIterator<Item = (Witness, Option<wire::TimeReport>)>,
@@ -219,7 +226,7 @@ impl LaneClock {
             state.votes.remove(&witness);
             if let Some(report) = report.filter(|report| report.unix_ms >= LocalTime::EARLIEST_MS) {
                 let vote = Vote {
-                    base_ms: signed(report.unix_ms) - received_ms,
+                    base_ms: to_signed_ms(report.unix_ms) - received_ms,
                     received_ms,
                     is_confirmed: report.is_confirmed,
                 };
@@ -235,12 +242,13 @@ impl LaneClock {
         }
     }
 
-    /// Sets the time as confirmed by a person.
-    pub fn confirm(&self, unix_ms: u64) {
-        self.state().set(signed(unix_ms), Source::Person);
+    /// Sets the clock to a time that a person has confirmed.
+    pub fn confirm_time(&self, unix_ms: u64) {
+        self.state().set(to_signed_ms(unix_ms), Source::Person);
     }
 
-    /// Returns the fact to journal if witnesses or a person have corrected the machine's clock.
+    /// If other clocks or a person have corrected the machine's time, returns a fact that records the
+    /// correction for the journal.
     fn correction(&self) -> Option<Fact> {
         let state = self.state();
         (state.offset_ms != 0 && state.source != Source::Guess).then(|| Fact::ClockCorrected {
@@ -266,7 +274,7 @@ pub(crate) async fn report(core: crate::Core, register: crate::register::Registe
         core.clock.sleep(CORRECTION_POLL_INTERVAL).await;
         if let Some(fact) = core.time.correction()
             && register
-                .write(vec![fact])
+                .write_facts(vec![fact])
                 .await
                 .is_none_or(|written| written.is_ok())
         {
@@ -280,8 +288,8 @@ impl Clock for LaneClock {
         self.state().now_ms().unsigned_abs()
     }
 
-    fn monotonic(&self) -> Duration {
-        self.machine.monotonic()
+    fn monotonic_time(&self) -> Duration {
+        self.machine.monotonic_time()
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
@@ -289,9 +297,12 @@ impl Clock for LaneClock {
     }
 }
 
-/// Returns the time of a lane's last event. Hybrid clock timestamps are only a fallback, because they follow
-/// the machine's clock and stay ahead permanently once it has been ahead.
-pub fn last_time_ms(journal: &Journal, lane: LaneId) -> Result<Option<u64>, StorageError> {
+/// Returns the time of a lane's last event.
+///
+/// If no recent event has a time, this falls back to an entry's hybrid clock timestamp. Those timestamps are
+/// less reliable. They follow the machine's clock but never go backward, so they stay wrong if that clock was
+/// ever ahead.
+pub fn last_event_time_ms(journal: &Journal, lane: LaneId) -> Result<Option<u64>, StorageError> {
     let mut stamp_ms = None;
     for seq in (1..journal.head(lane).next_seq).rev().take(ENTRIES_MAX) {
         let Some(Ok(body)) = journal
@@ -327,7 +338,7 @@ mod tests {
         fn wall_ms(&self) -> u64 {
             self.0.load(Ordering::Relaxed)
         }
-        fn monotonic(&self) -> Duration {
+        fn monotonic_time(&self) -> Duration {
             Duration::ZERO
         }
         fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
@@ -369,15 +380,15 @@ mod tests {
             &[NOW, NOW + DAY],
         ] {
             let clock = check(times, &[], None);
-            assert_eq!(clock.report(), None);
-            clock.confirm(NOW);
+            assert_eq!(clock.time_report(), None);
+            clock.confirm_time(NOW);
             assert_eq!((clock.is_in_doubt(), clock.wall_ms()), (false, NOW));
         }
     }
 
     #[test]
     fn t9_the_majority_corrects_a_clock() {
-        assert_eq!(check(&[IN_2020], &[NOW], Some(NOW)).report(), None);
+        assert_eq!(check(&[IN_2020], &[NOW], Some(NOW)).time_report(), None);
         check(&[NOW + DAY], &[NOW, NOW], Some(NOW));
         check(&[NOW], &[NOW + DAY, NOW], Some(NOW));
         check(&[NOW], &[IN_2020], Some(NOW));

@@ -10,7 +10,7 @@ use crate::Lane;
 
 /// How long a closing lane waits for its last entries to be committed.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long no new entries must arrive before a closing lane exits.
+/// A closing lane exits once no new entries have arrived for this long.
 const DRAIN_QUIET_PERIOD: Duration = Duration::from_millis(300);
 /// How often a closing lane checks whether its entries are committed.
 const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -36,18 +36,22 @@ impl Lane {
     }
 
     /// Waits briefly until the store has applied this lane's last entries and head office has received
-    /// everything. Keeps waiting while new entries arrive, because lanes that close together (at night, for
-    /// example) need each other to commit their final entries.
+    /// everything.
+    ///
+    /// The wait continues while new entries arrive. Lanes often close together, for example at night, and
+    /// need each other to commit their final entries.
     async fn drain(&self) {
         let shared = &self.shared;
         let clock = &shared.providers.clock;
-        let deadline = clock.monotonic() + DRAIN_TIMEOUT;
+        let deadline = clock.monotonic_time() + DRAIN_TIMEOUT;
         let mut register = shared.register.state.clone();
         let ended = async { while register.changed().await.is_ok() {} };
         timeout(clock.as_ref(), DRAIN_TIMEOUT, ended).await;
         let mut quiet: Option<(u64, Duration)> = None;
-        while clock.monotonic() < deadline && shared.core.consensus.status().borrow().has_quorum {
-            let now = clock.monotonic();
+        while clock.monotonic_time() < deadline
+            && shared.core.consensus.watch_status().borrow().has_quorum
+        {
+            let now = clock.monotonic_time();
             quiet = match (self.fully_replicated_count(), quiet) {
                 (Some(entries), Some((before, since))) if entries == before => {
                     if now - since >= DRAIN_QUIET_PERIOD {
@@ -61,12 +65,12 @@ impl Lane {
         }
     }
 
-    /// Returns the number of entries the store has applied, provided that they include all of this lane's
-    /// entries and that head office, if there is one, has received them.
+    /// Returns the number of entries that the store has applied. Returns `None` if some of this lane's
+    /// entries are not applied yet, or if head office is still missing entries.
     fn fully_replicated_count(&self) -> Option<u64> {
         let lane = self.shared.core.identity.lane;
         let journaled = self.shared.core.journal.head(lane).next_seq;
-        let applied = self.read(|tables| {
+        let applied = self.read_committed(|tables| {
             let store = StoreView::new(tables);
             let own = store.lane(lane)?.map_or(1, |record| record.head.next_seq);
             Ok((own, store.entry_count()?, store.hq_cursor()?))

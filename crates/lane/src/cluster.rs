@@ -33,7 +33,7 @@ use crate::start::{DataDir, LaneDeps, Tasks};
 use crate::tentative::TentativeReader;
 use crate::{Core, Identity, LaneError, new_incarnation};
 use address_book::AddressBook;
-use bootstrap::{begin_epoch, create_store, member};
+use bootstrap::{begin_epoch, create_store, local_member};
 use heartbeat::{FencingPoll, Heartbeat, MembershipFault, PeerAcceptance};
 use incarnations::{FencingCheck, IncarnationRegistry};
 use members::MembershipTracker;
@@ -42,10 +42,11 @@ use rpc_client::{Introduction, RpcClient};
 use rpc_handlers::{LaneRecordCache, RpcHandlers};
 use transport::RaftTransport;
 
-/// A lane whose Raft node is running but that does not talk to its peers yet.
+/// A lane whose Raft node is running but is not talking to peers yet.
 pub struct Participant {
     pub core: Core,
-    /// Receives the journal head once this process has journaled its start. No peer is contacted before then.
+    /// Publishes the journal head once this process has journaled its start. No peer is contacted before
+    /// then.
     started: watch::Sender<Option<Head>>,
     fencing_checks: mpsc::Receiver<FencingCheck>,
     defer_elections: bool,
@@ -65,7 +66,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     let state = db.reader();
     let hybrid_clock = HybridClock::from_journal(identity.lane, &journal, time.machine())?;
     let incarnation = new_incarnation(providers.random.as_ref());
-    let fork_check = Box::new(fork_rescue::fork_check(journal.clone(), state.clone()));
+    let fork_check = Box::new(fork_rescue::new_fork_check(journal.clone(), state.clone()));
     let (incarnations, fencing_checks) =
         IncarnationRegistry::new(clock.clone(), incarnation, fork_check);
     let (started, started_seen) = watch::channel(None);
@@ -75,7 +76,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
             epoch: identity.epoch,
             incarnation,
             nonce: 0,
-            timestamp: hybrid_clock.newest(),
+            timestamp: hybrid_clock.latest_timestamp(),
             started: None,
         },
         started: started_seen,
@@ -87,15 +88,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     let defer_elections = config.defer_elections;
     let consensus = start_consensus(parts, config, db, &rpc, &hybrid_clock).await?;
     let proposer = Proposer::new(consensus.clone(), rpc.clone(), clock.clone());
-    if identity.founding {
-        create_store(&identity, parts.supports, network, &consensus, &proposer).await?;
-        identity.founding = false;
-        identity.write(disk)?;
-    }
-    if let Some(recovering) = identity.recovering.take() {
-        begin_epoch(&identity, recovering, &proposer).await?;
-        identity.write(disk)?;
-    }
+    finish_setup(&mut identity, parts, &consensus, &proposer).await?;
     let (lane, held, applied) = (identity.lane, journal.clone(), state.clone());
     let tentative = TentativeReader::start(lane, held, applied, clock.clone(), disk)?;
     let core = Core {
@@ -122,6 +115,26 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         fencing_checks,
         defer_elections,
     })
+}
+
+/// Creates the store or begins a new epoch, if `identity` shows that this step is still pending.
+async fn finish_setup(
+    identity: &mut Identity,
+    parts: &LaneDeps,
+    consensus: &Consensus,
+    proposer: &Proposer,
+) -> Result<(), LaneError> {
+    let (network, disk) = (&parts.providers.network, &parts.providers.disk);
+    if identity.founding {
+        create_store(identity, parts.supports, network, consensus, proposer).await?;
+        identity.founding = false;
+        identity.write(disk)?;
+    }
+    if let Some(recovering) = identity.recovering.take() {
+        begin_epoch(identity, recovering, proposer).await?;
+        identity.write(disk)?;
+    }
+    Ok(())
 }
 
 /// Starts this lane's Raft node.
@@ -159,12 +172,12 @@ fn consensus_config(
     address_book: &AddressBook,
     network: &SharedNetwork,
 ) -> Result<ConsensusConfig, ConsensusError> {
-    let mut config = ConsensusConfig::new(identity.group(), identity.node);
+    let mut config = ConsensusConfig::new(identity.raft_group_name(), identity.node);
     config.recover_as = identity
         .recovering
         .as_ref()
-        .map(|_| member(identity, network));
-    let voters = consensus::voters(state)?;
+        .map(|_| local_member(identity, network));
+    let voters = consensus::read_voters(state)?;
     let is_only_voter = voters.len() == 1 && voters.contains(&identity.node);
     let has_peers = !address_book.members().is_empty();
     config.defer_elections = is_only_voter && has_peers && config.recover_as.is_none();
@@ -198,7 +211,7 @@ pub fn start(participant: Participant, parts: &LaneDeps, deps: ClusterDeps, task
         approvals,
         started,
         print,
-        records: LaneRecordCache::new(core.state.clone(), core.consensus.applied()),
+        records: LaneRecordCache::new(core.state.clone(), core.consensus.watch_applied_index()),
     };
     tasks.spawn(rpc_server::serve(core.network.clone(), Arc::new(handlers)));
     let members = MembershipTracker {
@@ -216,7 +229,7 @@ pub fn start(participant: Participant, parts: &LaneDeps, deps: ClusterDeps, task
     };
     tasks.spawn(heartbeat_task.run());
     let fencing_poll = FencingPoll {
-        since: core.clock.monotonic(),
+        since: core.clock.monotonic_time(),
         core: core.clone(),
     };
     tasks.spawn(fencing_poll.run(participant.fencing_checks));
@@ -231,6 +244,9 @@ pub fn start(participant: Participant, parts: &LaneDeps, deps: ClusterDeps, task
         mirror,
         fault.subscribe(),
     ));
-    tasks.spawn(members::announce(core.clone(), parts.discovery.clone()));
-    tasks.spawn(members::listen(core, parts.discovery.clone()));
+    tasks.spawn(members::announce_lane(
+        core.clone(),
+        parts.discovery.clone(),
+    ));
+    tasks.spawn(members::discover_peers(core, parts.discovery.clone()));
 }

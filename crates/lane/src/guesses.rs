@@ -1,21 +1,21 @@
-//! Rate-limits wrong codes for gift cards, store credit, receipts and suspend tickets, to prevent brute-force
-//! guessing.
+//! Rate-limits failed attempts to enter a code, to prevent brute-force guessing. This covers gift cards,
+//! store credit, receipts and the tickets of suspended sales.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use model::{Command, ItemCommand, PaymentMethod, Refusal, SessionCommand, TenderCommand};
 
-/// This many misses are allowed in any [`WINDOW`]. A hit does not reset the count.
+/// The maximum number of wrong codes allowed in any [`WINDOW`]. A correct code does not reset the count.
 const MISSES_MAX: usize = 5;
 const WINDOW: Duration = Duration::from_secs(60);
 
-/// The times of recent misses, by the monotonic clock.
+/// Rate-limits wrong codes. Holds the monotonic times of the recent wrong codes.
 #[derive(Default)]
 pub struct GuessLimit(Mutex<Vec<Duration>>);
 
 impl GuessLimit {
-    pub fn check(&self, now: Duration) -> Result<(), Refusal> {
+    pub fn check_allowed(&self, now: Duration) -> Result<(), Refusal> {
         let mut misses = self.misses();
         misses.retain(|at| now < *at + WINDOW);
         if misses.len() < MISSES_MAX {
@@ -26,7 +26,7 @@ impl GuessLimit {
         Err(Refusal::TooManyWrongNumbers { seconds })
     }
 
-    pub fn miss(&self, now: Duration) {
+    pub fn record_miss(&self, now: Duration) {
         self.misses().push(now);
     }
 
@@ -35,17 +35,17 @@ impl GuessLimit {
     }
 }
 
-/// Whether a command contains a code that is subject to the guess limit.
+/// Whether a command contains a code that could be guessed, and is therefore subject to [`GuessLimit`].
 pub fn has_guessable_code(command: &Command) -> bool {
     match command {
-        Command::Item(ItemCommand::Scan { code, .. }) => model::is_bearer_code(code),
+        Command::Item(ItemCommand::Scan { code, .. }) => model::is_receipt_or_ticket(code),
         Command::Session(SessionCommand::Approved { command, .. })
         | Command::Session(SessionCommand::AtRisk { command, .. }) => has_guessable_code(command),
         Command::Tender(TenderCommand::Tender {
             with: PaymentMethod::GiftCard { .. },
             ..
         }) => true,
-        // A refund to new store credit has no number yet.
+        // When a refund issues new store credit, the credit has no number yet, so there is nothing to guess.
         Command::Tender(TenderCommand::Tender {
             with: PaymentMethod::StoreCredit { number },
             ..
@@ -62,10 +62,10 @@ mod tests {
     fn the_wait_ends_a_minute_after_the_first_of_five_misses() {
         let limit = GuessLimit::default();
         for now in (0..5).map(Duration::from_secs) {
-            assert_eq!(limit.check(now), Ok(()));
-            limit.miss(now);
+            assert_eq!(limit.check_allowed(now), Ok(()));
+            limit.record_miss(now);
         }
-        assert!(limit.check(Duration::from_secs(59)).is_err());
-        assert_eq!(limit.check(WINDOW), Ok(()));
+        assert!(limit.check_allowed(Duration::from_secs(59)).is_err());
+        assert_eq!(limit.check_allowed(WINDOW), Ok(()));
     }
 }

@@ -26,8 +26,8 @@ pub fn start(
 ) -> Option<watch::Receiver<UploadStatus>> {
     let link = parts.hq.clone()?;
     tasks.spawn(compare_clocks(core.clone(), link.clone()));
-    tasks.spawn(register.sources.chain.clone().probe());
-    tasks.spawn(register.sources.chain.clone().exchange());
+    tasks.spawn(register.sources.chain.clone().run_probe());
+    tasks.spawn(register.sources.chain.clone().run_exchange());
     let committed = LocalCommittedState {
         register: register.clone(),
         state: core.state.clone(),
@@ -40,10 +40,10 @@ pub fn start(
     Some(status)
 }
 
-/// Periodically fetches head office's time as a witness for the lane's clock.
+/// Periodically fetches the time from head office, so that the lane can check the machine's clock against it.
 async fn compare_clocks(core: Core, link: Arc<dyn HqLink>) {
     loop {
-        let report = link.time_ms().await.map(|unix_ms| wire::TimeReport {
+        let report = link.fetch_time_ms().await.map(|unix_ms| wire::TimeReport {
             unix_ms,
             is_confirmed: false,
         });

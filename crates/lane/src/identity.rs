@@ -24,10 +24,10 @@ pub struct Identity {
     pub node: u64,
     /// The URL of head office, or `None` if the store has none.
     pub hq_url: Option<String>,
-    /// Whether this lane created the store and has not yet written its first log entry.
+    /// Whether this lane created the store but has not yet written the store's first log entry.
     #[serde(default)]
     pub founding: bool,
-    /// The store's epoch that this lane belongs to.
+    /// The epoch that this lane belongs to.
     #[serde(default, skip_serializing_if = "Epoch::is_first")]
     pub epoch: Epoch,
     /// Set if a recovery was confirmed on this lane but the new epoch has not begun yet.
@@ -54,9 +54,9 @@ pub enum IdentityError {
 }
 
 impl Identity {
-    /// Returns the name of the Raft group. It includes the epoch, so lanes from different epochs never form a
-    /// quorum together.
-    pub fn group(&self) -> String {
+    /// Returns the name of the Raft group. The name includes the epoch, so lanes from different epochs never
+    /// form a quorum together.
+    pub fn raft_group_name(&self) -> String {
         if self.epoch.is_first() {
             self.store.to_string()
         } else {

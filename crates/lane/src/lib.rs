@@ -43,7 +43,9 @@ pub use cluster::heartbeat::MembershipFault;
 pub use cluster::invitation::{InvitationCode, VALID_FOR_MINUTES as INVITATION_MINUTES};
 pub use cluster::join::{JoinDeps, join, reset_for_rejoin};
 pub use cluster::propose::ProposeFailure;
-pub use cluster::recover::{RecoverError, RecoverySurvey, SurveyedLane, confirm_recovery, survey};
+pub use cluster::recover::{
+    RecoverError, RecoverySurvey, SurveyedLane, confirm_recovery, survey_recovery,
+};
 pub use consensus::LogLimits;
 pub use head_office::validation;
 pub use identity::{Identity, IdentityError, LANE_FILE, PendingRecovery};
@@ -112,13 +114,13 @@ pub enum LaneError {
     Outdated { supports: u16, store: u16 },
 }
 
-/// A running lane. Clones share it.
+/// A running lane. Cloning returns another handle to the same lane.
 #[derive(Clone)]
 pub struct Lane {
     shared: Arc<Shared>,
 }
 
-/// The services shared by all modules of a lane. Clones share them.
+/// The services shared by all modules of a lane. Clones refer to the same services.
 #[derive(Clone)]
 struct Core {
     identity: Arc<Identity>,
@@ -177,7 +179,7 @@ impl Lane {
     }
 
     /// Returns the id by which peers know this process. A process started from a clone of the disk has a
-    /// different one.
+    /// different id.
     pub fn incarnation(&self) -> Incarnation {
         self.shared.core.incarnation
     }
@@ -187,12 +189,12 @@ impl Lane {
     }
 
     /// Returns the print queue of this lane's printer.
-    pub fn print(&self) -> &PrintHandle {
+    pub fn print_queue(&self) -> &PrintHandle {
         &self.shared.peripherals.print
     }
 
     /// Executes a register command. Returns once the command is durable or has been refused.
-    pub async fn command(&self, mut request: CommandRequest) -> CommandResult {
+    pub async fn execute(&self, mut request: CommandRequest) -> CommandResult {
         if failpoints::is("sale-waits-for-quorum") {
             let mut view = self.view();
             let together = view.wait_for(|view| view.status.mode == api::Mode::Connected);
@@ -205,8 +207,8 @@ impl Lane {
                 .await,
             );
         }
-        // The id is journaled, so it must not look like a card number. Hashing it instead of refusing the
-        // command means that a random id is never rejected by accident.
+        // The request id is journaled, so it must not look like a card number. Such an id is hashed rather
+        // than refused, because a random id can look like a card number by accident.
         if let Some(id) = request
             .id
             .as_mut()
@@ -215,13 +217,16 @@ impl Lane {
             *id = blake3::hash(id.as_bytes()).to_hex()[..8].to_owned();
         }
         if !guesses::has_guessable_code(&request.command) {
-            return self.shared.register.command(request).await;
+            return self.shared.register.execute(request).await;
         }
-        let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
+        let (guesses, now) = (
+            &self.shared.guesses,
+            self.shared.core.clock.monotonic_time(),
+        );
         guesses
-            .check(now)
-            .map_err(|refusal| self.refusal(refusal))?;
-        let answer = self.shared.register.command(request).await;
+            .check_allowed(now)
+            .map_err(|refusal| self.refusal_problem(refusal))?;
+        let answer = self.shared.register.execute(request).await;
         if let Err(LaneProblem::Refused { refusal, .. }) = &answer
             && matches!(
                 refusal,
@@ -231,19 +236,26 @@ impl Lane {
                     | Refusal::InvalidBarcode
             )
         {
-            guesses.miss(now);
+            guesses.record_miss(now);
         }
         answer
     }
 
-    /// Looks up the balance of a gift card. Unknown numbers count toward the guess limit.
+    /// Looks up the balance of a gift card. Unknown numbers count toward the rate limit on guessing card
+    /// numbers.
     pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, LookupError> {
         let number = &model::BearerCode::from(entered);
-        let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
+        let (guesses, now) = (
+            &self.shared.guesses,
+            self.shared.core.clock.monotonic_time(),
+        );
         guesses
-            .check(now)
-            .map_err(|refusal| self.refusal(refusal))?;
-        let here = || self.gift_card(number).map_err(replies::unavailable);
+            .check_allowed(now)
+            .map_err(|refusal| self.refusal_problem(refusal))?;
+        let here = || {
+            self.local_gift_card_balance(number)
+                .map_err(replies::unavailable)
+        };
         let is_empty =
             |balance: Option<money::Money>| balance.is_none_or(|holds| holds.minor() <= 0);
         let (chain, card) = (
@@ -253,15 +265,17 @@ impl Lane {
         chain.fetch(card.clone(), is_empty(here()?)).await;
         let balance = here()?;
         if balance.is_none() {
-            guesses.miss(now);
+            guesses.record_miss(now);
         }
         if is_empty(balance) && chain.is_held_by_other_store(&card) {
-            let what = card.name().localize(self.language());
-            return Err(self.refusal(Refusal::BalanceAtOtherStore { what }).into());
+            let what = card.display_name().localize(self.language());
+            return Err(self
+                .refusal_problem(Refusal::BalanceAtOtherStore { what })
+                .into());
         }
         balance.ok_or_else(|| {
             let number = entered.to_owned();
-            LookupError::NotFound(self.refusal(Refusal::UnknownGiftCard { number }))
+            LookupError::NotFound(self.refusal_problem(Refusal::UnknownGiftCard { number }))
         })
     }
 
@@ -270,8 +284,8 @@ impl Lane {
         self.shared.view.clone()
     }
 
-    /// Returns the view once it includes every entry that was durable when this was called
-    /// (read-your-writes). After [`VIEW_TIMEOUT`], returns the current view regardless.
+    /// Returns the view once it includes every entry that was durable at the time of the call
+    /// (read-your-writes). If that takes longer than `VIEW_TIMEOUT`, returns the current view instead.
     pub async fn fresh_view(&self) -> Arc<LaneView> {
         let seq = self.shared.register.state.borrow().seq;
         let mut view = self.view();
@@ -282,12 +296,12 @@ impl Lane {
     }
 
     /// Subscribes to events as they become durable on this lane.
-    pub fn events(&self) -> broadcast::Receiver<Arc<LaneEvent>> {
+    pub fn subscribe_events(&self) -> broadcast::Receiver<Arc<LaneEvent>> {
         self.shared.register.events()
     }
 
     /// Reads the committed state, as far as this lane has applied it.
-    pub fn read<T>(
+    pub fn read_committed<T>(
         &self,
         read: impl FnOnce(&dyn Tables) -> Result<T, TableError>,
     ) -> Result<T, LaneError> {
@@ -304,21 +318,21 @@ impl Lane {
         let answer = core.tentative.read(|tables| {
             let queries = LaneQueries::new(tables, &register.sources);
             let answer = query(&queries)?;
-            queries.store.check()?;
+            queries.store.check_read_errors()?;
             Ok::<_, TableError>(answer)
         });
         Ok(answer??)
     }
 
-    /// Returns the current durable state of the register, or of the training register in training mode. The
-    /// view may lag slightly behind it.
+    /// Returns the current durable state of the register, or of the training register in training mode. This
+    /// state may be slightly newer than the view.
     pub fn working_register(&self) -> model::Register {
         let state = self.shared.register.state.borrow();
-        state.register.active().clone()
+        state.register.active_register().clone()
     }
 
     /// Searches for items by name, department or partial code.
-    pub async fn search(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
+    pub async fn search_items(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
         let (state, clock) = (&self.shared.core.state, &self.shared.providers.clock);
         self.shared.items.find(state, clock.as_ref(), words).await
     }
@@ -335,7 +349,7 @@ impl Lane {
             clock.sleep(SETTLE_DELAY).await;
             let has_settled = view.borrow().status.book_version == version;
             if has_settled
-                && let Err(error) = self.shared.items.refresh(state, clock.as_ref()).await
+                && let Err(error) = self.shared.items.refresh_index(state, clock.as_ref()).await
             {
                 tracing::warn!(%error, "failed to index the items");
             }
@@ -347,12 +361,12 @@ impl Lane {
     }
 
     /// Searches for customers by number, phone number, email address or name.
-    pub async fn customers(&self, words: &str) -> Result<Vec<Customer>, LaneError> {
-        search::customers(&self.shared.core.tentative, words).await
+    pub async fn search_customers(&self, words: &str) -> Result<Vec<Customer>, LaneError> {
+        search::find_customers(&self.shared.core.tentative, words).await
     }
 
     /// Journals a change and commits it through Raft. When this returns, the change is visible on this lane,
-    /// unless the lane lags by more than [`VIEW_TIMEOUT`].
+    /// unless the lane lags by more than `VIEW_TIMEOUT`.
     pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
         let outcome = self.commit(command).await?;
         if let Outcome::Changed { version } = &outcome {
@@ -361,14 +375,15 @@ impl Lane {
         Ok(outcome)
     }
 
-    /// Waits up to [`VIEW_TIMEOUT`] for this lane's view to reach the given price book version.
+    /// Waits up to `VIEW_TIMEOUT` for this lane's view to reach the given price book version.
     pub async fn wait_for_book_version(&self, version: u64) {
         let mut view = self.view();
         let there = view.wait_for(|view| view.status.book_version >= version);
         drop(timeout(self.shared.providers.clock.as_ref(), VIEW_TIMEOUT, there).await);
     }
 
-    /// Like [`Lane::propose`], but does not wait for the view. Use it for a series of changes.
+    /// Like [`Lane::propose`], but does not wait for the change to appear in the view. Use this method for a
+    /// series of changes.
     pub fn commit<'a>(
         &'a self,
         command: &'a Proposal,
@@ -391,7 +406,7 @@ impl Lane {
             };
             if let Some(((by, seq), reason)) = journaled.zip(failure) {
                 let action = AuditAction::Unconfirmed { seq, reason };
-                if let Err(error) = self.shared.register.audit(&by, action).await {
+                if let Err(error) = self.shared.register.append_audit(&by, action).await {
                     tracing::warn!(error, "failed to journal that a change was not confirmed");
                 }
             }
@@ -399,24 +414,24 @@ impl Lane {
         })
     }
 
-    /// Opens an invitation for one lane.
+    /// Opens an invitation that lets one new lane join the store.
     pub async fn invite(&self) -> Result<InvitationCode, ProposeFailure> {
         let code = InvitationCode::new(self.shared.providers.random.as_ref());
         let now_ms = self.shared.providers.clock.wall_ms();
         let command = Proposal::Invite {
             invitation: code.id(),
-            code_hash: code.key(),
+            code_hash: code.derive_key(),
             expires_ms: now_ms + invitation::VALID_FOR_MS,
             by: self.shared.core.identity.lane,
         };
         self.propose(&command).await?;
-        self.shared.providers.network.set_joining(true);
+        self.shared.providers.network.set_joining_allowed(true);
         Ok(code)
     }
 
     /// Returns this lane's current Raft status.
-    pub fn raft(&self) -> RaftStatus {
-        self.shared.core.consensus.status().borrow().clone()
+    pub fn raft_status(&self) -> RaftStatus {
+        self.shared.core.consensus.watch_status().borrow().clone()
     }
 
     /// Returns this lane's journal, for use in reports.
@@ -426,14 +441,14 @@ impl Lane {
 
     /// Waits up to `limit` for this lane's journal to be committed through `seq`, and returns the last
     /// committed sequence number. This lane may apply those entries slightly later.
-    pub async fn wait_committed(&self, seq: Seq, limit: Duration) -> Result<Seq, LaneError> {
+    pub async fn wait_until_committed(&self, seq: Seq, limit: Duration) -> Result<Seq, LaneError> {
         let shared = &self.shared;
         let lane = shared.core.identity.lane;
         shared
             .flush_signal
             .flush(seq.min(shared.core.journal.head(lane).next_seq - 1));
         let mut agreed = shared.committed_seq.clone();
-        let mut status = shared.core.consensus.status();
+        let mut status = shared.core.consensus.watch_status();
         let reached = async {
             loop {
                 agreed.mark_unchanged();
@@ -458,25 +473,25 @@ impl Lane {
         }
     }
 
-    /// Returns the last committed sequence number of this lane's journal: the leader's report or the locally
-    /// applied value, whichever is greater.
+    /// Returns the last committed sequence number in this lane's journal. It uses the leader's report or the
+    /// locally applied state, whichever is further ahead.
     fn committed_seq(&self) -> Result<Seq, LaneError> {
         let lane = self.shared.core.identity.lane;
         let agreed = *self.shared.committed_seq.borrow();
-        let applied = self.read(|tables| StoreView::new(tables).lane(lane))?;
+        let applied = self.read_committed(|tables| StoreView::new(tables).lane(lane))?;
         Ok(agreed.max(applied.map_or(0, |record| record.head.next_seq - 1)))
     }
 }
 
-/// Generates a random id for this process, which distinguishes it from a process started from a clone of its
-/// disk.
+/// Generates a random id for this process. The id distinguishes this process from one started from a clone of
+/// its disk.
 fn new_incarnation(random: &dyn Random) -> Incarnation {
     let mut bytes = [0; 8];
     random.fill(&mut bytes);
     Incarnation(u64::from_be_bytes(bytes))
 }
 
-/// Awaits the future, or pends forever if there is none.
+/// Awaits the future, or never completes if there is none.
 async fn await_optional<T>(pending: &mut Option<BoxFuture<'static, T>>) -> T {
     match pending {
         Some(answer) => answer.await,

@@ -1,4 +1,4 @@
-//! Localized messages for printing errors.
+//! Localized error messages related to printing.
 //!
 //! `sale` localizes command refusals, and `devices` localizes printed text.
 

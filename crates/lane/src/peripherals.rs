@@ -1,7 +1,7 @@
 //! The devices attached to a lane: the printer with its cash drawer, the card terminal and the fiscal signing
 //! device.
 //!
-//! None of them blocks a sale, because each acts on events that are already in the journal.
+//! No device blocks a sale, because devices act only on events that are already in the journal.
 
 pub mod cards;
 pub mod mail;
@@ -58,7 +58,7 @@ pub fn start(
         printer: parts.printer.clone(),
         register: register.clone(),
         reprint_log: reprint_log.clone(),
-        replicas: mirror.watch(),
+        replicas: mirror.replica_watch(),
         signatures: signatures.clone(),
     });
     tasks.spawn(actor.run());
@@ -71,7 +71,13 @@ pub fn start(
     }
     if let Some(terminal) = parts.terminal.clone() {
         tasks.spawn(
-            CardTerminalActor::new(core.clone(), terminal, register.clone(), mirror.watch()).run(),
+            CardTerminalActor::new(
+                core.clone(),
+                terminal,
+                register.clone(),
+                mirror.replica_watch(),
+            )
+            .run(),
         );
     }
     let mail = parts.mailer.clone().and_then(|mailer| {

@@ -1,5 +1,5 @@
-//! The store-wide queries available to a decision on this lane: the tentative state, which lanes are
-//! reachable, and head office's data about other stores.
+//! Provides the store-wide data that the register reads while it processes a command. This includes the
+//! tentative state, the set of reachable lanes, and head office's data about other stores.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use sale::StoreQueries;
 use crate::register::needs::NeedSources;
 use crate::tentative::LaneTables;
 
-/// Answers store-wide queries. Read errors are reported afterwards by [`StoreView::check`] on `store`.
+/// Answers store-wide queries. Read errors are reported afterwards by [`StoreView::check_read_errors`] on `store`.
 pub struct LaneQueries<'a> {
     pub store: StoreView<'a>,
     tables: &'a LaneTables<'a>,
@@ -32,19 +32,20 @@ impl<'a> LaneQueries<'a> {
         }
     }
 
-    /// Whether the results so far may be missing entries that have reached this lane.
+    /// Whether the query results so far may be outdated, because this lane has received entries that it has
+    /// not applied yet.
     pub fn is_behind(&self) -> bool {
         self.tables.is_behind()
     }
 
-    /// Counts a business day's receipts that the store has not applied yet.
-    pub fn unreplicated_on(&self, day: &BusinessDay) -> Result<u64, TableError> {
-        self.tables.unreplicated_receipts(|_, of| of == day)
+    /// Counts the receipts for `day` that the store has not applied yet.
+    pub fn count_unreplicated(&self, day: &BusinessDay) -> Result<u64, TableError> {
+        self.tables.count_unreplicated(|_, of| of == day)
     }
 }
 
-/// Adds other stores' amounts to the totals for each line or tender.
-fn add_up(totals: &mut BTreeMap<u32, i64>, more: &BTreeMap<u32, i64>) {
+/// Adds the amounts from other stores to `totals`. Both maps are keyed by line number or tender number.
+fn add_amounts(totals: &mut BTreeMap<u32, i64>, more: &BTreeMap<u32, i64>) {
     for (number, amount) in more {
         let sum = totals.entry(*number).or_default();
         *sum = sum.saturating_add(*amount);
@@ -52,30 +53,30 @@ fn add_up(totals: &mut BTreeMap<u32, i64>, more: &BTreeMap<u32, i64>) {
 }
 
 impl StoreQueries for LaneQueries<'_> {
-    fn supply(&self, what: &LimitedResource) -> i64 {
-        StoreQueries::supply(&self.store, what)
+    fn unspent_units(&self, resource: &LimitedResource) -> i64 {
+        StoreQueries::unspent_units(&self.store, resource)
     }
 
     fn is_serial_returned(&self, piece: &LimitedResource, receipt: Option<&str>) -> bool {
         self.store.is_serial_returned(piece, receipt)
     }
 
-    fn is_chain_wide(&self, what: &LimitedResource) -> bool {
+    fn is_chain_wide(&self, resource: &LimitedResource) -> bool {
         self.sources.chain.has_head_office()
-            && (matches!(what, LimitedResource::Coupon(_))
+            && (matches!(resource, LimitedResource::Coupon(_))
                 || self
                     .store
-                    .defer_error(self.store.chain_name(what))
+                    .defer_error(self.store.chain_wide_name(resource))
                     .flatten()
                     .is_some())
     }
 
-    fn is_held_by_other_store(&self, what: &LimitedResource) -> bool {
-        self.sources.chain.is_held_by_other_store(what)
+    fn is_held_by_other_store(&self, resource: &LimitedResource) -> bool {
+        self.sources.chain.is_held_by_other_store(resource)
     }
 
-    fn is_unconfirmed(&self, what: &LimitedResource) -> bool {
-        self.sources.chain.is_unconfirmed(what)
+    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
+        self.sources.chain.is_unconfirmed(resource)
     }
 
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
@@ -102,8 +103,8 @@ impl StoreQueries for LaneQueries<'_> {
         self.store.taken_over_by(cart)
     }
 
-    fn is_card_shared(&self, ask: &model::CardRequest) -> bool {
-        StoreQueries::is_card_shared(&self.store, ask)
+    fn is_card_shared(&self, request: &model::CardRequest) -> bool {
+        StoreQueries::is_card_shared(&self.store, request)
     }
 
     fn is_date_uncertain(&self) -> bool {
@@ -113,13 +114,13 @@ impl StoreQueries for LaneQueries<'_> {
     fn unreplicated_receipts(&self) -> u64 {
         let receipts = self
             .tables
-            .unreplicated_receipts(|lane, _| lane == self.sources.core.identity.lane);
+            .count_unreplicated(|lane, _| lane == self.sources.core.identity.lane);
         self.store.defer_error(receipts).unwrap_or(0)
     }
 
-    fn lanes(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
-        let connected = self.sources.core.network.connected();
-        // All sales of a lane that closed cleanly are known.
+    fn lane_day_statuses(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
+        let connected = self.sources.core.network.connected_peers();
+        // If a lane closed cleanly, the store already has all of its sales.
         let is_known = |lane: &LaneRecord| {
             lane.lane == self.sources.core.identity.lane
                 || lane.closed
@@ -135,8 +136,8 @@ impl StoreQueries for LaneQueries<'_> {
         let sold = self.store.sold_receipt(name, remote_receipt);
         let mut sold = self.store.defer_error(sold).flatten()?;
         if let Some(remote) = remote {
-            add_up(&mut sold.returned_milli, &remote.returned_milli);
-            add_up(&mut sold.refunded_minor, &remote.refunded_minor);
+            add_amounts(&mut sold.returned_milli, &remote.returned_milli);
+            add_amounts(&mut sold.refunded_minor, &remote.refunded_minor);
         }
         Some(sold)
     }
@@ -149,24 +150,28 @@ impl StoreQueries for LaneQueries<'_> {
         self.sources.hq_receipts.held_milli(cart, receipt, line)
     }
 
-    fn suspended(&self, slip: &str) -> Option<Cart> {
-        StoreQueries::suspended(&self.store, slip)
+    fn suspended_sale(&self, ticket: &str) -> Option<Cart> {
+        StoreQueries::suspended_sale(&self.store, ticket)
     }
 
-    fn store_closed(&self, day: &BusinessDay) -> bool {
-        self.store.store_closed(day)
+    fn is_store_closed(&self, day: &BusinessDay) -> bool {
+        self.store.is_store_closed(day)
     }
 
     fn credit_minor(&self, number: &str) -> Option<i64> {
         StoreQueries::credit_minor(&self.store, number)
     }
 
-    fn coupon_used(&self, single: &str) -> Option<String> {
-        StoreQueries::coupon_used(&self.store, single)
+    fn coupon_redeemed_on(&self, single: &str) -> Option<String> {
+        StoreQueries::coupon_redeemed_on(&self.store, single)
     }
 
-    fn bought(&self, customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32> {
-        StoreQueries::bought(&self.store, customer, items)
+    fn units_bought(
+        &self,
+        customer: &CustomerId,
+        items: &BTreeSet<ItemId>,
+    ) -> BTreeMap<ItemId, u32> {
+        StoreQueries::units_bought(&self.store, customer, items)
     }
 
     fn promotion_uses(
@@ -178,8 +183,8 @@ impl StoreQueries for LaneQueries<'_> {
         StoreQueries::promotion_uses(&self.store, promotions, day, customer)
     }
 
-    fn history(&self, customer: &CustomerId) -> PurchaseHistory {
-        StoreQueries::history(&self.store, customer)
+    fn purchase_history(&self, customer: &CustomerId) -> PurchaseHistory {
+        StoreQueries::purchase_history(&self.store, customer)
     }
 
     fn unreceipted_minor(&self, day: &BusinessDay, key: &str) -> i64 {

@@ -1,9 +1,10 @@
 //! This lane's register, which turns commands into durable events.
 //!
-//! One worker owns the register. It takes all queued commands, decides each in turn, writes their events in
-//! one group commit, and only then responds and updates the view. A failed commit changes nothing: the
-//! register rolls back and the lane stops selling. While stopped, the lane retries the journal automatically
-//! and resumes as soon as writes succeed.
+//! One worker owns the register. It takes all queued commands, decides each in turn, and writes their events
+//! in one group commit. Only then does it respond and update the view.
+//!
+//! If the commit fails, the register rolls back and the lane stops selling. The lane keeps retrying the
+//! journal and resumes selling as soon as a write succeeds.
 
 pub mod approvals;
 pub mod authority;
@@ -45,7 +46,7 @@ use crate::replication::flush_signal::FlushSignal;
 use crate::replication::journal_mirror::ReplicaWatch;
 use crate::store_time::StoreTime;
 use crate::{CardTerminal, Core};
-use decide::{Decision, StoreSnapshot, unreadable};
+use decide::{Decision, StoreSnapshot, unreadable_problem};
 use handle::{FactWrite, RegisterRequest, Reply, Request};
 pub use handle::{LaneEvent, ReceiptMark, RegisterHandle, RegisterState};
 use response_cache::ResponseCache;
@@ -53,9 +54,9 @@ use response_cache::ResponseCache;
 /// The capacity of the register's command queue. Callers wait when it is full.
 const QUEUE_MAX: usize = 1024;
 /// The maximum number of commands in one group commit.
-const GROUP_MAX: usize = 128;
-/// How many events a slow subscriber may fall behind before it misses some.
-const EVENT_BUFFER: usize = 1024;
+const GROUP_SIZE_MAX: usize = 128;
+/// How many events a slow subscriber may fall behind before it starts to miss events.
+const EVENT_BUFFER_SIZE: usize = 1024;
 /// How often a stopped lane checks whether its journal is writable again.
 const JOURNAL_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -90,29 +91,29 @@ pub struct RegisterDeps {
     pub hash_key: [u8; 32],
     /// Becomes true when the lane closes. Commands that are already queued still get a response.
     pub closing: watch::Receiver<bool>,
-    /// Notified of receipts, which must be replicated immediately.
+    /// Signaled for every receipt, because receipts must be replicated immediately.
     pub flush_signal: FlushSignal,
     /// This lane's membership fault, if any.
     pub fault: watch::Receiver<Option<MembershipFault>>,
     pub terminal: Option<Arc<dyn CardTerminal>>,
     pub replicas: ReplicaWatch,
-    /// The Raft status, which tells whether the store has a quorum and this lane is keeping up.
+    /// The Raft status, which shows whether the store has a quorum and whether this lane is keeping up.
     pub raft: watch::Receiver<RaftStatus>,
     pub sources: Arc<NeedSources>,
 }
 
 pub struct StartedRegister {
     pub handle: RegisterHandle,
-    /// The journal head right after the start was journaled.
+    /// The journal head just after the lane recorded its startup in the journal.
     pub head: Head,
     /// This lane's receipts that the store has not applied yet.
     pub unapplied: Vec<ReceiptMark>,
-    /// Receives every subsequent receipt.
+    /// Receives every receipt completed after startup.
     pub receipts: mpsc::UnboundedReceiver<ReceiptMark>,
 }
 
 /// Rebuilds the register from its journal and starts it. `release` is the software version, and `supports` is
-/// the newest cluster version it supports.
+/// the newest cluster version that this release supports.
 pub async fn start(
     parts: RegisterDeps,
     release: &str,
@@ -132,16 +133,17 @@ pub async fn start(
         release: release.to_owned(),
         supports,
     };
-    let entry = task.seal(started);
+    let entry = task.seal_fact(started);
     task.parts.core.journal.append(vec![entry]).await?;
     let head = task.current.head;
 
     let (requests, queue) = mpsc::channel(QUEUE_MAX);
     let (fact_writes, fact_queue) = mpsc::channel(1);
     let (state_out, state) = watch::channel(Arc::new(task.snapshot()));
-    let (events, _) = broadcast::channel(EVENT_BUFFER);
+    let (events, _) = broadcast::channel(EVENT_BUFFER_SIZE);
     task.events = events.clone();
-    // On a dedicated thread, a scan is decided, made durable and answered without switching threads.
+    // Use a dedicated thread, so that a scan is processed, written to disk and answered without a thread
+    // switch.
     let disk = task.parts.core.disk.clone();
     let sources = task.parts.sources.clone();
     disk.spawn_worker("register", Box::pin(task.run(queue, fact_queue, state_out)));
@@ -171,7 +173,7 @@ struct RegisterTask {
     current: WorkingState,
     time: StoreTime,
     books: BookCache,
-    /// The format version for new entries: the store's cluster version as far as this lane knows it.
+    /// The format version for new entries. This is the latest cluster version known to this lane.
     cluster_version: u16,
     responses: ResponseCache,
     stopped: Option<JournalFailure>,
@@ -181,7 +183,7 @@ struct RegisterTask {
     receipts: mpsc::UnboundedSender<ReceiptMark>,
 }
 
-/// The reason the journal cannot be made durable, and the wall-clock time at which that began.
+/// The reason that journal writes are failing, and the wall-clock time of the first failure.
 #[derive(Clone)]
 struct JournalFailure {
     reason: String,
@@ -193,13 +195,14 @@ struct PendingReply {
     reply: oneshot::Sender<Reply>,
     id: Option<String>,
     done: CommandOutput,
-    /// Whether this is a duplicate of a command that was already executed and published.
+    /// Whether the command is a duplicate whose events were already published.
     repeated: bool,
-    /// The problem, if the command was refused. Any events that the refusal journals are in `done`.
+    /// The reason the command was refused, if it was. A refusal can still journal events, which are in
+    /// `done`.
     refused: Option<LaneProblem>,
 }
 
-/// The entries and responses of a group of commands, accumulated until the commit.
+/// The entries and responses for a group of commands, accumulated until the commit.
 #[derive(Default)]
 struct GroupCommit {
     entries: Vec<Entry>,
@@ -220,14 +223,13 @@ fn refuse_all(group: &mut Vec<Request>, reason: &str) {
 
 impl RegisterTask {
     /// Runs the register's loop, which waits for commands and passes them to [`RegisterTask::commit_group`].
-    /// That method waits only for the disk.
     async fn run(
         mut self,
         mut queue: mpsc::Receiver<Request>,
         mut fact_writes: mpsc::Receiver<FactWrite>,
         state: watch::Sender<Arc<RegisterState>>,
     ) {
-        let mut group = Vec::with_capacity(GROUP_MAX);
+        let mut group = Vec::with_capacity(GROUP_SIZE_MAX);
         let mut closing = self.parts.closing.clone();
         let mut fault = self.parts.fault.clone();
         let clock = self.parts.core.clock.clone();
@@ -237,14 +239,14 @@ impl RegisterTask {
             let mut fact_write = None;
             let arrived = tokio::select! {
                 biased;
-                arrived = queue.recv_many(&mut group, GROUP_MAX) => arrived,
+                arrived = queue.recv_many(&mut group, GROUP_SIZE_MAX) => arrived,
                 _ = closing.wait_for(|closing| *closing) => 0,
                 changed = fault.changed(), if !is_fenced => usize::from(changed.is_ok()),
                 received = fact_writes.recv(), if !is_fenced && !is_stopped => {
                     fact_write = received;
                     1
                 }
-                // An empty group tests whether the journal works again.
+                // Commit an empty group to test whether the journal is writable again.
                 () = clock.sleep(JOURNAL_RETRY_INTERVAL), if is_stopped => 1,
             };
             if arrived == 0 {
@@ -252,7 +254,7 @@ impl RegisterTask {
             }
             if let Some((facts, reply)) = fact_write {
                 let written = self.write(facts).await;
-                // If the caller has stopped waiting, it sees the result the next time it checks.
+                // The caller may have stopped waiting.
                 let _ = reply.send(written);
             }
             match self.fence_reason() {
@@ -307,7 +309,7 @@ impl RegisterTask {
 
     async fn write(&mut self, facts: Vec<Fact>) -> Result<Seq, StorageError> {
         let before = self.current.clone();
-        let entries = facts.into_iter().map(|fact| self.seal(fact)).collect();
+        let entries = facts.into_iter().map(|fact| self.seal_fact(fact)).collect();
         let written = self.parts.core.journal.append(entries).await;
         if written.is_err() {
             self.current = before;
@@ -324,21 +326,21 @@ impl RegisterTask {
         let mut work = GroupCommit::default();
         if let Some(JournalFailure { reason, since_ms }) = self.stopped.clone() {
             work.entries
-                .push(self.seal(Fact::SellingResumed { reason, since_ms }));
+                .push(self.seal_fact(Fact::SellingResumed { reason, since_ms }));
         }
         let store = self.parts.core.tentative.clone();
         let read = store.read(|tables| {
-            let moment = self.store_snapshot(tables);
+            let snapshot = self.store_snapshot(tables);
             for request in group.drain(..) {
-                self.execute(&moment, request, &mut work);
+                self.execute(&snapshot, request, &mut work);
             }
-            self.price_cart(&moment)
+            self.price_cart(&snapshot)
         });
         let priced = match read {
             Ok(priced) => priced,
             Err(error) => {
                 self.current = before;
-                let problem = unreadable(&error);
+                let problem = unreadable_problem(&error);
                 let replies = group.drain(..).map(|(_, reply)| reply);
                 for reply in replies.chain(work.decided.into_iter().map(|d| d.reply)) {
                     answer(reply, Err(problem.clone()));
@@ -366,13 +368,10 @@ impl RegisterTask {
                 })
             )
         };
-        if decided
-            .iter()
-            .flat_map(|one| &one.done.events)
-            .any(is_approval)
-        {
-            // Do not report a charge until it is replicated, because otherwise it could be lost with this
-            // lane.
+        let mut events = decided.iter().flat_map(|one| &one.done.events);
+        if events.any(is_approval) {
+            // Do not report a card charge until it is replicated. Otherwise, losing this lane would lose the
+            // only record of the charge.
             self.parts
                 .replicas
                 .wait_for_replica(self.current.head.next_seq - 1)
@@ -387,7 +386,7 @@ impl RegisterTask {
 
     fn execute(
         &mut self,
-        moment: &StoreSnapshot<'_>,
+        snapshot: &StoreSnapshot<'_>,
         (request, reply): Request,
         work: &mut GroupCommit,
     ) {
@@ -410,7 +409,7 @@ impl RegisterTask {
             });
             return;
         }
-        match self.decide(moment, &request) {
+        match self.decide(snapshot, &request) {
             Decision::Needs(needs) => {
                 let _ = reply.send(Reply::Needs(Box::new(request), needs));
             }
@@ -433,8 +432,8 @@ impl RegisterTask {
         }
     }
 
-    /// Publishes the new durable state before responding, so that a caller who has a response also sees its
-    /// effect.
+    /// Publishes the new durable state and then responds. This order ensures that a caller who has a response
+    /// also sees the command's effect.
     fn publish(&mut self, decided: Vec<PendingReply>, state: &watch::Sender<Arc<RegisterState>>) {
         state.send_replace(Arc::new(self.snapshot()));
         for PendingReply {
@@ -446,16 +445,16 @@ impl RegisterTask {
         } in decided
         {
             if !repeated {
-                self.announce(&done);
+                self.publish_events(&done);
             }
             if let Some(id) = id {
-                self.responses.remember(id, done.clone());
+                self.responses.insert(id, done.clone());
             }
             answer(reply, refused.map_or(Ok(done), Err));
         }
     }
 
-    fn announce(&self, done: &CommandOutput) {
+    fn publish_events(&self, done: &CommandOutput) {
         let first = done.seq + 1 - done.events.len() as Seq;
         for (seq, event) in (first..).zip(&done.events) {
             if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
@@ -463,7 +462,8 @@ impl RegisterTask {
                 let _ = self.receipts.send(ReceiptMark { seq, at });
                 self.parts.flush_signal.flush(seq);
             }
-            // Other lanes may be waiting for the sale or for the resources it held.
+            // Replicate these events immediately, because other lanes may be waiting for the sale or for its
+            // reservations.
             if matches!(
                 event,
                 Event::Sale(SaleEvent::Suspended { .. })
@@ -473,14 +473,15 @@ impl RegisterTask {
                 self.parts.flush_signal.flush(seq);
             }
             if let Event::Session(SessionEvent::DateConfirmed { at, .. }) = event {
-                self.parts.core.time.confirm(at.unix_ms);
+                self.parts.core.time.confirm_time(at.unix_ms);
             }
             let event = event.clone();
             let _ = self.events.send(Arc::new(LaneEvent { seq, event }));
         }
     }
 
-    /// Rolls back, publishes that the journal cannot be made durable, and then fails the pending commands.
+    /// Stops selling after a failed journal write. Rolls back the register, publishes the failure, and then
+    /// fails the pending commands.
     fn stop(
         &mut self,
         before: WorkingState,
@@ -522,7 +523,7 @@ impl RegisterTask {
             {
                 continue;
             }
-            entries.push(self.seal(Fact::Register {
+            entries.push(self.seal_fact(Fact::Register {
                 event: event.clone(),
                 request: request.clone(),
             }));
@@ -533,13 +534,13 @@ impl RegisterTask {
         }
     }
 
-    fn seal(&mut self, fact: Fact) -> Entry {
+    fn seal_fact(&mut self, fact: Fact) -> Entry {
         let now = &mut self.current;
-        let mut hlc = self.parts.core.hybrid_clock.next();
+        let mut hlc = self.parts.core.hybrid_clock.next_timestamp();
         if failpoints::is("timestamp-follows-the-clock") {
             hlc.wall_ms = self.parts.core.time.machine().wall_ms();
         }
-        let entry = Entry::seal(&EntryBody {
+        let entry = Entry::from_body(&EntryBody {
             v: if failpoints::is("cluster-version-ignored") {
                 CLUSTER_VERSION
             } else {

@@ -18,8 +18,9 @@ use flush_signal::FlushSignal;
 use fork_rescue::ForkRescue;
 use ingestor::Ingestor;
 
-/// Starts the tasks that offer this lane's entries, and overdue entries of other lanes, to the store. Returns
-/// a channel with this lane's last committed sequence number.
+/// Starts the tasks that submit journal entries to the store's Raft log. They submit this lane's entries, as
+/// well as any that other lanes have failed to submit. Returns a channel that reports this lane's last
+/// committed sequence number.
 pub fn start(
     core: &Core,
     flush_signal: &FlushSignal,
@@ -32,7 +33,7 @@ pub fn start(
         flush_signal: flush_signal.clone(),
         committed_seq: committed_seq.clone(),
     };
-    tasks.spawn(offers().offer_own(core.journal.subscribe()));
+    tasks.spawn(offers().offer_own_entries(core.journal.subscribe()));
     tasks.spawn(offers().offer_overdue_replicas());
     let fork_rescue_task = ForkRescue {
         core: core.clone(),

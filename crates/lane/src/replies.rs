@@ -1,5 +1,5 @@
-//! Answers queries, as opposed to the register's commands. The window and the HTTP API call the same methods,
-//! so permission checks and audit entries belong here and not in either front end.
+//! Answers queries such as lookups and reports, which are not register commands. The window and the HTTP API
+//! call the same methods, so permission checks and audit entries belong here and not in either front end.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,17 +16,17 @@ use devices::{ReceiptAttachment, render_text};
 use futures::future::BoxFuture;
 use i18n::missing;
 use ledger::{Outcome, StoreView};
-use model::{Cashier, Refusal, account_key, points_key};
+use model::{Cashier, Refusal, account_balance_key, points_key};
 use money::{Money, Unit};
 
-use crate::register::search::{PAGE, describe};
+use crate::register::search::{PAGE_SIZE, to_item_match};
 use crate::{INVITATION_MINUTES, Lane, LaneError, PrintRequestError};
 
 /// The default tax for items that are created at a lane.
 const STANDARD_TAX: &str = "standard";
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 100;
-/// The maximum number of item pages scanned for the window's tiles.
+/// The maximum number of catalog pages to scan when choosing the window's item tiles.
 const TILE_PAGES_MAX: usize = 20;
 /// The maximum number of tiles per department.
 const TILES_MAX: usize = 48;
@@ -53,8 +53,7 @@ impl From<LookupError> for LaneProblem {
 }
 
 impl Lane {
-    /// Answers a query. Permissions for reports, approvals and printing are checked the same way as for every
-    /// other interface.
+    /// Answers a query, applying the same permission checks as the other interfaces.
     pub fn handle_query(&self, query: Query) -> BoxFuture<'_, Result<QueryReply, LaneProblem>> {
         Box::pin(self.dispatch_query(query))
     }
@@ -62,7 +61,7 @@ impl Lane {
     async fn dispatch_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
         Ok(match query {
             Query::Items { text } => {
-                QueryReply::Items(self.search(&text).await.map_err(unavailable)?)
+                QueryReply::Items(self.search_items(&text).await.map_err(unavailable)?)
             }
             Query::Tiles => QueryReply::Tiles(self.tiles().await.map_err(unavailable)?),
             Query::Customers { text } => QueryReply::Customers(self.find_customers(&text).await?),
@@ -70,12 +69,9 @@ impl Lane {
                 QueryReply::Customer(Box::new(self.customer_profile(&customer).await?))
             }
             Query::Purchases { customer } => {
-                QueryReply::Purchases(self.purchases(&customer, None, None).await?)
+                QueryReply::Purchases(self.customer_purchases(&customer, None, None).await?)
             }
-            Query::Receipt { receipt } => {
-                let found = self.look_up_receipt(&receipt).await;
-                QueryReply::Receipt(Box::new(found.map_err(|error| self.print_problem(&error))?))
-            }
+            Query::Receipt { receipt } => self.receipt_reply(&receipt).await?,
             Query::SuspendedSales => {
                 QueryReply::SuspendedSales(self.resumable_sales().map_err(unavailable)?)
             }
@@ -84,9 +80,9 @@ impl Lane {
                 let balance = self.gift_card_balance(&number).await?;
                 QueryReply::GiftCard { number, balance }
             }
-            Query::Price { code } => QueryReply::Price(Box::new(self.price_check(&code)?)),
+            Query::Price { code } => QueryReply::Price(Box::new(self.check_price(&code)?)),
             Query::ExplainPrice => QueryReply::ExplainPrice(self.explain_promotions()?),
-            Query::ReportX => QueryReply::Report(render_text(&self.report_x()?.preview())),
+            Query::ReportX => QueryReply::Report(render_text(&self.x_report()?.preview())),
             Query::Exceptions => self.exceptions()?,
             Query::Settle {
                 number,
@@ -102,10 +98,7 @@ impl Lane {
             Query::Email { receipt, to } => {
                 QueryReply::Emailing(self.email_receipt(&receipt, &to).await?)
             }
-            Query::RedirectPrintJobs => match self.redirect_print_jobs(None).await {
-                Ok(sent) => QueryReply::Redirected(sent.localize(self.language())),
-                Err(error) => return Err(unavailable(error.localize(self.language()))),
-            },
+            Query::RedirectPrintJobs => self.redirect_all_print_jobs().await?,
             Query::AskApproval { command, reason } => {
                 QueryReply::ApprovalRequested(Box::new(self.request_approval(&command, &reason)?))
             }
@@ -130,12 +123,25 @@ impl Lane {
         })
     }
 
+    async fn redirect_all_print_jobs(&self) -> Result<QueryReply, LaneProblem> {
+        match self.redirect_print_jobs(None).await {
+            Ok(sent) => Ok(QueryReply::Redirected(sent.localize(self.language()))),
+            Err(error) => Err(unavailable(error.localize(self.language()))),
+        }
+    }
+
+    async fn receipt_reply(&self, receipt: &str) -> Result<QueryReply, LaneProblem> {
+        let found = self.look_up_receipt(receipt).await;
+        let found = found.map_err(|error| self.problem_from_print_error(&error))?;
+        Ok(QueryReply::Receipt(Box::new(found)))
+    }
+
     async fn unlock(
         &self,
         employee: catalog::EmployeeId,
         pin: &model::Pin,
     ) -> Result<QueryReply, LaneProblem> {
-        let holder = self.read(|tables| Ok(StoreView::new(tables).badge_holder(&pin.0)));
+        let holder = self.read_committed(|tables| Ok(StoreView::new(tables).badge_holder(&pin.0)));
         let employee = holder
             .map_err(unavailable)?
             .map_or(employee, |holder| holder.id);
@@ -151,16 +157,16 @@ impl Lane {
     async fn print_document(
         &self,
         receipt: &str,
-        paper: ReceiptVariant,
+        variant: ReceiptVariant,
     ) -> Result<QueryReply, LaneProblem> {
-        let queued = match paper {
+        let queued = match variant {
             ReceiptVariant::Receipt => self.print_receipt(receipt).await,
             ReceiptVariant::GiftReceipt => {
                 self.print_attachment(ReceiptAttachment::GiftReceipt, receipt)
                     .await
             }
         };
-        let queued = queued.map_err(|error| self.print_problem(&error));
+        let queued = queued.map_err(|error| self.problem_from_print_error(&error));
         queued.map(|_| QueryReply::Printing)
     }
 
@@ -176,14 +182,14 @@ impl Lane {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
-        let page = self.query(|queries| queries.store.suspended_after(after, limit))?;
+        let page = self.query(|queries| queries.store.suspended_sales_after(after, limit))?;
         let rows = page
             .into_iter()
-            .map(|(ticket, cart)| SuspendedSaleSummary::of(ticket, &cart));
+            .map(|(ticket, cart)| SuspendedSaleSummary::from_cart(ticket, &cart));
         Ok(rows.collect())
     }
 
-    /// Returns the open sales of unreachable lanes, followed by the suspended sales.
+    /// Returns the sales that are open on unreachable lanes, followed by the suspended sales.
     fn resumable_sales(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
         let mut sales = self.open_sales()?;
         sales.retain(|sale| sale.open_at.as_ref().is_some_and(|at| !at.is_reachable));
@@ -191,7 +197,7 @@ impl Lane {
         Ok(sales)
     }
 
-    /// Returns the other lanes' open sales, with those of unreachable lanes first.
+    /// Returns the sales that are open on other lanes. Sales on unreachable lanes come first.
     pub fn open_sales(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
         let core = &self.shared.core;
         self.query(|queries| {
@@ -211,7 +217,7 @@ impl Lane {
                     };
                     found.push(SuspendedSaleSummary {
                         open_at: Some(at),
-                        ..SuspendedSaleSummary::of(String::new(), &open.cart)
+                        ..SuspendedSaleSummary::from_cart(String::new(), &open.cart)
                     });
                 }
             }
@@ -222,7 +228,7 @@ impl Lane {
 
     /// Returns a page of a customer's purchases, newest first, on behalf of the signed-in employee. The default
     /// and maximum `limit` is 100.
-    pub async fn purchases(
+    pub async fn customer_purchases(
         &self,
         customer: &CustomerId,
         after: Option<&str>,
@@ -230,16 +236,17 @@ impl Lane {
     ) -> Result<Vec<PurchaseSummary>, LookupError> {
         self.audit_customer_access(vec![customer.clone()]).await?;
         let limit = limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
-        let page = self.query(|queries| queries.store.receipts_of(customer, after, limit));
+        let page = self.query(|queries| queries.store.customer_receipts(customer, after, limit));
         let page = page.map_err(unavailable)?;
-        let page = page.ok_or_else(|| LookupError::NotFound(self.missing(missing::CUSTOMER)))?;
+        let page =
+            page.ok_or_else(|| LookupError::NotFound(self.localized_problem(missing::CUSTOMER)))?;
         Ok(page.into_iter().map(PurchaseSummary::from).collect())
     }
 
     fn exceptions(&self) -> Result<QueryReply, LaneProblem> {
         self.require_role(Role::Manager)?;
         let language = self.language();
-        let found = self.read(|tables| {
+        let found = self.read_committed(|tables| {
             let store = StoreView::new(tables);
             let open = store
                 .exception_list()?
@@ -250,7 +257,7 @@ impl Lane {
                     number: record.number,
                     headline: record.kind.headline().localize(language).to_owned(),
                     details: record.message.localize(language),
-                    blocks_publication: !store.held_back(record.number)?.is_empty(),
+                    blocks_publication: !store.held_back_records(record.number)?.is_empty(),
                 })
             })
             .collect()
@@ -262,16 +269,16 @@ impl Lane {
         let manager = self.require_role(Role::Manager)?;
         let code = self.invite_as(&manager.employee.0).await?;
         Ok(QueryReply::Invited {
-            code: code.text(),
+            code: code.to_text(),
             valid_minutes: INVITATION_MINUTES,
         })
     }
 
     /// Returns the signed-in cashier if they have at least the given role.
     pub fn require_role(&self, role: Role) -> Result<Cashier, LaneProblem> {
-        // The cashier may have left or lost their role since signing in.
+        // The cashier may have been deactivated or demoted since signing in.
         let cashier = self.working_register().cashier;
-        let known = self.read(|tables| {
+        let known = self.read_committed(|tables| {
             Ok(cashier
                 .as_ref()
                 .and_then(|cashier| StoreView::new(tables).employee(&cashier.employee)))
@@ -280,19 +287,19 @@ impl Lane {
         match cashier
             .filter(|cashier| known.is_none_or(|known| !known.left && known.role >= cashier.role))
         {
-            None => Err(self.refusal(Refusal::NotSignedIn)),
+            None => Err(self.refusal_problem(Refusal::NotSignedIn)),
             Some(cashier) if cashier.role < role => {
-                Err(self.refusal(Refusal::NotAllowed { needs: role }))
+                Err(self.refusal_problem(Refusal::NotAllowed { needs: role }))
             }
             Some(cashier) => Ok(cashier),
         }
     }
 
-    /// Checks that the signed-in cashier has the permission, and returns the settings that grant it.
+    /// Checks that the signed-in cashier has `permission`, and returns the settings used for the check.
     pub fn require_permission(&self, permission: Permission) -> Result<Arc<Settings>, LaneProblem> {
-        let settings = self.read(|tables| Ok(StoreView::new(tables).settings()));
+        let settings = self.read_committed(|tables| Ok(StoreView::new(tables).settings()));
         let settings = settings.map_err(unavailable)?;
-        self.require_role(settings.role_for(permission))?;
+        self.require_role(settings.required_role(permission))?;
         Ok(settings)
     }
 
@@ -305,7 +312,7 @@ impl Lane {
         price: &str,
         tax: Option<catalog::TaxId>,
     ) -> Result<QueryReply, LaneProblem> {
-        let read = self.read(|tables| {
+        let read = self.read_committed(|tables| {
             let store = StoreView::new(tables);
             let (settings, departments) = (store.settings(), store.departments()?);
             let tax = tax
@@ -314,15 +321,15 @@ impl Lane {
             Ok((settings, departments, tax))
         });
         let (settings, departments, tax) = read.map_err(unavailable)?;
-        let cashier = self.require_role(settings.role_for(Permission::OverridePrice))?;
+        let cashier = self.require_role(settings.required_role(Permission::OverridePrice))?;
         if catalog::code_contains_card_data(code) || catalog::contains_card_data(&description) {
-            return Err(self.refusal(Refusal::CardData));
+            return Err(self.refusal_problem(Refusal::CardData));
         }
         let price = Money::parse(price, settings.currency);
-        let price = price.map_err(|error| self.refusal(Refusal::amount(error)))?;
+        let price = price.map_err(|error| self.refusal_problem(Refusal::bad_amount(error)))?;
         let other = Department {
             id: "other".into(),
-            name: i18n::shop::OTHER_ITEMS
+            name: i18n::store::OTHER_ITEMS
                 .localize(settings.language)
                 .to_owned(),
         };
@@ -359,15 +366,15 @@ impl Lane {
         self.shared.view.borrow().language
     }
 
-    pub(crate) fn refusal(&self, refusal: Refusal) -> LaneProblem {
-        LaneProblem::refused(refusal, self.language())
+    pub(crate) fn refusal_problem(&self, refusal: Refusal) -> LaneProblem {
+        LaneProblem::from_refusal(refusal, self.language())
     }
 
-    pub(crate) fn missing(&self, what: i18n::Text) -> LaneProblem {
-        unavailable(what.localize(self.language()))
+    pub(crate) fn localized_problem(&self, text: i18n::Text) -> LaneProblem {
+        unavailable(text.localize(self.language()))
     }
 
-    pub(crate) fn print_problem(&self, error: &PrintRequestError) -> LaneProblem {
+    pub(crate) fn problem_from_print_error(&self, error: &PrintRequestError) -> LaneProblem {
         unavailable(error.localize(self.language()))
     }
 
@@ -377,13 +384,13 @@ impl Lane {
         number: &CustomerId,
     ) -> Result<CustomerProfile, LookupError> {
         self.audit_customer_access(vec![number.clone()]).await?;
-        let known = self.customer(number).map_err(unavailable)?;
-        known.ok_or_else(|| LookupError::NotFound(self.missing(missing::CUSTOMER)))
+        let known = self.read_customer_profile(number).map_err(unavailable)?;
+        known.ok_or_else(|| LookupError::NotFound(self.localized_problem(missing::CUSTOMER)))
     }
 
     /// Searches for customers on behalf of the signed-in employee.
     pub async fn find_customers(&self, words: &str) -> Result<Vec<CustomerMatch>, LaneProblem> {
-        let found = self.customers(words).await.map_err(unavailable)?;
+        let found = self.search_customers(words).await.map_err(unavailable)?;
         self.audit_customer_access(found.iter().map(|one| one.id.clone()).collect())
             .await?;
         self.with_context(|register, context| {
@@ -397,19 +404,19 @@ impl Lane {
     }
 
     /// Looks up a customer by number, along with a summary of their purchases.
-    pub(crate) fn customer(
+    pub(crate) fn read_customer_profile(
         &self,
         number: &CustomerId,
     ) -> Result<Option<CustomerProfile>, LaneError> {
         let currency = self.shared.view.borrow().currency;
         self.query(|queries| {
             let store = &queries.store;
-            let Some(customer) = store.customer_of(number)? else {
+            let Some(customer) = store.resolve_customer(number)? else {
                 return Ok(None);
             };
             let history = store.history(&customer.id)?;
             let points = store.credit_minor(&points_key(&customer.id))?;
-            let owed = store.credit_minor(&account_key(&customer.id))?;
+            let owed = store.credit_minor(&account_balance_key(&customer.id))?;
             Ok(Some(CustomerProfile {
                 found: customer.into(),
                 receipts: history.receipts,
@@ -420,18 +427,19 @@ impl Lane {
         })
     }
 
-    /// Picks a few items without a barcode from each department, favoring variety.
+    /// Picks the items for the window's tiles. Each department contributes a few items that have no barcode.
+    /// Items whose names start with different words are preferred.
     async fn tiles(&self) -> Result<Vec<ItemMatch>, LaneError> {
         let mut tiles: BTreeMap<String, Vec<(usize, ItemMatch)>> = BTreeMap::new();
         let mut kinds: BTreeMap<(String, String), usize> = BTreeMap::new();
         let mut after: Option<ItemId> = None;
         for _ in 0..TILE_PAGES_MAX {
-            let page = self.read(|tables| {
+            let page = self.read_committed(|tables| {
                 let store = StoreView::new(tables);
-                let page = store.items_after(after.as_ref(), PAGE)?;
+                let page = store.items_after(after.as_ref(), PAGE_SIZE)?;
                 let last = page.last().map(|item| item.id.clone());
                 let bare = page.iter().filter(|item| has_no_barcode(item));
-                let bare: Vec<ItemMatch> = bare.map(|item| describe(item, &store)).collect();
+                let bare: Vec<ItemMatch> = bare.map(|item| to_item_match(item, &store)).collect();
                 Ok((last, bare))
             });
             let (last, bare) = page?;

@@ -30,9 +30,9 @@ impl XReport<'_> {
         self.lay_out(false)
     }
 
-    /// Lays out the report for printing. It is marked as a reprint if the totals have not changed since the
-    /// last time.
-    pub fn printout(&self) -> Document {
+    /// Lays out the report for printing. It is marked as a reprint if the totals have not changed since it
+    /// was last printed.
+    pub fn lay_out_for_print(&self) -> Document {
         self.lay_out(!self.is_training && self.lane.record_x_print(self.reports_z, &self.totals))
     }
 
@@ -51,13 +51,14 @@ impl XReport<'_> {
             reprint,
             names: self.lane.report_names(&self.totals),
         };
-        devices::report(&head, &self.totals, view.currency)
+        devices::report_document(&head, &self.totals, view.currency)
     }
 }
 
 impl Lane {
-    /// Returns the X report. It requires permission, because it reveals how much should be in the drawer.
-    pub fn report_x(&self) -> Result<XReport<'_>, LaneProblem> {
+    /// Returns the X report. This requires permission, because the report reveals how much cash should be in
+    /// the drawer.
+    pub fn x_report(&self) -> Result<XReport<'_>, LaneProblem> {
         self.require_permission(Permission::ReportX)?;
         let register = self.working_register();
         Ok(XReport {
@@ -83,7 +84,7 @@ impl Lane {
 
     /// Looks up the names used in a report. Falls back to ids if the store's data cannot be read.
     pub fn report_names(&self, report: &Tally) -> ReportNames {
-        let names = self.read(|tables| report_names(report, &StoreView::new(tables)));
+        let names = self.read_committed(|tables| report_names(report, &StoreView::new(tables)));
         names.unwrap_or_default()
     }
 }

@@ -1,8 +1,8 @@
 //! Lane startup: opens the data directory and starts all of the lane's tasks.
 //!
-//! A lane that would count or write anything incorrectly refuses to start and explains what to do. Each
-//! module starts its own tasks: [`crate::cluster`], [`crate::register`], [`crate::peripherals`],
-//! [`crate::replication`], [`crate::head_office`].
+//! If running with this data or this release would produce wrong totals or entries, startup fails with an
+//! error that explains what to do. Each module starts its own tasks: [`crate::cluster`], [`crate::register`],
+//! [`crate::peripherals`], [`crate::replication`], [`crate::head_office`].
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use storage::{Journal, QuarantinedFile, StateDb, StateReader};
 use sync::{HqLink, UploadStatus};
 use tokio::sync::watch;
 
-use crate::clock::{LaneClock, last_time_ms};
+use crate::clock::{LaneClock, last_event_time_ms};
 use crate::cluster::heartbeat::MembershipFault;
 use crate::cluster::{self, ClusterDeps};
 use crate::head_office::{
@@ -53,13 +53,10 @@ pub struct LaneDeps {
     /// The newest supported cluster version. This is [`ledger::CLUSTER_VERSION`] unless an older release is
     /// being simulated.
     pub supports: u16,
-    /// The lane's card terminal, if any.
     pub terminal: Option<Arc<dyn CardTerminal>>,
-    /// The lane's receipt printer, if any.
     pub printer: Option<Arc<dyn ReceiptPrinter>>,
     /// The client for the store's mail server.
     pub mailer: Option<Arc<dyn crate::Mailer>>,
-    /// The lane's scale, if any.
     pub scale: Option<Arc<dyn Scale>>,
     /// The device that signs the lane's receipts, if the law requires one.
     pub signer: Option<Arc<dyn Signer>>,
@@ -98,7 +95,7 @@ impl DataDir {
         let reader = state.reader();
         refuse_lost_journal(&identity, &journal, damaged, &reader)?;
         refuse_older_release(parts.supports, &reader)?;
-        let last_ms = last_time_ms(&journal, identity.lane)?;
+        let last_ms = last_event_time_ms(&journal, identity.lane)?;
         Ok(DataDir {
             time: LaneClock::new(parts.providers.clock.clone(), last_ms),
             identity,
@@ -123,39 +120,32 @@ impl Lane {
         let core = participant.core.clone();
         let flush_signal = FlushSignal::new(core.clock.clone());
         let mirror = JournalMirror::new(&core, flush_signal.clone());
-        let (closing, closing_seen) = watch::channel(false);
-        let (fault, fault_seen) = watch::channel(None);
+        let (closing, fault) = (watch::Sender::new(false), watch::Sender::new(None));
         let sources = sources(&core, &parts);
         let register_parts = RegisterDeps {
-            raft: core.consensus.status(),
+            raft: core.consensus.watch_status(),
             core: core.clone(),
             pin_check: parts.pin_check.clone(),
-            hash_key: blake3::hash(&parts.providers.random.id()).into(),
-            closing: closing_seen,
+            hash_key: blake3::hash(&parts.providers.random.next_id()).into(),
+            closing: closing.subscribe(),
             flush_signal: flush_signal.clone(),
-            fault: fault_seen,
+            fault: fault.subscribe(),
             terminal: parts.terminal.clone(),
-            replicas: mirror.watch(),
+            replicas: mirror.replica_watch(),
             sources: sources.clone(),
         };
-        let started_register =
-            register::start(register_parts, &parts.release, parts.supports).await?;
-        let register = started_register.handle.clone();
-
+        let started = register::start(register_parts, &parts.release, parts.supports).await?;
+        let register = started.handle.clone();
         let mut tasks = Tasks::default();
         let approvals = Approvals::new(core.clone(), register.clone());
         tasks.spawn(approvals.clone().run());
-        tasks.spawn(sources.reservations.clone().run(register.clone()));
-        tasks.spawn(
-            sources
-                .reservations
-                .clone()
-                .void_duplicates(register.clone()),
-        );
+        let reservations = &sources.reservations;
+        tasks.spawn(reservations.clone().run(register.clone()));
+        tasks.spawn(reservations.clone().void_duplicates(register.clone()));
         tasks.spawn(crate::clock::report(core.clone(), register.clone()));
         let peripherals = peripherals::start(&core, &parts, &register, &mirror, &mut tasks);
         let cluster_deps = ClusterDeps {
-            started: started_register.head,
+            started: started.head,
             approvals: approvals.clone(),
             mirror: mirror.clone(),
             print: peripherals.print.clone(),
@@ -166,33 +156,25 @@ impl Lane {
         let upload_status = head_office::start(&core, &parts, &register, &mut tasks);
         let warnings = warnings::start(&core, &parts, damage, &peripherals, &mut tasks);
         let reports = (upload_status, warnings, fault.subscribe());
-        let view = start_view(
-            &core,
-            started_register,
-            &mirror,
-            &approvals,
-            &peripherals,
-            reports,
-        );
-        Ok(Lane {
-            shared: Arc::new(Shared {
-                core,
-                providers: parts.providers,
-                register,
-                prices: PriceQueries::default(),
-                items: ItemSearch::default(),
-                approvals,
-                peripherals,
-                view,
-                guesses: Default::default(),
-                mirror,
-                flush_signal,
-                committed_seq,
-                closing,
-                fault,
-                tasks,
-            }),
-        })
+        let view = start_view(&core, started, &mirror, &approvals, &peripherals, reports);
+        let shared = Arc::new(Shared {
+            core,
+            providers: parts.providers,
+            register,
+            prices: PriceQueries::default(),
+            items: ItemSearch::default(),
+            approvals,
+            peripherals,
+            view,
+            guesses: Default::default(),
+            mirror,
+            flush_signal,
+            committed_seq,
+            closing,
+            fault,
+            tasks,
+        });
+        Ok(Lane { shared })
     }
 }
 
@@ -218,7 +200,7 @@ fn start_view(
         network: core.network.clone(),
         clock: core.clock.clone(),
         register: started_register.handle.state,
-        raft: core.consensus.status(),
+        raft: core.consensus.watch_status(),
         mirror_progress: mirror.progress(),
         upload_status,
         receipts: started_register.receipts,
@@ -231,8 +213,8 @@ fn start_view(
     })
 }
 
-/// Refuses to start if the journal lacks entries that the store has, because a lane must never reuse a
-/// sequence number.
+/// Refuses to start if the journal lacks entries that the store already has. The lane would otherwise reuse
+/// their sequence numbers.
 fn refuse_lost_journal(
     identity: &Identity,
     journal: &Journal,
@@ -255,7 +237,7 @@ fn refuse_lost_journal(
         return Err(LaneError::Damaged { reason });
     }
     if let Some(applied) = applied
-        && fork_rescue::is_foreign(journal, identity.lane, applied.head)?
+        && fork_rescue::has_foreign_entries(journal, identity.lane, applied.head)?
     {
         let reason = format!(
             "the store's entry {} for this lane differs from its journal: another machine \
@@ -267,8 +249,8 @@ fn refuse_lost_journal(
     Ok(())
 }
 
-/// Refuses to start a release that is older than the store, because it would miss entries that the other
-/// lanes count.
+/// Refuses to start if this release is older than the store's cluster version. An older release cannot read
+/// newer entries, so its totals would differ from the other lanes'.
 fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneError> {
     let store = state.read(|tables| StoreView::new(tables).cluster_version())??;
     if supports < store {

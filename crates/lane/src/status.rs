@@ -23,7 +23,7 @@ use crate::store_time::StoreTime;
 /// lane uses almost no CPU time.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The minimum interval between status updates, so that the status bar adds little load to a busy lane.
-const THROTTLE: Duration = Duration::from_millis(100);
+const THROTTLE_INTERVAL: Duration = Duration::from_millis(100);
 
 const MINUTE_MS: u64 = 60_000;
 
@@ -41,14 +41,14 @@ pub struct StatusDeps {
     pub warnings: watch::Receiver<Vec<String>>,
     pub printer: watch::Receiver<Option<PrinterStatus>>,
     pub terminal: Option<Arc<dyn crate::CardTerminal>>,
-    /// The open approval requests of this lane and its peers.
+    /// The open approval requests from this lane and its peers.
     pub approvals: watch::Receiver<Vec<ApprovalRequest>>,
     pub fault: watch::Receiver<Option<MembershipFault>>,
 }
 
 /// The values needed from the committed state, read in one transaction.
 struct AppliedState {
-    /// The log had been applied at least up to this index when the values were read.
+    /// A lower bound on the applied log index at the time the values were read.
     index: u64,
     lanes: Vec<LaneRecord>,
     state_hash: String,
@@ -64,14 +64,15 @@ struct AppliedState {
 
 struct ViewBuilder {
     parts: StatusDeps,
-    /// Receipts that are not yet on a peer or in the store's log, oldest first.
+    /// Receipts that have not yet reached a peer or the store's log, oldest first.
     unreplicated: VecDeque<ReceiptMark>,
     offline_since: Option<LocalTime>,
     raft_ended: bool,
     time: StoreTime,
-    /// Cached until more entries are applied, so that a scan does not cause the state to be reread.
+    /// The values from the committed state. They are cached until more entries are applied, so that a scan
+    /// does not reread the state.
     applied: Option<Arc<AppliedState>>,
-    /// The connected peers and the minute when the view was last built.
+    /// The connected peers and the wall-clock minute at the time the view was last built.
     connected: BTreeSet<PeerId>,
     minute: u64,
 }
@@ -154,11 +155,11 @@ impl ViewBuilder {
         tokio::select! {
             biased;
             changed = self.parts.register.changed() => Wakeup::from_register(changed),
-            () = clock.sleep(THROTTLE) => Wakeup::Changed,
+            () = clock.sleep(THROTTLE_INTERVAL) => Wakeup::Changed,
         }
     }
 
-    /// Whether anything has changed that does not trigger a wakeup.
+    /// Returns whether any polled input has changed. These inputs do not wake the builder by themselves.
     fn has_polled_changes(&self) -> bool {
         let parts = &self.parts;
         let is_new = |changed: Result<bool, watch::error::RecvError>| changed.unwrap_or(false);
@@ -170,7 +171,7 @@ impl ViewBuilder {
             || (parts.upload_status.as_ref())
                 .is_some_and(|upload_status| is_new(upload_status.has_changed()))
             || self.minute != minute_of(parts.clock.wall_ms())
-            || self.connected != parts.network.connected()
+            || self.connected != parts.network.connected_peers()
     }
 
     fn view(&mut self) -> LaneView {
@@ -178,7 +179,7 @@ impl ViewBuilder {
         let applied = self.applied();
         let settings = &applied.settings;
         let wall_ms = self.parts.clock.wall_ms();
-        let now = self.time.at(wall_ms, &settings.time_zone);
+        let now = self.time.local_time(wall_ms, &settings.time_zone);
         self.minute = minute_of(now.unix_ms);
         let status = self.status(&register, &applied, now);
         let identity = &self.parts.identity;
@@ -246,8 +247,8 @@ impl ViewBuilder {
         let read = self.parts.state.read(|tables| {
             let store = StoreView::new(tables);
             let book_version = store.version().0;
-            // Settings change only with the price book version. Before the first version they come from the
-            // store's record.
+            // Reuse the cached settings while the price book version is unchanged. Version 0 is the
+            // exception, because its settings come from the store's record, which can change.
             let known = before.filter(|a| book_version > 0 && a.book_version == book_version);
             let settings = match known {
                 Some(known) => known.settings.clone(),
@@ -262,7 +263,7 @@ impl ViewBuilder {
                 exceptions: store.open_exception_count()?,
                 entries: store.entry_count()?,
                 hq_cursor: store.hq_cursor()?,
-                published: store.published()?.last,
+                published: store.applied_publications()?.last,
                 taxes: match known {
                     Some(known) => known.taxes.clone(),
                     None => store
@@ -292,11 +293,11 @@ impl ViewBuilder {
     ) -> LaneStatus {
         let raft = self.parts.raft.borrow_and_update().clone();
         let me = self.parts.identity.lane;
-        let leader = leader_of(&raft);
+        let leader = current_leader(&raft);
         let own = applied.lanes.iter().find(|lane| lane.lane == me);
         let applied_next = own.map_or(1, |lane| lane.head.next_seq);
         self.prune_replicated(applied_next);
-        self.connected = self.parts.network.connected();
+        self.connected = self.parts.network.connected_peers();
         let lanes: Vec<PeerStatus> = applied
             .lanes
             .iter()
@@ -351,8 +352,8 @@ impl ViewBuilder {
         behind.into_iter().chain(fault).chain(others).collect()
     }
 
-    /// Drops the receipts that a peer holds durably or that the store has applied, since they are now
-    /// replicated.
+    /// Removes receipts from the unreplicated list once a peer holds them durably or the store has applied
+    /// them.
     fn prune_replicated(&mut self, applied_next: Seq) {
         while let Ok(mark) = self.parts.receipts.try_recv() {
             self.unreplicated.push_back(mark);
@@ -412,9 +413,9 @@ impl ViewBuilder {
     }
 }
 
-/// Returns the leader as far as this lane knows. A leader that has not heard from a quorum for 0.4 to 0.6 s
-/// does not count, because another lane may have been elected.
-fn leader_of(raft: &RaftStatus) -> Option<&Member> {
+/// Returns the leader as far as this lane knows. If this lane is the leader but has not heard from a quorum
+/// for 0.4 to 0.6 s, returns `None`, because another lane may have been elected.
+fn current_leader(raft: &RaftStatus) -> Option<&Member> {
     let is_partitioned = raft.is_leader && !raft.has_quorum;
     raft.leader.as_ref().filter(|_| !is_partitioned)
 }
@@ -436,7 +437,7 @@ mod tests {
                 has_quorum,
                 ..RaftStatus::default()
             };
-            assert_eq!(leader_of(&raft).is_some(), expected);
+            assert_eq!(current_leader(&raft).is_some(), expected);
         };
         check(true, true, true);
         check(true, false, false);

@@ -11,11 +11,11 @@ pub struct StoreTime {
 }
 
 impl StoreTime {
-    /// Returns the same local date and time with the zone's offset at that moment, which daylight saving time
-    /// may have changed.
-    pub fn rezoned(&mut self, time: LocalTime, zone: &str) -> LocalTime {
-        let minutes = time.offset_minutes - self.at(time.unix_ms, zone).offset_minutes;
-        self.at(
+    /// Keeps the local date and time of `time`, but corrects its UTC offset to the offset that `zone` has at
+    /// that moment. The two can differ because of daylight saving time.
+    pub fn correct_offset(&mut self, time: LocalTime, zone: &str) -> LocalTime {
+        let minutes = time.offset_minutes - self.local_time(time.unix_ms, zone).offset_minutes;
+        self.local_time(
             time.unix_ms
                 .saturating_add_signed(i64::from(minutes) * 60_000),
             zone,
@@ -24,7 +24,7 @@ impl StoreTime {
 
     /// Converts a Unix time to the store's local time. Zones are validated when they are set, so an unknown
     /// zone simply falls back to UTC.
-    pub fn at(&mut self, unix_ms: u64, zone: &str) -> LocalTime {
+    pub fn local_time(&mut self, unix_ms: u64, zone: &str) -> LocalTime {
         let known = self.known.take().filter(|(name, _)| name == zone);
         let (name, time_zone) = known.unwrap_or_else(|| {
             let found = TimeZone::get(zone).unwrap_or(TimeZone::UTC);

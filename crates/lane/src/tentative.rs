@@ -1,14 +1,16 @@
-//! The tentative state: the committed state plus the pending entries in the local journal, both this lane's
-//! own and replicas from its peers.
+//! The tentative state: the committed state plus an *overlay* of the pending entries in the local journal.
+//! Pending entries include this lane's own entries and replicas from its peers.
 //!
 //! Invariant: this lane's own entries are always included from the moment they are durable.
 //!
-//! Prices are read from the committed state, so most scans never touch pending entries. A reader that does
-//! need them first applies any new ones. When the committed state advances, the few entries that are still
-//! pending are reapplied on top of it. If there are many, as on a lane that was offline for hours, a worker
-//! rebuilds the overlay in the background while readers keep using the old one, so no reader waits for
-//! thousands of entries. In the meantime the lane may not see everything the store has committed. That is
-//! safe, because limited resources are granted by the store.
+//! Prices are read from the committed state, so most scans never touch the overlay. A reader that needs the
+//! overlay first applies any new pending entries to it. When the committed state advances, the entries that
+//! are still pending are reapplied on top of it.
+//!
+//! A lane that was offline for hours can have thousands of pending entries. A worker then rebuilds the
+//! overlay in the background while readers keep using the old overlay. In the meantime, the lane may not see
+//! everything the store has committed. The lane cannot overspend as a result, because only the store grants
+//! limited resources.
 
 use std::cell::OnceCell;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -24,17 +26,17 @@ use storage::{Journal, StateReader, StorageError};
 
 use crate::LaneError;
 
-/// The maximum number of pending entries in the overlay, enough for about 70,000 sales. Later entries are
-/// included once the store has applied earlier ones.
+/// The maximum number of pending entries in the overlay, enough for about 70,000 sales. Further entries wait
+/// until the store applies the oldest ones and frees up room.
 const OVERLAY_ENTRIES_MAX: u64 = 1_000_000;
-/// The maximum number of entries that a reader reapplies inline, and the maximum number of new replicas that
-/// it applies inline.
+/// The maximum number of entries that a reader applies inline, either to rebuild the overlay or to add new
+/// replicas. Larger backlogs are left to the worker.
 const INLINE_ENTRIES_MAX: u64 = 64;
 /// The number of journal entries read at once.
-const PAGE: u64 = 1000;
+const PAGE_ENTRIES: u64 = 1000;
 const PAGE_BYTES: usize = 4 * 1024 * 1024;
-/// The worker's minimum pause between checks. It pauses for `PAUSE_PER_WORK` times as long as it worked if
-/// that is longer, so a constantly changing state does not keep it busy.
+/// The worker's minimum pause between checks. After a long rebuild, the pause is `PAUSE_PER_WORK` times the
+/// rebuild time, so that a constantly changing state does not keep the worker busy.
 const PAUSE_MIN: Duration = Duration::from_millis(500);
 const PAUSE_PER_WORK: u32 = 4;
 
@@ -46,13 +48,14 @@ struct Shared {
     lane: LaneId,
     journal: Journal,
     state: StateReader,
-    /// A reader keeps its snapshot of the overlay even if another reader applies more entries.
+    /// The current overlay. It is copied on write, so a reader keeps its snapshot even if another reader
+    /// applies more entries.
     overlay: Mutex<Arc<Overlay>>,
-    /// Dropped with the last reader, which stops the worker.
+    /// Stops the worker when the last reader is dropped.
     _open: oneshot::Sender<()>,
 }
 
-/// Pending entries applied on top of the committed state at one log index.
+/// Pending entries, applied on top of the committed state as of `applied_index`.
 #[derive(Clone)]
 struct Overlay {
     applied_index: u64,
@@ -106,7 +109,8 @@ impl Shared {
         self.overlay.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Brings the overlay up to date for the given committed state, as far as that is cheap, and returns it.
+    /// Updates and returns the overlay for the given committed state. Updates that are too expensive to do
+    /// during a read are skipped.
     fn catch_up(
         &self,
         applied_index: u64,
@@ -117,7 +121,8 @@ impl Shared {
         if overlay.is_stale(applied_index) {
             let fresh = Overlay::empty(applied_index, applied)?;
             let is_quick = pending(journal, &fresh.state, |_| true) <= INLINE_ENTRIES_MAX;
-            // None of this lane's entries can be applied until the store has admitted it.
+            // The old overlay is unusable if it predates this lane's admission, because this lane's entries
+            // cannot be applied to it.
             if is_quick || overlay.state.next(own).is_none() {
                 *overlay = Arc::new(fresh);
             }
@@ -146,7 +151,7 @@ impl Shared {
     }
 }
 
-/// Counts the journal entries of the selected lanes that are not in the overlay yet.
+/// Counts the journal entries that are not in the overlay yet. `counts` selects the lanes to include.
 fn pending(journal: &Journal, state: &TentativeState, counts: impl Fn(LaneId) -> bool) -> u64 {
     if state.entry_count() >= OVERLAY_ENTRIES_MAX {
         return 0;
@@ -161,7 +166,7 @@ impl Overlay {
     fn empty(applied_index: u64, applied: &dyn Tables) -> Result<Overlay, TableError> {
         Ok(Overlay {
             applied_index,
-            state: TentativeState::of(applied)?,
+            state: TentativeState::new(applied)?,
             is_missing_replicas: false,
         })
     }
@@ -170,7 +175,7 @@ impl Overlay {
         self.applied_index != applied_index || self.is_missing_replicas
     }
 
-    /// Whether the overlay and the remaining pending entries are few enough for a reader to rebuild inline.
+    /// Whether there are few enough pending entries for a reader to rebuild the overlay without the worker.
     fn is_cheap_to_rebuild(&self, journal: &Journal) -> bool {
         let entries = self.state.entry_count() + pending(journal, &self.state, |_| true);
         // If replicas were skipped, their number is unknown.
@@ -200,7 +205,7 @@ impl Overlay {
         while let Some(next) = self.state.next(lane).filter(|next| *next < end)
             && self.state.entry_count() < OVERLAY_ENTRIES_MAX
         {
-            let count = usize::try_from(PAGE.min(end - next)).expect("a page at most");
+            let count = usize::try_from(PAGE_ENTRIES.min(end - next)).expect("a page at most");
             let entries = journal.read(lane, next, count, PAGE_BYTES);
             let entries = entries.map_err(|error| unreadable(&error))?;
             if entries.is_empty() {
@@ -212,8 +217,8 @@ impl Overlay {
         Ok(())
     }
 
-    /// Applies the pending replicas of all peers. An unreadable replica appears in the lane's warnings but
-    /// does not block sales, because the store gets the entry from the lane that wrote it.
+    /// Applies the pending replicas of all peers. An unreadable replica is skipped and appears in the lane's
+    /// warnings. It does not block sales, because the store gets the entry from the lane that wrote it.
     fn apply_replicas(&mut self, journal: &Journal, applied: &dyn Tables, own: LaneId) {
         for lane in journal.heads().into_keys().filter(|lane| *lane != own) {
             if let Err(error) = self.apply_pending(journal, applied, lane) {
@@ -268,11 +273,11 @@ impl LaneTables<'_> {
         query: impl FnOnce(&TentativeTables<'_>) -> Result<T, TableError>,
     ) -> Result<T, TableError> {
         let journal = JournalLookup(&self.reader.journal);
-        query(&self.overlay()?.state.over(self.applied, &journal))
+        query(&self.overlay()?.state.as_tables(self.applied, &journal))
     }
 
-    /// Whether the results so far may be missing entries that the store has committed or that have reached
-    /// this lane.
+    /// Returns whether the reads made so far may be outdated. This happens when the overlay is missing
+    /// entries that have already been committed or received by this lane.
     pub fn is_behind(&self) -> bool {
         let Some(overlay) = self.overlay.get() else {
             return false;
@@ -282,8 +287,9 @@ impl LaneTables<'_> {
             || pending(journal, &overlay.state, |lane| lane != own) > INLINE_ENTRIES_MAX
     }
 
-    /// Counts the receipts of the selected lanes and days that the store has not applied yet.
-    pub fn unreplicated_receipts(
+    /// Counts the receipts that the store has not applied yet. `counts` selects the lanes and days to
+    /// include.
+    pub fn count_unreplicated(
         &self,
         counts: impl Fn(LaneId, &BusinessDay) -> bool,
     ) -> Result<u64, TableError> {
@@ -293,7 +299,7 @@ impl LaneTables<'_> {
 
 impl Tables for LaneTables<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        if table.is_reference() {
+        if table.is_committed_only() {
             self.applied.get(table, key)
         } else {
             self.tentative(|tables| tables.get(table, key))
@@ -308,7 +314,7 @@ impl Tables for LaneTables<'_> {
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        if table.is_reference() {
+        if table.is_committed_only() {
             self.applied.scan(table, from, limit)
         } else {
             self.tentative(|tables| tables.scan(table, from, limit))
@@ -323,11 +329,11 @@ async fn run_worker(reader: Weak<Shared>, mut closed: oneshot::Receiver<()>, clo
         let Some(shared) = reader.upgrade() else {
             return;
         };
-        let began = clock.monotonic();
+        let began = clock.monotonic_time();
         if let Err(error) = shared.rebuild_if_behind() {
             tracing::warn!(%error, "failed to rebuild the tentative state");
         }
-        pause = PAUSE_MIN.max((clock.monotonic() - began) * PAUSE_PER_WORK);
+        pause = PAUSE_MIN.max((clock.monotonic_time() - began) * PAUSE_PER_WORK);
     }
 }
 
@@ -358,7 +364,7 @@ mod tests {
         fn wall_ms(&self) -> u64 {
             0
         }
-        fn monotonic(&self) -> Duration {
+        fn monotonic_time(&self) -> Duration {
             Duration::ZERO
         }
         fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
@@ -433,7 +439,7 @@ mod tests {
             self.apply(&Proposal::Ingest { entries });
         }
 
-        /// Builds `count` entries, each of which receives one unit of stock.
+        /// Builds `count` entries, each of which adds one unit of stock.
         fn stock_entries(&mut self, lane: LaneId, count: u64) -> Vec<Entry> {
             let head = self.heads.entry(lane).or_default();
             let entries = (0..count).map(|_| {
@@ -451,7 +457,7 @@ mod tests {
                     by: "103".into(),
                     at,
                 });
-                let entry = Entry::seal(&EntryBody {
+                let entry = Entry::from_body(&EntryBody {
                     v: CLUSTER_VERSION,
                     store: STORE,
                     lane,
@@ -480,7 +486,7 @@ mod tests {
             entries
         }
 
-        /// Returns the units in stock, and whether that result may be missing entries.
+        /// Returns the number of units in stock, and whether that number may be outdated.
         fn stock(&self) -> (i64, bool) {
             let read = self.reader.read(|tables| {
                 let milli = StoreView::new(tables).stock_milli(&"tv".into()).unwrap();

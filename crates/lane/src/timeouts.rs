@@ -1,4 +1,4 @@
-//! The timeouts that tests can override. All others are constants next to the code that uses them.
+//! The timeouts that tests can override. All other timeouts are constants next to the code that uses them.
 
 use std::time::Duration;
 
@@ -8,8 +8,8 @@ pub struct LaneTimeouts {
     pub raft: consensus::Timing,
     /// How often to check for offline card payments to submit, including those of other lanes.
     pub offline_cards_poll: Duration,
-    /// How long a lane must be offline before lane 1 submits its offline card payments. Lane 2 waits twice as
-    /// long, and so on.
+    /// How long a lane must be offline before another lane submits card payments on its behalf. The delay is
+    /// multiplied by the submitting lane's number, so lane 1 goes first.
     pub adopt_cards_after: Duration,
 }
 

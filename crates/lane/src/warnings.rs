@@ -14,7 +14,6 @@ use crate::peripherals::Peripherals;
 use crate::peripherals::mail::MailQueue;
 use crate::start::{LaneDeps, Tasks};
 
-/// The sources of warnings.
 struct WarningSources {
     /// The warning found at startup, if any.
     startup_warning: Option<String>,
@@ -29,9 +28,9 @@ impl WarningSources {
     /// Returns the corruption found in each database.
     fn damage(&self) -> impl Iterator<Item = String> {
         let met = [
-            self.core.journal.damage(),
-            self.core.state.damage(),
-            self.core.consensus.damage(),
+            self.core.journal.first_damage(),
+            self.core.state.first_damage(),
+            self.core.consensus.first_corruption(),
         ];
         met.into_iter().flatten().map(|damage| damage.to_string())
     }
@@ -95,9 +94,9 @@ pub fn start(
     warnings
 }
 
-/// Continuously scrubs the state to find corruption in rows that are never read, or corruption that hides a
-/// row from lookups. Any finding appears in the lane's warnings, and the state is quarantined at the next
-/// start.
+/// Continuously scrubs the state database. This finds corruption in rows that are never read, and corruption
+/// that hides a row from lookups. Any corruption appears in the lane's warnings, and the database is
+/// quarantined at the next start.
 async fn scrub_state(Core { state, clock, .. }: Core) {
     /// The delay between batches of rows. A state of 100,000 rows is scrubbed in about an hour.
     const SCRUB_INTERVAL: Duration = Duration::from_secs(15);

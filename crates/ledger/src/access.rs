@@ -9,12 +9,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
-use crate::store::{BOOK, row};
+use crate::store::{BOOK_VERSION_KEY, row};
 use crate::{Entry, ExceptionKind, Outcome, StoreView, Table, TableError};
 
-const CREDENTIALS: &[u8] = b"credentials";
-/// An exception is raised when an employee's wrong PINs on one day, across the whole store, reach one of
-/// these counts.
+const CREDENTIALS_KEY: &[u8] = b"credentials";
+/// An exception is raised when an employee's count of wrong PINs reaches one of these values. Wrong PINs are
+/// counted per day, across all lanes.
 const WRONG_PIN_THRESHOLDS: [u32; 3] = [3, 10, 100];
 
 /// The kind of data that an API token may change.
@@ -33,7 +33,7 @@ pub enum TokenScope {
     Invite,
 }
 
-/// An employee or a program. Each holder has at most one credential: a badge or a token.
+/// The holder of a credential, either an employee or a program. Each holder has at most one badge or token.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum CredentialHolder {
     Employee(EmployeeId),
@@ -45,7 +45,7 @@ pub enum CredentialHolder {
 pub struct Credential {
     #[serde(with = "serde_bytes")]
     hash: [u8; 32],
-    /// Empty for a badge, which has the permissions of its holder.
+    /// What a token may change. This is empty for a badge, which has its holder's permissions.
     pub scopes: BTreeSet<TokenScope>,
 }
 
@@ -58,11 +58,11 @@ impl Credential {
 
 impl StoreView<'_> {
     pub fn credentials(&self) -> Result<BTreeMap<CredentialHolder, Credential>, TableError> {
-        Ok(row(self.tables, Table::Meta, CREDENTIALS)?.unwrap_or_default())
+        Ok(row(self.tables, Table::Meta, CREDENTIALS_KEY)?.unwrap_or_default())
     }
 
     /// Returns the holder of the badge or token with this secret.
-    pub fn holder_of(&self, secret: &str) -> Result<Option<CredentialHolder>, TableError> {
+    pub fn credential_holder(&self, secret: &str) -> Result<Option<CredentialHolder>, TableError> {
         let hash = blake3::hash(secret.as_bytes());
         let mut all = self.credentials()?.into_iter();
         Ok(all.find_map(|(holder, credential)| (hash == credential.hash).then_some(holder)))
@@ -80,8 +80,8 @@ impl Rules<'_, '_> {
             Some(credential) => all.insert(holder.clone(), credential.clone()),
             None => all.remove(holder),
         };
-        self.put(Table::Meta, CREDENTIALS, &all)?;
-        let version = BookVersion(self.increment(BOOK)?);
+        self.put_row(Table::Meta, CREDENTIALS_KEY, &all)?;
+        let version = BookVersion(self.increment_counter(BOOK_VERSION_KEY)?);
         Ok(Outcome::Changed { version })
     }
 
@@ -98,7 +98,7 @@ impl Rules<'_, '_> {
             Some((on, count)) if on == *day => count.saturating_add(1),
             _ => 1,
         };
-        self.put(Table::Meta, &key, &(day, count))?;
+        self.put_row(Table::Meta, &key, &(day, count))?;
         if !WRONG_PIN_THRESHOLDS.contains(&count) {
             return Ok(());
         }

@@ -4,7 +4,7 @@ use i18n::exception;
 use model::LaneId;
 
 use crate::apply::{FOUNDER_NODE, Rules, refused};
-use crate::store::{LANES, STORE, row};
+use crate::store::{LANE_COUNT_KEY, STORE_KEY, row};
 use crate::{
     Departure, DepartureReason, Epoch, ExceptionKind, FENCED_INCARNATIONS_KEPT, Head, Incarnation,
     InvitationId, InvitationRecord, LaneRecord, Outcome, StoreRecord, StoreView, Table, TableError,
@@ -47,7 +47,7 @@ impl Rules<'_, '_> {
                      or with --again.",
                 );
             }
-            // An existing member keeps its membership, whichever invitation it uses.
+            // If the lane is already a member, return its existing node id and number.
             Some(known) => {
                 return Ok(Outcome::Admitted {
                     node: known.node,
@@ -60,7 +60,7 @@ impl Rules<'_, '_> {
             used_by: Some(lane),
             ..record
         };
-        self.put(Table::Invitation, &key, &used)?;
+        self.put_row(Table::Invitation, &key, &used)?;
         self.retire_previous_lanes(peer, lane, now_ms)?;
         let node = failpoints::instead("node-id-reused", FOUNDER_NODE, self.index);
         self.admit(lane, lane_name, peer, node, now_ms)
@@ -81,7 +81,7 @@ impl Rules<'_, '_> {
                 by: REJOINED.to_owned(),
                 at_ms,
             };
-            self.leave(lane, departure)?;
+            self.record_departure(lane, departure)?;
         }
         Ok(())
     }
@@ -94,7 +94,7 @@ impl Rules<'_, '_> {
         node: u64,
         admitted_ms: u64,
     ) -> Result<Outcome, TableError> {
-        let number = u32::try_from(self.increment(LANES)?).unwrap_or(u32::MAX);
+        let number = u32::try_from(self.increment_counter(LANE_COUNT_KEY)?).unwrap_or(u32::MAX);
         let cluster_version = StoreView::new(self.tables).cluster_version()?;
         let record = LaneRecord {
             lane,
@@ -110,13 +110,17 @@ impl Rules<'_, '_> {
             fenced: Vec::new(),
             confirmed: Vec::new(),
         };
-        self.put(Table::Lane, &lane.0, &record)?;
+        self.put_row(Table::Lane, &lane.0, &record)?;
         Ok(Outcome::Admitted { node, number })
     }
 
-    fn leave(&mut self, mut lane: LaneRecord, departure: Departure) -> Result<(), TableError> {
+    fn record_departure(
+        &mut self,
+        mut lane: LaneRecord,
+        departure: Departure,
+    ) -> Result<(), TableError> {
         lane.departure = Some(departure);
-        self.put(Table::Lane, &lane.lane.0, &lane)
+        self.put_row(Table::Lane, &lane.lane.0, &lane)
     }
 
     pub(crate) fn retire(
@@ -146,7 +150,7 @@ impl Rules<'_, '_> {
             by: by.to_owned(),
             at_ms,
         };
-        self.leave(record.clone(), departure)?;
+        self.record_departure(record.clone(), departure)?;
         self.raise_cluster_version()?;
         Ok(Outcome::Done)
     }
@@ -175,7 +179,7 @@ impl Rules<'_, '_> {
             epoch_mark: epoch.mark,
             ..store
         };
-        self.put(Table::Meta, STORE, &record)?;
+        self.put_row(Table::Meta, STORE_KEY, &record)?;
         let lanes = StoreView::new(self.tables).lanes()?.into_iter();
         for lane in lanes.filter(|lane| lane.is_member() && lane.lane != survivor) {
             let missing = exception::LaneMissing {
@@ -183,7 +187,7 @@ impl Rules<'_, '_> {
                 name: &lane.name,
                 entry: lane.head.next_seq - 1,
             };
-            self.raise(
+            self.raise_exception(
                 ExceptionKind::LaneMissing,
                 Some(lane.lane),
                 None,
@@ -196,7 +200,7 @@ impl Rules<'_, '_> {
                 by: by.to_owned(),
                 at_ms,
             };
-            self.leave(lane, departure)?;
+            self.record_departure(lane, departure)?;
         }
         self.raise_cluster_version()?;
         Ok(Outcome::Done)
@@ -215,7 +219,7 @@ impl Rules<'_, '_> {
                     cluster_version,
                     ..store
                 };
-                self.put(Table::Meta, STORE, &raised)
+                self.put_row(Table::Meta, STORE_KEY, &raised)
             }
             _ => Ok(()),
         }
@@ -237,22 +241,22 @@ impl Rules<'_, '_> {
         {
             return refused("The conflict between these incarnations has already been resolved.");
         }
-        remember(&mut record.fenced, fenced);
+        remember_incarnation(&mut record.fenced, fenced);
         if !record.confirmed.contains(&active) {
-            remember(&mut record.confirmed, active);
+            remember_incarnation(&mut record.confirmed, active);
         }
         let copied = exception::LaneCopied {
             number: record.number,
             name: &record.name,
         };
         let copied = copied.note();
-        self.put(Table::Lane, &lane.0, &record)?;
-        self.raise(ExceptionKind::LaneCloned, Some(lane), None, copied)?;
+        self.put_row(Table::Lane, &lane.0, &record)?;
+        self.raise_exception(ExceptionKind::LaneCloned, Some(lane), None, copied)?;
         Ok(Outcome::Done)
     }
 }
 
-fn remember(incarnations: &mut Vec<Incarnation>, incarnation: Incarnation) {
+fn remember_incarnation(incarnations: &mut Vec<Incarnation>, incarnation: Incarnation) {
     incarnations.push(incarnation);
     if incarnations.len() > FENCED_INCARNATIONS_KEPT {
         incarnations.remove(0);

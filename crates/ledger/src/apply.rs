@@ -9,18 +9,20 @@ use i18n::exception;
 use model::{Event, FiscalEvent, LaneId, Receipt, SaleEvent, SessionEvent, StockEvent};
 
 use crate::store::{
-    BOOK, ENTRIES, HQ_CURSOR, ITEMS, SETTINGS, STORE, counter, day_key, encode, row, salvaged_key,
+    BOOK_VERSION_KEY, ENTRY_COUNT_KEY, HQ_CURSOR_KEY, ITEM_COUNT_KEY, SETTINGS_KEY, STORE_KEY,
+    counter, day_key, encode, row, salvaged_key,
 };
 use crate::{
     DayTotal, Entry, EntryError, Epoch, ExceptionKind, Fact, HashedTables, InvitationRecord,
     LaneRecord, Outcome, Proposal, StoreRecord, StoreView, Table, TableError, Tables,
 };
 
-/// The number of promotion files retained, so that an open cart can be priced with the version it pinned.
+/// The number of promotion files to keep, so that an open cart can still be priced with the version it
+/// started with.
 const PROMOTIONS_KEPT: usize = 16;
 
-/// The Raft node id of the lane that created the store. Later lanes get the log index of their
-/// admission, which is always larger.
+/// The Raft node id of the lane that created the store. Every later lane uses the log index of its admission
+/// as its node id, which is always larger.
 pub(crate) const FOUNDER_NODE: u64 = 1;
 
 /// Applies the command at log position `index`. Fails only if the state cannot be read or written.
@@ -35,7 +37,7 @@ pub fn apply(
         index,
     }
     .apply(command)?;
-    hashed.seal(index)?;
+    hashed.save_hash(index)?;
     Ok(outcome)
 }
 
@@ -64,7 +66,7 @@ impl Rules<'_, '_> {
                 peer,
                 supports,
             } => {
-                self.create(*store, name, *supports)?;
+                self.create_store(*store, name, *supports)?;
                 self.admit(*lane, lane_name, peer, FOUNDER_NODE, 0)
             }
             Proposal::Ingest { entries } => self.ingest(entries),
@@ -116,7 +118,7 @@ impl Rules<'_, '_> {
                 requests,
             } => self
                 .ingest(entries)
-                .and_then(|_| self.claim(*lane, requests)),
+                .and_then(|_| self.claim_shares(*lane, requests)),
             Proposal::Transfer { incoming, outgoing } => self.transfer(incoming, outgoing),
             Proposal::LaneUnreachable {
                 lane,
@@ -136,7 +138,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn create(
+    fn create_store(
         &mut self,
         store: model::StoreId,
         name: &str,
@@ -149,7 +151,7 @@ impl Rules<'_, '_> {
             epoch_mark: Epoch::FIRST.mark,
             cluster_version,
         };
-        self.put(Table::Meta, STORE, &record)
+        self.put_row(Table::Meta, STORE_KEY, &record)
     }
 
     fn invite(
@@ -163,25 +165,25 @@ impl Rules<'_, '_> {
             expires_ms: expires_ms + failpoints::noise("clock-in-apply"),
             used_by: None,
         };
-        self.put(Table::Invitation, &invitation.to_be_bytes(), &record)?;
+        self.put_row(Table::Invitation, &invitation.to_be_bytes(), &record)?;
         Ok(Outcome::Done)
     }
 
     fn move_hq_cursor(&mut self, cursor: u64) -> Result<Outcome, TableError> {
-        let known = counter(self.tables, ENTRIES)?;
-        let before = counter(self.tables, HQ_CURSOR)?;
+        let known = counter(self.tables, ENTRY_COUNT_KEY)?;
+        let before = counter(self.tables, HQ_CURSOR_KEY)?;
         if cursor > known {
             return refused(
                 "The head office cursor refers to an entry that this store does not have.",
             );
         }
         if cursor > before {
-            self.put(Table::Meta, HQ_CURSOR, &cursor)?;
+            self.put_row(Table::Meta, HQ_CURSOR_KEY, &cursor)?;
         }
         Ok(Outcome::Done)
     }
 
-    pub(crate) fn put<T: serde::Serialize>(
+    pub(crate) fn put_row<T: serde::Serialize>(
         &mut self,
         table: Table,
         key: &[u8],
@@ -190,9 +192,9 @@ impl Rules<'_, '_> {
         self.tables.set(table, key, Some(&encode(value)))
     }
 
-    pub(crate) fn increment(&mut self, key: &[u8]) -> Result<u64, TableError> {
+    pub(crate) fn increment_counter(&mut self, key: &[u8]) -> Result<u64, TableError> {
         let next = counter(self.tables, key)? + 1;
-        self.put(Table::Meta, key, &next)?;
+        self.put_row(Table::Meta, key, &next)?;
         Ok(next)
     }
 
@@ -215,7 +217,8 @@ impl Rules<'_, '_> {
             let Some(lane) = known else {
                 continue;
             };
-            // An older entry is a duplicate. A later one arrived too early and will be offered again.
+            // Apply only the next expected entry. Earlier entries are duplicates, and later entries will be
+            // offered again.
             if entry.seq < lane.head.next_seq && failpoints::is("ingest-dedupe-off") {
                 self.apply_entry(entry, lane)?;
             }
@@ -235,7 +238,7 @@ impl Rules<'_, '_> {
         for (id, lane) in lanes {
             if let Some(lane) = lane {
                 next.insert(id, lane.head.next_seq);
-                self.put(Table::Lane, &id.0, &lane)?;
+                self.put_row(Table::Lane, &id.0, &lane)?;
             }
         }
         self.review_suspected_overspends()?;
@@ -261,8 +264,8 @@ impl Rules<'_, '_> {
     }
 
     fn apply_entry(&mut self, entry: &Entry, lane: &mut LaneRecord) -> Result<(), TableError> {
-        let global = self.increment(ENTRIES)?;
-        self.put(Table::Entry, &global.to_be_bytes(), entry)?;
+        let global = self.increment_counter(ENTRY_COUNT_KEY)?;
+        self.put_row(Table::Entry, &global.to_be_bytes(), entry)?;
         let cluster_version = StoreView::new(self.tables).cluster_version()?;
         let read = match entry.body() {
             Ok(body) if body.v > cluster_version => Err(format!(
@@ -277,7 +280,7 @@ impl Rules<'_, '_> {
                     Fact::LaneStarted { supports, .. } => {
                         lane.closed = false;
                         lane.supports = supports;
-                        self.put(Table::Lane, &lane.lane.0, lane)?;
+                        self.put_row(Table::Lane, &lane.lane.0, lane)?;
                         self.raise_cluster_version()?;
                     }
                     Fact::LaneClosed => lane.closed = true,
@@ -325,8 +328,8 @@ impl Rules<'_, '_> {
                 self.clear_last_unit(item)?;
                 self.move_stock(&event.stock_moves())?;
             }
-            Event::Fiscal(FiscalEvent::Signing { event: what, .. }) => {
-                self.record_signature(global, what)?
+            Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) => {
+                self.record_signature(global, signing)?
             }
             Event::Session(SessionEvent::SignInFailed { employee, at }) => {
                 self.record_wrong_pin(entry, employee, *at)?
@@ -339,15 +342,17 @@ impl Rules<'_, '_> {
         self.track_open_sale(entry, global, event)
     }
 
-    /// Flags a receipt issued by a cloned lane for review, once, no matter how many lanes salvaged it. The
-    /// receipt is not counted in any total: its number probably belongs to another sale as well, and only a
-    /// person can tell what is in that machine's drawer.
+    /// Raises one exception for a receipt issued by a cloned lane, even if several lanes salvaged the
+    /// receipt.
+    ///
+    /// The receipt is excluded from all totals. The original lane has probably used the same receipt number,
+    /// and the cash in the clone's drawer has to be counted manually.
     fn apply_salvaged(&mut self, entry: &Entry, original: &Entry) -> Result<(), TableError> {
         let key = salvaged_key(original.hash());
         if self.tables.get(Table::Meta, &key)?.is_some() {
             return Ok(());
         }
-        self.put(Table::Meta, &key, &entry.lane)?;
+        self.put_row(Table::Meta, &key, &entry.lane)?;
         let receipt = match original.body().map(|body| body.fact) {
             Ok(Fact::Register {
                 event: Event::Sale(SaleEvent::Completed { receipt, .. }),
@@ -373,7 +378,7 @@ impl Rules<'_, '_> {
         let mut total = row::<DayTotal>(self.tables, Table::Total, &key)?
             .unwrap_or_else(|| DayTotal::zero(receipt.totals.total.currency()));
         match total.add_receipt(receipt) {
-            Ok(()) => self.put(Table::Total, &key, &total)?,
+            Ok(()) => self.put_row(Table::Total, &key, &total)?,
             Err(reason) => {
                 let uncounted = exception::NotCounted {
                     receipt: &receipt.id,
@@ -386,7 +391,7 @@ impl Rules<'_, '_> {
         }
         let skipped = usize::from(failpoints::is("stock-skips-a-line"));
         for line in receipt.lines.iter().skip(skipped) {
-            self.sell_stock(entry, receipt, line)?;
+            self.deduct_sold_stock(entry, receipt, line)?;
         }
         Ok(())
     }
@@ -399,7 +404,7 @@ impl Rules<'_, '_> {
         if let Some(reason) = self.refusal_reason(records)? {
             return refused(reason);
         }
-        let version = BookVersion(self.increment(BOOK)?);
+        let version = BookVersion(self.increment_counter(BOOK_VERSION_KEY)?);
         self.record_local_version(version, by, records)?;
         // Update the item count once at the end, because an import adds hundreds of items in one change.
         let mut new_items = 0;
@@ -422,33 +427,34 @@ impl Rules<'_, '_> {
             Record::Item(item) => self
                 .upsert_item(item, version)
                 .and_then(|new| self.count_items(new)),
-            Record::Department(d) => self.put(Table::Department, d.id.0.as_bytes(), d),
-            Record::Tax(tax) => self.put(Table::Tax, tax.id.0.as_bytes(), tax),
-            Record::Employee(e) => self.put(Table::Employee, e.id.0.as_bytes(), e),
+            Record::Department(d) => self.put_row(Table::Department, d.id.0.as_bytes(), d),
+            Record::Tax(tax) => self.put_row(Table::Tax, tax.id.0.as_bytes(), tax),
+            Record::Employee(e) => self.put_row(Table::Employee, e.id.0.as_bytes(), e),
             Record::Customer(customer) => self.import_customer(customer),
             Record::Promotions(text) => self.set_promotions(text, version),
             Record::Stock { item, milli } => self.import_stock(item, *milli),
-            // A lane resolves these into full records before proposing them, because parsing them depends on
-            // the release.
+            // These variants never reach the log. Parsing them depends on the release, so the proposing lane
+            // converts them to full records first.
             Record::Row(_) | Record::SettingsPatch(_) => Ok(()),
             Record::Recall(recall) => self.apply_recall(recall),
-            Record::Settings(settings) => self.put(Table::Settings, SETTINGS, settings),
+            Record::Settings(settings) => self.put_row(Table::Settings, SETTINGS_KEY, settings),
         }
     }
 
     /// Returns the reason these records cannot be applied together, if there is one.
     pub(crate) fn refusal_reason(&self, records: &[Record]) -> Result<Option<String>, TableError> {
         Ok(self
-            .mixed_currencies(records)?
+            .mixed_currency_refusal(records)?
             .or(StoreView::new(self.tables).last_manager_refusal(records)?))
     }
 
-    /// Rejects records that would give the store two currencies, because a lane cannot add such amounts.
-    fn mixed_currencies(&self, records: &[Record]) -> Result<Option<String>, TableError> {
-        let settings: Option<Settings> = row(self.tables, Table::Settings, SETTINGS)?;
+    /// Rejects records that would give the store two currencies, because a lane cannot add amounts in
+    /// different currencies.
+    fn mixed_currency_refusal(&self, records: &[Record]) -> Result<Option<String>, TableError> {
+        let settings: Option<Settings> = row(self.tables, Table::Settings, SETTINGS_KEY)?;
         let mut currency = settings.unwrap_or_default().currency;
-        // Promotions contain amounts in the currency they were validated against.
-        let mut priced = counter(self.tables, ITEMS)? > 0
+        // Promotions also tie the store to its currency, because they contain amounts.
+        let mut priced = counter(self.tables, ITEM_COUNT_KEY)? > 0
             || !self.tables.scan(Table::Promotions, &[], 1)?.is_empty();
         for record in records {
             match record {
@@ -485,7 +491,7 @@ impl Rules<'_, '_> {
     fn apply_recall(&mut self, recall: &Recall) -> Result<(), TableError> {
         let key = recall.item.0.as_bytes();
         if recall.all_lots || !recall.lots.is_empty() {
-            self.put(Table::Recall, key, recall)
+            self.put_row(Table::Recall, key, recall)
         } else {
             self.tables.set(Table::Recall, key, None)
         }
@@ -494,7 +500,11 @@ impl Rules<'_, '_> {
     fn count_items(&mut self, new: u64) -> Result<(), TableError> {
         match new {
             0 => Ok(()),
-            new => self.put(Table::Meta, ITEMS, &(counter(self.tables, ITEMS)? + new)),
+            new => self.put_row(
+                Table::Meta,
+                ITEM_COUNT_KEY,
+                &(counter(self.tables, ITEM_COUNT_KEY)? + new),
+            ),
         }
     }
 
@@ -516,7 +526,7 @@ impl Rules<'_, '_> {
                     price: old.price,
                 };
                 item.earlier_prices.insert(0, replaced);
-                item.earlier_prices.truncate(Item::PRICES_KEPT);
+                item.earlier_prices.truncate(Item::EARLIER_PRICES_MAX);
             }
             for code in old.codes.iter().filter(|code| !new.codes.contains(code)) {
                 self.free_code(code, &old.id)?;
@@ -525,7 +535,7 @@ impl Rules<'_, '_> {
         for code in &new.codes {
             self.claim_code(code, &new.id)?;
         }
-        self.put(Table::Item, key, &item)?;
+        self.put_row(Table::Item, key, &item)?;
         Ok(old.is_none().into())
     }
 
@@ -544,10 +554,11 @@ impl Rules<'_, '_> {
         match holder {
             Some(holder) if holder == *item => return Ok(()),
             Some(before) => {
-                // Remove the code from the previous item, or that item's next price change would reclaim it.
+                // Remove the code from the item that had it before. Otherwise, the next update to that item
+                // would claim the code again.
                 if let Some(mut old) = row::<Item>(self.tables, Table::Item, before.0.as_bytes())? {
                     old.codes.retain(|own| own != code);
-                    self.put(Table::Item, before.0.as_bytes(), &old)?;
+                    self.put_row(Table::Item, before.0.as_bytes(), &old)?;
                 }
                 let code = &key;
                 let moved = exception::CodeMoved { code, before, item }.note();
@@ -555,11 +566,11 @@ impl Rules<'_, '_> {
             }
             None => {}
         }
-        self.put(Table::Code, key.as_bytes(), item)
+        self.put_row(Table::Code, key.as_bytes(), item)
     }
 
     fn set_promotions(&mut self, text: &str, version: BookVersion) -> Result<(), TableError> {
-        self.put(Table::Promotions, &version.0.to_be_bytes(), &text)?;
+        self.put_row(Table::Promotions, &version.0.to_be_bytes(), &text)?;
         let rows = self
             .tables
             .scan(Table::Promotions, &[], 2 * PROMOTIONS_KEPT)?;

@@ -34,7 +34,7 @@ impl Rules<'_, '_> {
                     lane: self.lane_number(entry.lane)?,
                     terminal: &request.terminal,
                 };
-                let message = in_doubt_note(request).and(left.note());
+                let message = in_doubt_note(request).followed_by(left.note());
                 self.raise_for_entry(ExceptionKind::CardInDoubt, Some(entry), message)
             }
             Event::Card(CardEvent::CardResponded {
@@ -55,7 +55,9 @@ impl Rules<'_, '_> {
                     lane: self.lane_number(entry.lane)?,
                     terminal: &request.terminal,
                 };
-                let message = in_doubt_note(request).and(answered.note()).and(found);
+                let message = in_doubt_note(request)
+                    .followed_by(answered.note())
+                    .followed_by(found);
                 self.raise_for_entry(ExceptionKind::CardResolved, Some(entry), message)
             }
             Event::Card(CardEvent::CardRequested { request }) => {
@@ -89,13 +91,13 @@ impl Rules<'_, '_> {
                 let (receipt, tender) = (&stored.source.receipt, stored.source.tender);
                 let mut sold = self.receipt_record(receipt)?;
                 sold.charged.insert(tender, approval.transaction.clone());
-                self.put(Table::Receipt, receipt.as_bytes(), &sold)?;
+                self.put_row(Table::Receipt, receipt.as_bytes(), &sold)?;
                 self.tables.set(Table::OfflineCard, &key, None)
             }
             CardResponse::Declined { .. } => self.tables.set(Table::OfflineCard, &key, None),
             CardResponse::Unknown { .. } => {
                 record.payment.reported = true;
-                self.put(Table::OfflineCard, &key, &record)
+                self.put_row(Table::OfflineCard, &key, &record)
             }
         }
     }
@@ -129,7 +131,7 @@ fn unpaid_note(stored: &OfflineCardPayment, response: &CardResponse) -> Option<N
         brand: approval.brand.as_deref().unwrap_or("a card"),
         digits: approval.last_four.as_deref().unwrap_or("????"),
     };
-    Some(paid.note().and(now))
+    Some(paid.note().followed_by(now))
 }
 
 /// Describes a card request whose outcome is unknown.
@@ -157,9 +159,11 @@ fn resolution_note(
     let done = exception::CARD_DONE.note();
     Some(match (&request.operation, response) {
         (_, CardResponse::Unknown { .. }) => return None,
-        (_, CardResponse::Approved { .. }) if is_shared => done.and(exception::CARD_SHARED.note()),
+        (_, CardResponse::Approved { .. }) if is_shared => {
+            done.followed_by(exception::CARD_SHARED.note())
+        }
         (CardOperation::Pay { .. }, CardResponse::Approved { .. }) => {
-            done.and(exception::CHARGE_NOT_COUNTED.note())
+            done.followed_by(exception::CHARGE_NOT_COUNTED.note())
         }
         (
             CardOperation::Refund { .. }
@@ -167,9 +171,9 @@ fn resolution_note(
                 source: Some(_), ..
             },
             CardResponse::Approved { .. },
-        ) => done.and(exception::REFUND_NOT_COUNTED.note()),
+        ) => done.followed_by(exception::REFUND_NOT_COUNTED.note()),
         (CardOperation::Reverse { .. }, CardResponse::Approved { .. }) => {
-            done.and(exception::NOTHING_LEFT.note())
+            done.followed_by(exception::NOTHING_LEFT.note())
         }
         (CardOperation::Reverse { .. }, CardResponse::Declined { reason }) => {
             exception::NotReversed { reason }.note()
@@ -179,7 +183,7 @@ fn resolution_note(
             CardResponse::Declined { reason },
         ) => {
             let not_done = exception::CardNotDone { reason }.note();
-            not_done.and(exception::NOTHING_LEFT.note())
+            not_done.followed_by(exception::NOTHING_LEFT.note())
         }
     })
 }

@@ -1,17 +1,18 @@
 //! The cluster version, which allows lanes to be upgraded one at a time.
 //!
-//! During an upgrade, lanes of two releases sell in the same store. Each lane reports at startup which
+//! During an upgrade, lanes in the same store run two different releases. Each lane reports at startup which
 //! version it supports. The cluster version is the highest version that all members support, and it never
-//! decreases. It is derived from the log alone, so all lanes agree on it. Entries are written in the cluster
-//! version. An entry with a higher version is not counted, and a lane that does not support the cluster
-//! version can neither start nor join.
+//! decreases. It is derived from the log alone, so all lanes agree on it.
+//!
+//! Entries are written in the cluster version's format. An entry with a higher version is excluded from all
+//! totals. A lane that does not support the cluster version can neither start nor join.
 //!
 //! Anything that an earlier release would misread is guarded by a [`Gate`]. The policy follows CockroachDB's
 //! `pkg/clusterversion`:
 //!
 //! * Nothing is gated before the first tagged release. Until then, a format changes together with all its
 //!   readers.
-//! * A release that writes new data, or changes the effect of applying an entry, raises [`CLUSTER_VERSION`]
+//! * If a release writes new data or changes the effect of applying an entry, it raises [`CLUSTER_VERSION`]
 //!   by one and adds a gate: `impl Gate { pub const NAME: Gate = Gate { since: … }; }`.
 //! * Once the oldest supported release includes a gate, the gate and the code for older versions are deleted.
 
@@ -28,13 +29,14 @@ pub struct Gate {
 }
 
 impl StoreView<'_> {
-    /// Returns the cluster version. Returns 0, at which all gates are closed, if the store is not known yet.
+    /// Returns the cluster version, or 0 if the store is not known yet. At version 0, all gated features are
+    /// disabled.
     pub fn cluster_version(&self) -> Result<u16, TableError> {
         Ok(self.store()?.map_or(0, |store| store.cluster_version))
     }
 
-    /// Lists the lanes that keep `gate` closed, for example `lane 3 (Lane 3)`. Returns `None` if the gate is
-    /// open.
+    /// Lists the lanes that do not support the gated feature yet, for example `lane 3 (Lane 3)`. Returns
+    /// `None` if the feature is enabled.
     pub fn lanes_blocking(&self, gate: Gate) -> Result<Option<String>, TableError> {
         if gate.since <= self.cluster_version()? {
             return Ok(None);

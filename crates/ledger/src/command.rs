@@ -25,11 +25,11 @@ pub enum Proposal {
         lane: LaneId,
         lane_name: String,
         peer: String,
-        /// The newest version that the lane supports, see [`crate::CLUSTER_VERSION`].
+        /// The newest cluster version that the lane supports. See [`crate::CLUSTER_VERSION`].
         supports: u16,
     },
-    /// Journal entries of any lanes, offered by any lane that holds them. Only the next expected entry of
-    /// each lane is applied, so this command is idempotent.
+    /// Applies journal entries from one or more lanes. Any lane that holds an entry may offer it. Only the
+    /// next expected entry from each lane is applied, so this command is idempotent.
     Ingest { entries: Vec<Entry> },
     /// New or changed reference data. It takes effect as a single price book version.
     Reference {
@@ -38,7 +38,8 @@ pub enum Proposal {
         at_ms: u64,
         records: Vec<Record>,
     },
-    /// Issues a badge or a token, replacing the holder's previous one. `None` revokes it.
+    /// Issues a badge or a token, replacing the holder's previous one. If `credential` is `None`, the
+    /// previous one is revoked.
     Credential {
         author: String,
         holder: CredentialHolder,
@@ -72,17 +73,19 @@ pub enum Proposal {
         by: String,
         now_ms: u64,
     },
-    /// Continues the store on a single lane after it has permanently lost its quorum. All other lanes are
-    /// marked as missing until they rejoin.
+    /// Resumes the store on a single lane after the store has permanently lost its quorum. All other lanes
+    /// are marked as missing until they rejoin.
     Recover {
         epoch: Epoch,
         survivor: LaneId,
         by: String,
         now_ms: u64,
     },
-    /// Applies a head office publication as a single price book version. It is applied only if `after` is the
-    /// last publication that the store applied, so retries, competing leaders, lost responses and new epochs
-    /// are harmless. See [`catalog::ConflictRule`] for records that a manager has also changed.
+    /// Applies a head office publication as a single price book version.
+    ///
+    /// The command is refused unless `after` is the last publication that the store applied, so it is safe to
+    /// propose more than once. If a manager has also changed a published record, [`catalog::ConflictRule`]
+    /// decides which version is used.
     Publish {
         /// The publication number assigned by head office, starting at 1. A store receives only the
         /// publications addressed to it, so it may see gaps.
@@ -106,11 +109,11 @@ pub enum Proposal {
     Settle {
         number: u64,
         settlement: Settlement,
-        /// Whether to apply the published records that the exception held back.
+        /// Whether to apply the head office records that were held back pending this decision.
         accept_published: bool,
     },
-    /// Requests shares of limited resources for a lane. `entries` are ingested first, because they may create
-    /// the requested supply.
+    /// Requests shares of limited resources for a lane. `entries` are applied first, because they may add to
+    /// a requested resource, for example by loading a gift card.
     Claim {
         lane: LaneId,
         entries: Vec<Entry>,
@@ -121,7 +124,7 @@ pub enum Proposal {
     LaneUnreachable {
         lane: LaneId,
         next_seq: Seq,
-        /// Whether all of the lane's shares have expired. See [`crate::fence_ms`].
+        /// Whether the leases on all of the lane's shares have expired. See [`crate::lease_expiry_ms`].
         leases_expired: bool,
     },
     /// Moves balances between this store and other stores, as directed by head office.
@@ -135,7 +138,7 @@ pub enum Proposal {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     Done,
-    /// The next expected sequence number of each lane whose entries were offered.
+    /// The next expected sequence number for each lane whose entries were offered.
     Ingested {
         next: BTreeMap<LaneId, Seq>,
     },

@@ -1,5 +1,5 @@
-//! Resolves conflicts over records that both head office and the store have changed, using the store's
-//! [`ConflictRule`].
+//! Resolves conflicts when head office and the store have both changed a record. The store's [`ConflictRule`]
+//! decides which version is used.
 //!
 //! A record counts as locally modified from the time the store changes it until a published version takes
 //! effect. If a rule holds back the published version, that version is stored with the exception so that a
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
 use crate::publish::summarize;
-use crate::store::{BOOK, row};
+use crate::store::{BOOK_VERSION_KEY, row};
 use crate::{ExceptionKind, Settlement, StoreView, Table, TableError};
 
 /// The author and time of a local change.
@@ -32,8 +32,8 @@ pub(crate) struct Conflict {
     is_held_back: bool,
 }
 
-/// Returns the key of the change that created a price book version. Each price stores its version, so prices
-/// need no rows of their own.
+/// Returns the key under which the author and time of a price book version are stored. Each price records its
+/// version, so this key also finds the author of a price.
 fn version_key(version: BookVersion) -> Vec<u8> {
     [b"changed/".as_slice(), &version.0.to_be_bytes()].concat()
 }
@@ -62,7 +62,7 @@ fn held_key(exception: u64) -> Vec<u8> {
 }
 
 /// Returns whether two versions of a record conflict. For items, only the price is compared.
-fn differ(one: &Record, other: &Record) -> bool {
+fn is_conflicting(one: &Record, other: &Record) -> bool {
     match (one, other) {
         (Record::Item(one), Record::Item(other)) => one.price != other.price,
         _ => one != other,
@@ -70,7 +70,7 @@ fn differ(one: &Record, other: &Record) -> bool {
 }
 
 /// Returns `base` with the price of `other` if both are items. Otherwise returns `other`.
-fn combined(base: &Record, other: &Record) -> Record {
+fn merge_versions(base: &Record, other: &Record) -> Record {
     match (base, other) {
         (Record::Item(base), Record::Item(other)) => Record::Item(catalog::Item {
             price: other.price,
@@ -86,7 +86,7 @@ impl Conflict {
         let Versions { ours, theirs } = &self.versions;
         match theirs {
             _ if !self.is_held_back => Some(theirs.clone()),
-            Record::Item(_) => Some(combined(theirs, ours)),
+            Record::Item(_) => Some(merge_versions(theirs, ours)),
             _ => None,
         }
     }
@@ -105,7 +105,7 @@ impl Conflict {
                     by,
                 }
                 .note()
-                .and(self.outcome());
+                .followed_by(self.outcome());
             }
             (Record::Tax(tax), _) => record::Tax { name: &tax.name }.note(),
             (Record::Department(one), _) => record::Department { name: &one.name }.note(),
@@ -115,8 +115,8 @@ impl Conflict {
             (Record::Promotions(_), _) => record::PROMOTIONS.note(),
             _ => record::SETTINGS.note(),
         };
-        name.and(exception::RecordConflict { by }.note())
-            .and(self.outcome())
+        name.followed_by(exception::RecordConflict { by }.note())
+            .followed_by(self.outcome())
     }
 
     fn outcome(&self) -> Note {
@@ -131,7 +131,7 @@ impl Conflict {
 
 impl StoreView<'_> {
     /// Returns the existing record that `new` would replace.
-    fn replaced_by(&self, new: &Record) -> Result<Option<Record>, TableError> {
+    fn existing_record(&self, new: &Record) -> Result<Option<Record>, TableError> {
         let old = match new {
             Record::Item(item) => self.item(&item.id).map(Record::Item),
             Record::Promotions(_) => self.promotions_at(self.version())?.map(Record::Promotions),
@@ -145,20 +145,20 @@ impl StoreView<'_> {
             Record::Recall(one) => self.recall(&one.item).map(Record::Recall),
             Record::Stock { .. } | Record::Row(_) | Record::SettingsPatch(_) => None,
         };
-        self.check()?;
+        self.check_read_errors()?;
         Ok(old)
     }
 
     /// Returns the conflict between a published record and a local change, or `None` if the record can simply
     /// be applied.
-    pub(crate) fn conflict(
+    pub(crate) fn find_conflict(
         &self,
         theirs: &Record,
         published_ms: u64,
     ) -> Result<Option<Conflict>, TableError> {
         let ours = self
-            .replaced_by(theirs)?
-            .filter(|ours| differ(ours, theirs));
+            .existing_record(theirs)?
+            .filter(|ours| is_conflicting(ours, theirs));
         let Some(((kind, key), ours)) = ours.as_ref().and_then(local_change_key).zip(ours) else {
             return Ok(None);
         };
@@ -192,7 +192,7 @@ impl StoreView<'_> {
         published_ms: u64,
     ) -> Result<Vec<Record>, TableError> {
         let each = records.iter().map(|record| {
-            let conflict = self.conflict(record, published_ms)?;
+            let conflict = self.find_conflict(record, published_ms)?;
             Ok(conflict.map_or_else(
                 || Some(record.clone()),
                 |conflict| conflict.effective_record(),
@@ -201,15 +201,17 @@ impl StoreView<'_> {
         each.filter_map(Result::transpose).collect()
     }
 
-    /// Returns the published records that an open exception holds back, excluding any that have changed again
-    /// since.
-    pub fn held_back(&self, exception: u64) -> Result<Vec<Record>, TableError> {
+    /// Returns the head office records that are waiting for a manager's decision on `exception`. Records that
+    /// the store has changed again since the conflict are excluded.
+    pub fn held_back_records(&self, exception: u64) -> Result<Vec<Record>, TableError> {
         let held: Vec<Versions> =
             row(self.tables, Table::Meta, &held_key(exception))?.unwrap_or_default();
         let mut records = Vec::new();
         for Versions { ours, theirs } in held {
-            let now = self.replaced_by(&theirs)?.filter(|now| !differ(now, &ours));
-            records.extend(now.map(|now| combined(&now, &theirs)));
+            let now = self
+                .existing_record(&theirs)?
+                .filter(|now| !is_conflicting(now, &ours));
+            records.extend(now.map(|now| merge_versions(&now, &theirs)));
         }
         Ok(records)
     }
@@ -223,12 +225,16 @@ impl Rules<'_, '_> {
         by: (&str, u64),
         records: &[Record],
     ) -> Result<(), TableError> {
-        self.put(Table::Meta, &version_key(version), &by)?;
+        self.put_row(Table::Meta, &version_key(version), &by)?;
         for record in records
             .iter()
             .filter(|record| !matches!(record, Record::Item(_)))
         {
-            if StoreView::new(self.tables).replaced_by(record)?.as_ref() != Some(record) {
+            if StoreView::new(self.tables)
+                .existing_record(record)?
+                .as_ref()
+                != Some(record)
+            {
                 self.record_local_change(record, by)?;
             }
         }
@@ -240,10 +246,9 @@ impl Rules<'_, '_> {
         record: &Record,
         by: (&str, u64),
     ) -> Result<(), TableError> {
-        local_change_key(record).map_or(Ok(()), |(_, key)| self.put(Table::Meta, &key, &by))
+        local_change_key(record).map_or(Ok(()), |(_, key)| self.put_row(Table::Meta, &key, &by))
     }
 
-    /// Applies a record published by head office.
     pub(crate) fn apply_published_record(
         &mut self,
         record: &Record,
@@ -257,7 +262,7 @@ impl Rules<'_, '_> {
         self.apply_record(record, version)
     }
 
-    /// Raises exceptions for the conflicts of one publication.
+    /// Raises exceptions for the conflicts in one publication.
     pub(crate) fn report_conflicts(
         &mut self,
         conflicts: Vec<Conflict>,
@@ -267,7 +272,8 @@ impl Rules<'_, '_> {
             .into_iter()
             .partition(|one| one.rule == ConflictRule::Store);
         if let Some(message) = summarize(kept.iter().map(Conflict::describe)) {
-            let number = self.raise(ExceptionKind::RecordConflict, None, None, message)?;
+            let number =
+                self.raise_exception(ExceptionKind::RecordConflict, None, None, message)?;
             let settlement = Settlement {
                 by: Settlement::BY_RULE.to_owned(),
                 at: LocalTime {
@@ -289,19 +295,20 @@ impl Rules<'_, '_> {
         if held.is_empty() {
             return self.raise_for_entry(ExceptionKind::RecordConflict, None, message);
         }
-        let message = message.and(exception::KEEP_OR_TAKE.note());
-        let number = self.raise(ExceptionKind::RecordConflict, None, None, message)?;
-        self.put(Table::Meta, &held_key(number), &held)
+        let message = message.followed_by(exception::KEEP_OR_TAKE.note());
+        let number = self.raise_exception(ExceptionKind::RecordConflict, None, None, message)?;
+        self.put_row(Table::Meta, &held_key(number), &held)
     }
 
-    /// Applies `records` and discards the published versions that the exception held back.
+    /// Applies `records`, then deletes the head office records that were waiting for a decision on
+    /// `exception`.
     pub(crate) fn release_held_back(
         &mut self,
         exception: u64,
         records: &[Record],
     ) -> Result<(), TableError> {
         if !records.is_empty() {
-            let version = BookVersion(self.increment(BOOK)?);
+            let version = BookVersion(self.increment_counter(BOOK_VERSION_KEY)?);
             records
                 .iter()
                 .try_for_each(|record| self.apply_published_record(record, version))?;

@@ -1,18 +1,18 @@
 //! Rules for merging customer changes from different lanes, in whatever order they reach the store.
 //!
-//! - For each field, the last write wins, ordered by the lanes' clocks ([`Hlc`]) and then by lane id. If two
-//!   lanes changed a field from the same value to different values, an exception is raised.
+//! - For each field, the last write wins. Writes are ordered by timestamp ([`Hlc`]) and then by lane id. If
+//!   two lanes changed a field from the same value to different values, an exception is raised.
 //! - An import or a head office publication replaces the whole customer record. Changes that reach the store
 //!   after it are applied on top.
 //! - If two lanes created different customers with the same number, the fields are merged as above and an
 //!   exception is raised.
-//! - Merging one customer into another permanently makes the first number an alias of the second, including
-//!   in imports and on lanes that have not seen the merge. The first customer's purchases and redemptions
-//!   move to the second. Missing contact details and birthday are copied from the first; fields that affect
-//!   prices are not.
-//! - Erasing a customer also deletes their purchases and redemptions. Earlier changes, changes from lanes
-//!   that have not seen the erasure, and later imports are ignored. A lane can reuse the number for a new
-//!   customer.
+//! - Merging one customer into another permanently makes the first number an alias of the second. The alias
+//!   also applies to imports and to changes from lanes that have not seen the merge. The first customer's
+//!   purchases and redemptions move to the second. If the second customer lacks contact details or a
+//!   birthday, they are copied from the first. Fields that affect prices are never copied.
+//! - Erasing a customer also deletes their purchases and redemptions. The store then ignores earlier changes,
+//!   changes from lanes that have not seen the erasure, and later imports. A lane can reuse the number for a
+//!   new customer.
 //!
 //! The original entries remain in the lanes' journals, because removing them would break the hash chains.
 
@@ -20,7 +20,9 @@ use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId};
 use i18n::{Note, exception};
-use model::{CustomerEvent, Event, LaneId, PurchaseHistory, Receipt, account_key, points_key};
+use model::{
+    CustomerEvent, Event, LaneId, PurchaseHistory, Receipt, account_balance_key, points_key,
+};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -30,7 +32,7 @@ use crate::purchases::customer_prefix;
 use crate::store::{decode, encode, row};
 use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, StoreView, Table, TableError, Tables};
 
-/// The time and lane of a write, which order concurrent writes.
+/// The timestamp and lane of a write. Together, they determine the order of concurrent writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct WriteVersion {
     at: Hlc,
@@ -41,10 +43,10 @@ pub(crate) struct WriteVersion {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct CustomerMetadata {
-    /// The last write to each field by a lane.
+    /// The most recent write that any lane made to each field.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     last_write: BTreeMap<CustomerField, WriteVersion>,
-    /// The value of each field before that write.
+    /// The value of each field before the write recorded in `last_write`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     base: BTreeMap<CustomerField, String>,
     /// The customer that this one was merged into.
@@ -74,7 +76,7 @@ pub(crate) fn resolve_merged(
     Ok(id)
 }
 
-/// Returns the customer to whom activity under this id is attributed, or `None` if that customer was erased.
+/// Returns the customer who is credited with activity under this id, or `None` if that customer was erased.
 pub(crate) fn attributed_customer(
     tables: &dyn Tables,
     customer: &CustomerId,
@@ -88,7 +90,6 @@ fn notes(tables: &dyn Tables, id: &CustomerId) -> Result<CustomerMetadata, Table
     Ok(row(tables, Table::CustomerMetadata, id.0.as_bytes())?.unwrap_or_default())
 }
 
-/// Applies the customer rules to a set of tables.
 struct Customers<'a>(&'a mut dyn Tables);
 
 type Fields = BTreeMap<CustomerField, String>;
@@ -155,7 +156,7 @@ impl Customers<'_> {
                 && base
                     .get(field)
                     .is_some_and(|base| notes.base.get(field) == Some(base))
-                && known.text(*field) != *text
+                && known.field_text(*field) != *text
             {
                 let number = |lane| {
                     StoreView::new(self.0)
@@ -174,8 +175,8 @@ impl Customers<'_> {
                 .last_write
                 .get(field)
                 .is_none_or(|before| *before < version);
-            // Skip values that only a later release accepts.
-            if is_newest && known.set(*field, text).is_ok() {
+            // Skip a value that this release cannot parse. A newer release may have written it.
+            if is_newest && known.set_field(*field, text).is_ok() {
                 notes.last_write.insert(*field, version);
                 notes.base.remove(field);
                 notes
@@ -203,7 +204,9 @@ impl Customers<'_> {
             .unwrap_or_else(|| Customer::new(into.clone()));
         if let Some(old) = self.load(&from)? {
             for field in MERGED_FIELDS {
-                if known.text(field).is_empty() && known.set(field, &old.text(field)).is_ok() {
+                if known.field_text(field).is_empty()
+                    && known.set_field(field, &old.field_text(field)).is_ok()
+                {
                     let version = from_notes.last_write.get(&field).copied();
                     into_notes
                         .last_write
@@ -261,7 +264,7 @@ impl Customers<'_> {
         }
         Ok(CustomerActivity {
             points: self.take_credit(&points_key(id))?,
-            owed: self.take_credit(&account_key(id))?,
+            owed: self.take_credit(&account_balance_key(id))?,
             history,
             redemptions,
             bought: self.take_rows(Table::Bought, id)?,
@@ -269,8 +272,8 @@ impl Customers<'_> {
         })
     }
 
-    /// Removes and returns a customer's rows in `table`, keyed by the part of the key after the customer
-    /// prefix.
+    /// Removes and returns a customer's rows in `table`. The customer prefix is stripped from the returned
+    /// keys.
     fn take_rows<T: DeserializeOwned>(
         &mut self,
         table: Table,
@@ -279,14 +282,14 @@ impl Customers<'_> {
         let prefix = customer_prefix(id);
         let mut taken = BTreeMap::new();
         loop {
-            let page = self.0.scan(table, &prefix, PAGE)?;
+            let page = self.0.scan(table, &prefix, PAGE_SIZE)?;
             let of_this = page.into_iter().filter(|(key, _)| key.starts_with(&prefix));
             let of_this: Vec<_> = of_this.collect();
             for (key, value) in &of_this {
                 self.0.set(table, key, None)?;
                 taken.insert(key[prefix.len()..].to_vec(), decode(value)?);
             }
-            if of_this.len() < PAGE {
+            if of_this.len() < PAGE_SIZE {
                 return Ok(taken);
             }
         }
@@ -299,7 +302,10 @@ impl Customers<'_> {
         if history != PurchaseHistory::default() {
             self.put(Table::History, key, &history)?;
         }
-        for (key, added) in [(points_key(id), more.points), (account_key(id), more.owed)] {
+        for (key, added) in [
+            (points_key(id), more.points),
+            (account_balance_key(id), more.owed),
+        ] {
             if added != 0 {
                 let before: i64 = row(self.0, Table::Credit, key.as_bytes())?.unwrap_or(0);
                 self.put(Table::Credit, key.as_bytes(), &before.saturating_add(added))?;
@@ -326,7 +332,7 @@ impl Customers<'_> {
 }
 
 /// The number of rows read per scan.
-const PAGE: usize = 1000;
+const PAGE_SIZE: usize = 1000;
 
 /// A customer's balances and purchase history.
 struct CustomerActivity {
@@ -358,7 +364,7 @@ impl Rules<'_, '_> {
         };
         let conflict = Customers(self.tables).apply(event, version)?;
         if let Event::Customer(CustomerEvent::CustomerSaved { customer, by, .. }) = event
-            && let Some(changed) = StoreView::new(self.tables).customer_of(customer)?
+            && let Some(changed) = StoreView::new(self.tables).resolve_customer(customer)?
         {
             self.record_local_change(
                 &catalog::Record::Customer(changed),
@@ -376,7 +382,6 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// Returns the customer to whom a receipt is attributed.
     pub(crate) fn receipt_customer(
         &self,
         receipt: &Receipt,
@@ -397,18 +402,18 @@ impl Rules<'_, '_> {
         if notes != CustomerMetadata::default() {
             self.tables.set(Table::CustomerMetadata, key, None)?;
         }
-        self.put(Table::Customer, key, customer)
+        self.put_row(Table::Customer, key, customer)
     }
 }
 
 impl StoreView<'_> {
     /// Looks up a customer by number, following merges.
-    pub fn customer_of(&self, number: &CustomerId) -> Result<Option<Customer>, TableError> {
+    pub fn resolve_customer(&self, number: &CustomerId) -> Result<Option<Customer>, TableError> {
         let id = resolve_merged(self.tables, number)?;
         row(self.tables, Table::Customer, id.0.as_bytes())
     }
 
-    /// Returns the customer to whom activity under this number is attributed, or `None` if that customer was
+    /// Returns the customer who is credited with activity under this number, or `None` if that customer was
     /// erased.
     pub fn attributed_customer(
         &self,

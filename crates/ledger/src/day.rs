@@ -1,4 +1,4 @@
-//! Rules for business days of lanes and of the store, report tallies, and suspended sales.
+//! Rules for report tallies, suspended sales, and business days (both per lane and store-wide).
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ impl Rules<'_, '_> {
             let key = day_key(&day, entry.lane);
             let mut tally: Tally = row(self.tables, Table::Tally, &key)?.unwrap_or_default();
             tally.add(event);
-            self.put(Table::Tally, &key, &tally)?;
+            self.put_row(Table::Tally, &key, &tally)?;
         }
         match event {
             Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
@@ -57,8 +57,8 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// Closes a business day for the store. If two partitioned lanes both closed it, the first one in the log
-    /// wins.
+    /// Closes a business day for the store. If two partitioned lanes both closed the day, the close that
+    /// appears first in the log wins.
     fn close_store_day(
         &mut self,
         day: &BusinessDay,
@@ -66,7 +66,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         match StoreView::new(self.tables).store_day(day)? {
             Some(_) => Ok(()),
-            None => self.put(Table::StoreDay, day.to_string().as_bytes(), record),
+            None => self.put_row(Table::StoreDay, day.to_string().as_bytes(), record),
         }
     }
 
@@ -90,12 +90,16 @@ impl Rules<'_, '_> {
         }
         let late = record.late.entry(entry.lane).or_default();
         late.add(receipt.totals.total.minor());
-        self.put(Table::StoreDay, receipt.day.to_string().as_bytes(), &record)
+        self.put_row(Table::StoreDay, receipt.day.to_string().as_bytes(), &record)
     }
 
-    /// Updates the lane's day state and returns the business day of `event`. An event without an explicit day
-    /// belongs to the lane's open day. If no day is open, the event's time decides, or else the day of the
-    /// lane's last activity.
+    /// Updates the lane's day state and returns the business day of `event`. The day is the first of these
+    /// that exists:
+    ///
+    ///  1. The day named in the event.
+    ///  2. The lane's open day.
+    ///  3. The day of the event's time.
+    ///  4. The day of the lane's last activity.
     fn track_business_day(
         &mut self,
         lane: LaneId,
@@ -119,7 +123,7 @@ impl Rules<'_, '_> {
                 (Some(open), _) => Some(*open),
                 (None, Some(at)) => {
                     let settings = StoreView::new(self.tables).settings();
-                    Some(at.business_day_from(settings.day_starts_at_hour))
+                    Some(at.business_day_starting_at(settings.day_starts_at_hour))
                 }
                 (None, None) => before.last,
             },
@@ -128,7 +132,7 @@ impl Rules<'_, '_> {
             after.last = day;
         }
         if after != before {
-            self.put(Table::LaneDay, &lane.0, &after)?;
+            self.put_row(Table::LaneDay, &lane.0, &after)?;
         }
         Ok(day)
     }
@@ -138,12 +142,12 @@ impl Rules<'_, '_> {
         if row::<SuspendedRecord>(self.tables, Table::Suspended, ticket.as_bytes())?.is_some() {
             return Ok(());
         }
-        self.hold(&Holder::Ticket(ticket.to_owned()), &[], &open.reservations)?;
+        self.replace_holds(&Holder::Ticket(ticket.to_owned()), &[], &open.reservations)?;
         let record = SuspendedRecord {
             open: Some(open.clone()),
             resumed_on: None,
         };
-        self.put(Table::Suspended, ticket.as_bytes(), &record)
+        self.put_row(Table::Suspended, ticket.as_bytes(), &record)
     }
 
     fn resume_sale(&mut self, entry: &Entry, ticket: &str) -> Result<(), TableError> {
@@ -158,13 +162,13 @@ impl Rules<'_, '_> {
             return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), twice.note());
         }
         if let Some(open) = known.open {
-            self.hold(&Holder::Ticket(ticket.to_owned()), &open.reservations, &[])?;
+            self.replace_holds(&Holder::Ticket(ticket.to_owned()), &open.reservations, &[])?;
         }
         let record = SuspendedRecord {
             open: None,
             resumed_on: Some(entry.lane),
         };
-        self.put(Table::Suspended, ticket.as_bytes(), &record)
+        self.put_row(Table::Suspended, ticket.as_bytes(), &record)
     }
 }
 
@@ -175,7 +179,6 @@ impl StoreView<'_> {
     }
 }
 
-/// Returns the time of an event, if it has one.
 pub fn event_time(event: &Event) -> Option<LocalTime> {
     match event {
         Event::Session(SessionEvent::SignedIn { at, .. })

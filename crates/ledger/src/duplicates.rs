@@ -1,5 +1,6 @@
-//! Duplicate receipts for a sale that was taken over. The lane that issued a duplicate voids it
-//! ([`sale::void_duplicate`]), unless a manager settles its exception first.
+//! Handles duplicate receipts, which occur when two lanes complete the same sale after a takeover. The lane
+//! that issued the duplicate voids it ([`sale::void_duplicate`]), unless a manager settles the exception
+//! first.
 
 use std::collections::BTreeMap;
 
@@ -16,12 +17,15 @@ fn key(lane: LaneId) -> Vec<u8> {
 
 impl StoreView<'_> {
     /// Returns the duplicates that a lane still has to void, keyed by exception number.
-    pub fn duplicates(&self, lane: LaneId) -> Result<BTreeMap<u64, DuplicateReceipt>, TableError> {
+    pub fn pending_duplicates(
+        &self,
+        lane: LaneId,
+    ) -> Result<BTreeMap<u64, DuplicateReceipt>, TableError> {
         let all: BTreeMap<u64, DuplicateReceipt> =
             row(self.tables, Table::Meta, &key(lane))?.unwrap_or_default();
         let mut waiting = BTreeMap::new();
         for (number, duplicate) in all {
-            if self.is_open(number)? {
+            if self.is_exception_open(number)? {
                 waiting.insert(number, duplicate);
             }
         }
@@ -29,7 +33,7 @@ impl StoreView<'_> {
     }
 }
 
-fn is_same(one: &Tender, other: &Tender) -> bool {
+fn is_same_tender(one: &Tender, other: &Tender) -> bool {
     match (one, other) {
         (Tender::Card { card: one, .. }, Tender::Card { card: other, .. }) => {
             one.approval.transaction == other.approval.transaction
@@ -40,7 +44,9 @@ fn is_same(one: &Tender, other: &Tender) -> bool {
 
 /// Removes a tender from a list and returns whether it was present.
 fn remove_tender(tenders: &mut Vec<Tender>, tender: &Tender) -> bool {
-    let place = tenders.iter().position(|other| is_same(other, tender));
+    let place = tenders
+        .iter()
+        .position(|other| is_same_tender(other, tender));
     place.map(|place| tenders.remove(place)).is_some()
 }
 
@@ -66,12 +72,13 @@ impl Rules<'_, '_> {
         };
         let (mut message, mut posted_twice) = (twice.note(), Vec::new());
         for (number, tender) in (1..).zip(&second.tenders) {
-            // A card response may have arrived after the takeover.
+            // Card tenders need not be in `inherited`, because the terminal may have responded after the
+            // takeover.
             if (matches!(tender, Tender::Card { .. }) || remove_tender(&mut inherited, tender))
                 && remove_tender(&mut earlier, tender)
             {
                 posted_twice.push(number);
-                message = message.and(
+                message = message.followed_by(
                     exception::PostedTwice {
                         amount: tender.amount(),
                     }
@@ -79,25 +86,26 @@ impl Rules<'_, '_> {
                 );
             }
         }
-        let mut waiting = store.duplicates(entry.lane)?;
+        let mut waiting = store.pending_duplicates(entry.lane)?;
         let (lane, seq) = (Some(entry.lane), Some(entry.seq));
-        let number = self.raise(ExceptionKind::FinishedTwice, lane, seq, message)?;
+        let number = self.raise_exception(ExceptionKind::FinishedTwice, lane, seq, message)?;
         let duplicate = DuplicateReceipt {
             receipt: second.id.clone(),
             first,
             posted_twice,
         };
         waiting.insert(number, duplicate);
-        self.put(Table::Meta, &key(entry.lane), &waiting)
+        self.put_row(Table::Meta, &key(entry.lane), &waiting)
     }
 
-    /// Adds the void and any store credit issued to the duplicate's exception.
-    pub(crate) fn duplicate_voided(
+    /// Updates the duplicate receipt's exception to say that the receipt was voided. The note lists any store
+    /// credit issued by the void.
+    pub(crate) fn record_duplicate_void(
         &mut self,
         lane: LaneId,
         void: &Receipt,
     ) -> Result<(), TableError> {
-        let mut waiting = StoreView::new(self.tables).duplicates(lane)?;
+        let mut waiting = StoreView::new(self.tables).pending_duplicates(lane)?;
         let voided = void.detail.voids.as_ref().map(|voids| &voids.receipt);
         let number = waiting
             .iter()
@@ -107,7 +115,7 @@ impl Rules<'_, '_> {
             return Ok(());
         };
         waiting.remove(&number);
-        self.put(Table::Meta, &key(lane), &waiting)?;
+        self.put_row(Table::Meta, &key(lane), &waiting)?;
         self.add_to_exception(
             number,
             exception::DuplicateVoided { receipt: &void.id }.note(),

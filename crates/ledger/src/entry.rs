@@ -22,10 +22,10 @@ pub type Seq = u64;
 pub struct EntryHash(#[serde(with = "serde_bytes")] pub [u8; 32]);
 
 impl EntryHash {
-    /// The previous hash of a lane's first entry.
+    /// The value of the `prev` hash in a lane's first entry, which has no predecessor.
     pub const GENESIS: EntryHash = EntryHash([0; 32]);
 
-    pub fn of(bytes: &[u8]) -> EntryHash {
+    pub fn compute(bytes: &[u8]) -> EntryHash {
         EntryHash(*blake3::hash(bytes).as_bytes())
     }
 }
@@ -42,9 +42,12 @@ impl fmt::Debug for EntryHash {
     }
 }
 
-/// A hybrid logical clock timestamp: wall-clock milliseconds plus a counter. The counter orders events within
-/// one millisecond, or while the wall clock is behind. Anything a lane writes after seeing a peer's timestamp
-/// gets a later one. Source: Kulkarni et al., "Logical Physical Clocks", 2014.
+/// A hybrid logical clock timestamp: wall-clock milliseconds plus a counter.
+///
+/// The counter orders events that happen in the same millisecond or while the wall clock is behind. After a
+/// lane sees a peer's timestamp, everything it writes gets a later timestamp.
+///
+/// Source: Kulkarni et al., "Logical Physical Clocks", 2014.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -54,9 +57,8 @@ pub struct Hlc {
 }
 
 impl Hlc {
-    /// The maximum amount by which a peer's timestamp may be ahead of this lane's wall clock and still be
-    /// merged. This prevents one lane with a wrong clock from pushing every lane's timestamps into the
-    /// future.
+    /// A peer's timestamp is ignored if it is more than this far ahead of this lane's wall clock. This
+    /// prevents one lane with a wrong clock from pushing every lane's timestamps into the future.
     pub const AHEAD_MS_MAX: u64 = 10 * 60 * 1000;
 
     /// Returns the next timestamp, given the wall-clock time `wall_ms`. The result is never earlier than
@@ -94,7 +96,7 @@ impl Hlc {
 /// The decoded contents of an entry.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct EntryBody {
-    /// The cluster version known to the lane when it wrote the entry. See [`CLUSTER_VERSION`].
+    /// The cluster version that the lane knew when it wrote the entry. See [`CLUSTER_VERSION`].
     pub v: u16,
     pub store: StoreId,
     pub lane: LaneId,
@@ -133,13 +135,14 @@ pub enum EntryError {
     },
 }
 
-/// Decodes only an entry's timestamp. This works for entries of any later release.
+/// Decodes only an entry's timestamp. This also works for entries written by later releases.
 #[derive(Deserialize)]
 struct TimestampOnly {
     hlc: Hlc,
 }
 
-/// Decodes only the fields needed to verify the hash chain. This works for entries of any later release.
+/// Decodes only the fields needed to verify the hash chain. This also works for entries written by later
+/// releases.
 #[derive(Deserialize)]
 struct ChainLink {
     v: u16,
@@ -150,7 +153,7 @@ struct ChainLink {
 }
 
 impl Entry {
-    pub fn seal(body: &EntryBody) -> Entry {
+    pub fn from_body(body: &EntryBody) -> Entry {
         let bytes = cbor4ii::serde::to_vec(Vec::new(), body).expect("a body always encodes");
         Entry {
             lane: body.lane,
@@ -160,10 +163,10 @@ impl Entry {
     }
 
     pub fn hash(&self) -> EntryHash {
-        EntryHash::of(&self.bytes)
+        EntryHash::compute(&self.bytes)
     }
 
-    fn unreadable(&self, error: impl fmt::Display) -> EntryError {
+    fn unreadable_error(&self, error: impl fmt::Display) -> EntryError {
         EntryError::Unreadable {
             lane: self.lane,
             seq: self.seq,
@@ -171,8 +174,8 @@ impl Entry {
         }
     }
 
-    /// Decodes the entry. Fails for an entry of a later release, although its hash chain can still be
-    /// verified.
+    /// Decodes the entry. Fails if the entry was written by a later release, although its hash chain can
+    /// still be verified.
     pub fn body(&self) -> Result<EntryBody, EntryError> {
         let read: Result<EntryBody, _> = cbor4ii::serde::from_slice(&self.bytes);
         let found = match &read {
@@ -186,7 +189,7 @@ impl Entry {
                 found,
             });
         }
-        read.map_err(|e| self.unreadable(e))
+        read.map_err(|e| self.unreadable_error(e))
     }
 
     /// Returns the register event in this entry, or `None` if it holds another kind of fact or cannot be
@@ -199,18 +202,18 @@ impl Entry {
     }
 
     fn link(&self) -> Result<ChainLink, EntryError> {
-        cbor4ii::serde::from_slice(&self.bytes).map_err(|e| self.unreadable(e))
+        cbor4ii::serde::from_slice(&self.bytes).map_err(|e| self.unreadable_error(e))
     }
 
-    /// Returns the entry's hybrid logical clock timestamp. This also works for entries of later releases.
+    /// Returns the entry's hybrid logical clock timestamp. This also works for entries written by later
+    /// releases.
     pub fn timestamp(&self) -> Result<Hlc, EntryError> {
         let stamped: TimestampOnly =
-            cbor4ii::serde::from_slice(&self.bytes).map_err(|e| self.unreadable(e))?;
+            cbor4ii::serde::from_slice(&self.bytes).map_err(|e| self.unreadable_error(e))?;
         Ok(stamped.hlc)
     }
 
-    /// Returns the id of the store recorded in the entry.
-    pub fn store(&self) -> Result<StoreId, EntryError> {
+    pub fn store_id(&self) -> Result<StoreId, EntryError> {
         Ok(self.link()?.store)
     }
 

@@ -2,14 +2,14 @@
 //! et al., "Extending Eventually Consistent Cloud Databases for Enforcing Numeric Invariants", 2015.
 //!
 //! Invariant: a grant never exceeds the supply minus all shares and holds. A share ends only when a manager
-//! writes it off, or through an entry in its own lane's journal. That entry comes after every draw that the
-//! lane made on the share.
+//! writes it off or when its lane journals an entry that ends it. That entry comes after every entry in which
+//! the lane drew on the share.
 
 use std::collections::BTreeMap;
 
 use catalog::{CustomerId, Reference, ResourceKind};
 use model::{
-    LaneId, LimitedResource, Reservation, Risk, Share, ShareId, Shortage, account_key,
+    LaneId, LimitedResource, Reservation, Risk, Share, ShareId, Shortage, account_balance_key,
     gift_card_key, points_key, voucher_key,
 };
 use schemars::JsonSchema;
@@ -20,12 +20,12 @@ use crate::customers::resolve_merged;
 use crate::store::{encode, row};
 use crate::{Outcome, StoreView, Table, TableError};
 
-const TOTALS: &[u8] = b"reservation-totals";
+const TOTALS_KEY: &[u8] = b"reservation-totals";
 
 /// A lane's request for a share.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareRequest {
-    /// The id for the new share and the amount that a sale needs now.
+    /// The requested share. It holds the new share's id and the amount that a sale needs now.
     pub share: Share,
     /// The number of additional units that the lane expects to need soon.
     pub prefetch: i64,
@@ -61,21 +61,21 @@ impl Holder {
 pub struct EscrowRecord {
     pub resource: LimitedResource,
     pub holdings: BTreeMap<Holder, i64>,
-    /// Whether the supply legitimately decreased while it was held, for example because a return reversed
-    /// points.
+    /// Whether the supply legitimately decreased while part of it was reserved, for example because a return
+    /// deducted loyalty points.
     pub has_shrunk: bool,
 }
 
 impl EscrowRecord {
-    pub fn held(&self) -> i64 {
+    pub fn held_units(&self) -> i64 {
         self.holdings
             .values()
             .fold(0, |sum, units| sum.saturating_add(*units))
     }
 }
 
-/// Share totals for one kind of resource, in that resource's units: `granted = spent + held + returned +
-/// reclaimed`.
+/// Totals across all shares of one kind of resource, in that resource's units. They satisfy `granted = spent +
+/// held + returned + reclaimed`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ReservationTotals {
     pub granted: i64,
@@ -115,7 +115,7 @@ impl StoreView<'_> {
     /// overspent.
     pub fn supply(&self, resource: &LimitedResource) -> Result<i64, TableError> {
         let credit = |key: &str| Ok(self.credit_minor(key)?.unwrap_or(0));
-        let unused = |key: &str| Ok(i64::from(self.coupon_used(key)?.is_none()));
+        let unused = |key: &str| Ok(i64::from(self.coupon_receipt_id(key)?.is_none()));
         let merged = |customer: &CustomerId| resolve_merged(self.tables, customer);
         match resource {
             LimitedResource::Offer {
@@ -125,8 +125,10 @@ impl StoreView<'_> {
                 limit,
             } => {
                 let customer = customer.as_ref().map(merged).transpose()?;
-                let given = match (day, &customer) {
-                    (Some(day), _) => self.redemptions(promotion, customer.as_ref())?.on(day),
+                let redeemed = match (day, &customer) {
+                    (Some(day), _) => self
+                        .redemptions(promotion, customer.as_ref())?
+                        .count_on(day),
                     (None, None) => self.redemptions(promotion, None)?.times,
                     (None, Some(id)) => self
                         .history(id)?
@@ -136,7 +138,7 @@ impl StoreView<'_> {
                         .unwrap_or(0)
                         .into(),
                 };
-                Ok(i64::from(*limit).saturating_sub_unsigned(given))
+                Ok(i64::from(*limit).saturating_sub_unsigned(redeemed))
             }
             LimitedResource::Coupon(code) => unused(code),
             LimitedResource::Voucher(number) => unused(&voucher_key(number)),
@@ -145,19 +147,21 @@ impl StoreView<'_> {
             LimitedResource::Points(customer) => credit(&points_key(&merged(customer)?)),
             LimitedResource::Account(customer) => {
                 let limit = self.settings().account_limit_minor.unwrap_or(i64::MAX);
-                Ok(limit.saturating_sub(credit(&account_key(&merged(customer)?))?))
+                Ok(limit.saturating_sub(credit(&account_balance_key(&merged(customer)?))?))
             }
-            LimitedResource::Refund(receipt) => self.refundable(receipt),
+            LimitedResource::Refund(receipt) => self.refundable_units(receipt),
             LimitedResource::Unreceipted { day, person } => {
                 let settings = self.settings();
-                let most = settings.unreceipted_returns.day_max(settings.currency);
+                let most = settings
+                    .unreceipted_returns
+                    .daily_limit_minor(settings.currency);
                 Ok(most.saturating_sub(self.unreceipted_minor(day, person)?))
             }
             LimitedResource::Serial { .. } => Ok(1 - self.serial_record(resource)?.sold),
             LimitedResource::Stock(item) => self.stock_milli(item),
             LimitedResource::OfflineCards => self.offline_allowance_minor(),
             LimitedResource::SuspendedSale(ticket) => Ok(self
-                .suspended(ticket)?
+                .suspended_record(ticket)?
                 .is_some_and(|r| r.open.is_some())
                 .into()),
             LimitedResource::OpenSale {
@@ -182,23 +186,23 @@ impl StoreView<'_> {
             .into_iter()
             .map(|one| one.payment.card.approval.amount.minor());
         Ok(waiting.fold(
-            settings.offline_cards.sum_max(settings.currency),
+            settings.offline_cards.total_limit_minor(settings.currency),
             i64::saturating_sub,
         ))
     }
 
-    fn refundable(&self, receipt: &str) -> Result<i64, TableError> {
+    fn refundable_units(&self, receipt: &str) -> Result<i64, TableError> {
         let known = self
             .receipt(receipt)?
             .filter(|r| r.entry.is_some() && r.voided_by.is_none());
-        // The supply decreases with every return, so a lane that has missed a return requests more than is
-        // available.
+        // The supply is the unreturned quantity plus one, so it decreases with every return. A lane that has
+        // not seen the latest return requests the old, larger supply, which is more than is available.
         Ok(known.map_or(0, |record| {
-            let back = |line| record.returned_milli.get(line).copied().unwrap_or(0);
+            let returned = |line| record.returned_milli.get(line).copied().unwrap_or(0);
             let left = record
                 .sold_milli
                 .iter()
-                .map(|(line, sold)| sold.saturating_sub(back(line)).max(0));
+                .map(|(line, sold)| sold.saturating_sub(returned(line)).max(0));
             left.fold(1, i64::saturating_add)
         }))
     }
@@ -227,11 +231,11 @@ impl StoreView<'_> {
 
     /// Returns all resources that currently have a holder.
     pub fn escrows(&self) -> Result<Vec<EscrowRecord>, TableError> {
-        self.list(Table::Escrow)
+        self.list_rows(Table::Escrow)
     }
 
     /// Returns the number of units that can still be granted.
-    pub fn available(&self, record: &EscrowRecord) -> Result<i64, TableError> {
+    pub fn available_units(&self, record: &EscrowRecord) -> Result<i64, TableError> {
         if failpoints::is("grants-ignore-each-other") {
             return self.supply(&record.resource);
         }
@@ -240,7 +244,7 @@ impl StoreView<'_> {
         }
         Ok(self
             .supply(&record.resource)?
-            .saturating_sub(record.held())
+            .saturating_sub(record.held_units())
             .max(0))
     }
 
@@ -258,7 +262,7 @@ impl StoreView<'_> {
         &self,
     ) -> Result<BTreeMap<ResourceKind, ReservationTotals>, TableError> {
         let mut totals: BTreeMap<ResourceKind, ReservationTotals> =
-            row(self.tables, Table::Meta, TOTALS)?.unwrap_or_default();
+            row(self.tables, Table::Meta, TOTALS_KEY)?.unwrap_or_default();
         for record in self.escrows()? {
             let shares = record
                 .holdings
@@ -274,9 +278,11 @@ impl StoreView<'_> {
 type Column = fn(&mut ReservationTotals) -> &mut i64;
 
 impl Rules<'_, '_> {
-    /// Grants shares to a lane. A repeated proposal either grants nothing new, or grants a share that the
-    /// lane does not recognize and will return.
-    pub(crate) fn claim(
+    /// Grants shares of limited resources to a lane.
+    ///
+    /// Applying the same proposal twice is safe. If the second attempt grants a new share, the lane does not
+    /// expect that share and returns it.
+    pub(crate) fn claim_shares(
         &mut self,
         lane: LaneId,
         requests: &[ShareRequest],
@@ -309,12 +315,13 @@ impl Rules<'_, '_> {
         );
         let mut record = store.escrow(&share.reservation.resource)?;
         let (free, before) = (
-            store.available(&record)?,
+            store.available_units(&record)?,
             record.holdings.get(&holder).copied(),
         );
         let units = match before {
             Some(units) => units,
-            // Keep half of the remainder for whichever lane needs it first.
+            // Limit the prefetch by splitting half of the remaining units evenly among the active lanes. The
+            // other half stays available on demand.
             None if needed <= free && *prefetch > 0 => {
                 needed + ((free - needed) / (2 * store.active_lane_count()?)).min(*prefetch)
             }
@@ -341,7 +348,7 @@ impl Rules<'_, '_> {
         Ok(Grant { units, shortage })
     }
 
-    /// Moves holdings under the numbers of merged customers to the surviving customers.
+    /// After a customer merge, transfers the old customer number's holdings to the surviving number.
     pub(crate) fn merge_escrows(&mut self) -> Result<(), TableError> {
         for old in StoreView::new(self.tables).escrows()? {
             let mut new = StoreView::new(self.tables).escrow(&old.resource)?;
@@ -374,14 +381,14 @@ impl Rules<'_, '_> {
         column: Column,
     ) -> Result<(), TableError> {
         let mut totals: BTreeMap<ResourceKind, ReservationTotals> =
-            row(self.tables, Table::Meta, TOTALS)?.unwrap_or_default();
+            row(self.tables, Table::Meta, TOTALS_KEY)?.unwrap_or_default();
         let sum = column(totals.entry(resource.kind()).or_default());
         *sum = sum.saturating_add(units);
-        self.put(Table::Meta, TOTALS, &totals)
+        self.put_row(Table::Meta, TOTALS_KEY, &totals)
     }
 
-    /// Deducts the units that a sale drew from its lane's shares.
-    pub(crate) fn draw(
+    /// Reduces a lane's shares by the units that a sale drew from them.
+    pub(crate) fn draw_from_shares(
         &mut self,
         lane: LaneId,
         drawn: &[Share],
@@ -407,7 +414,7 @@ impl Rules<'_, '_> {
     }
 
     /// Replaces the reservations that a sale holds.
-    pub(crate) fn hold(
+    pub(crate) fn replace_holds(
         &mut self,
         holder: &Holder,
         before: &[Reservation],
@@ -438,15 +445,16 @@ impl Rules<'_, '_> {
         self.end_shares(lane, |id| ids.contains(id), |sum| &mut sum.returned)
     }
 
-    /// Releases everything that a lane holds, even though the lane may have spent it.
-    pub(crate) fn write_off(&mut self, lane: LaneId) -> Result<(), TableError> {
+    /// Releases all shares and reservations of a lane. This accepts the risk that the lane has already spent
+    /// them while offline.
+    pub(crate) fn write_off_holdings(&mut self, lane: LaneId) -> Result<(), TableError> {
         if let Some(mut open) = StoreView::new(self.tables).open_sale_record(lane)? {
-            self.hold(
+            self.replace_holds(
                 &Holder::Sale(lane),
                 &std::mem::take(&mut open.reservations),
                 &[],
             )?;
-            self.put(Table::OpenSale, &lane.0, &open)?;
+            self.put_row(Table::OpenSale, &lane.0, &open)?;
         }
         self.end_shares(lane, |_| true, |sum| &mut sum.reclaimed)
     }
@@ -458,12 +466,12 @@ impl Rules<'_, '_> {
         column: Column,
     ) -> Result<(), TableError> {
         for mut record in StoreView::new(self.tables).escrows()? {
-            let before = record.held();
+            let before = record.held_units();
             record.holdings.retain(
                 |holder, _| !matches!(holder, Holder::Share(of, id) if *of == lane && ends(id)),
             );
-            if record.held() != before {
-                self.add_to_totals(&record.resource, before - record.held(), column)?;
+            if record.held_units() != before {
+                self.add_to_totals(&record.resource, before - record.held_units(), column)?;
                 self.put_escrow(record)?;
             }
         }

@@ -6,15 +6,17 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::{Rules, refused};
-use crate::store::{EXCEPTIONS, counter, row};
+use crate::store::{EXCEPTION_COUNT_KEY, counter, row};
 use crate::{Entry, ExceptionKind, ExceptionRecord, Outcome, Seq, StoreView, Table, TableError};
 
-const SETTLED: &[u8] = b"exceptions-settled";
+const SETTLED_KEY: &[u8] = b"exceptions-settled";
 
-/// A decision on an exception. It moves no money; that requires a separate payout or sale.
+/// A decision on an exception. A settlement never moves money: any correction needs a separate payout or
+/// sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Settlement {
-    /// The manager's employee number, the lane whose entry settled the exception, or `rule`.
+    /// Who settled the exception. This is a manager's employee number, the lane whose entry settled it, or
+    /// the string `rule`.
     pub by: String,
     pub at: LocalTime,
     /// A free-text description of the decision.
@@ -22,11 +24,10 @@ pub struct Settlement {
 }
 
 impl Settlement {
-    pub const BY_RULE: &str = model::SYSTEM_EMPLOYEE;
+    pub const BY_RULE: &str = model::SYSTEM_EMPLOYEE_ID;
 }
 
 impl ExceptionKind {
-    /// Returns a short description of this kind of exception.
     pub fn headline(self) -> Text {
         match self {
             Self::UnreadableFact => headline::UNREADABLE_FACT,
@@ -66,17 +67,16 @@ impl ExceptionKind {
 }
 
 impl StoreView<'_> {
-    pub(crate) fn is_open(&self, number: u64) -> Result<bool, TableError> {
+    pub(crate) fn is_exception_open(&self, number: u64) -> Result<bool, TableError> {
         let record: Option<ExceptionRecord> =
             row(self.tables, Table::Exception, &number.to_be_bytes())?;
         Ok(record.is_some_and(|record| record.settled.is_none()))
     }
 
-    /// Returns the number of unsettled exceptions.
     pub fn open_exception_count(&self) -> Result<u64, TableError> {
         Ok(self
             .exception_count()?
-            .saturating_sub(counter(self.tables, SETTLED)?))
+            .saturating_sub(counter(self.tables, SETTLED_KEY)?))
     }
 }
 
@@ -87,19 +87,19 @@ impl Rules<'_, '_> {
         entry: Option<&Entry>,
         message: Note,
     ) -> Result<(), TableError> {
-        self.raise(kind, entry.map(|e| e.lane), entry.map(|e| e.seq), message)
+        self.raise_exception(kind, entry.map(|e| e.lane), entry.map(|e| e.seq), message)
             .map(drop)
     }
 
     /// Records an exception and returns its number.
-    pub(crate) fn raise(
+    pub(crate) fn raise_exception(
         &mut self,
         kind: ExceptionKind,
         lane: Option<LaneId>,
         seq: Option<Seq>,
         message: Note,
     ) -> Result<u64, TableError> {
-        let number = self.increment(EXCEPTIONS)?;
+        let number = self.increment_counter(EXCEPTION_COUNT_KEY)?;
         let record = ExceptionRecord {
             number,
             kind,
@@ -109,7 +109,7 @@ impl Rules<'_, '_> {
             message,
             settled: None,
         };
-        self.put(Table::Exception, &number.to_be_bytes(), &record)?;
+        self.put_row(Table::Exception, &number.to_be_bytes(), &record)?;
         Ok(number)
     }
 
@@ -119,8 +119,8 @@ impl Rules<'_, '_> {
         let Some(mut record) = row::<ExceptionRecord>(self.tables, Table::Exception, &key)? else {
             return Ok(());
         };
-        record.message = record.message.and(more);
-        self.put(Table::Exception, &key, &record)
+        record.message = record.message.followed_by(more);
+        self.put_row(Table::Exception, &key, &record)
     }
 
     /// Reports a wrong clock, unless the lane already has an open exception for it.
@@ -132,7 +132,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let key = [b"clock/".as_slice(), &entry.lane.0].concat();
         if let Some(number) = row::<u64>(self.tables, Table::Meta, &key)?
-            && StoreView::new(self.tables).is_open(number)?
+            && StoreView::new(self.tables).is_exception_open(number)?
         {
             return Ok(());
         }
@@ -141,16 +141,17 @@ impl Rules<'_, '_> {
                 unix_ms,
                 offset_minutes: 0,
             };
-            format!("{} {}", at.business_day(), at.hour_minute())
+            format!("{} {}", at.business_day(), at.format_time())
         });
         let lane = self.lane_number(entry.lane)?;
         let message = i18n::exception::ClockWrong { lane, machine, now };
         let (lane, seq) = (Some(entry.lane), Some(entry.seq));
-        let number = self.raise(ExceptionKind::ClockWrong, lane, seq, message.note())?;
-        self.put(Table::Meta, &key, &number)
+        let number = self.raise_exception(ExceptionKind::ClockWrong, lane, seq, message.note())?;
+        self.put_row(Table::Meta, &key, &number)
     }
 
-    /// Applies a manager's decision. Settling an exception for stranded reservations writes them off.
+    /// Applies a manager's decision on an exception. If the exception reports reservations held by an
+    /// unreachable lane, those reservations are written off.
     pub(crate) fn settle(
         &mut self,
         number: u64,
@@ -158,21 +159,21 @@ impl Rules<'_, '_> {
         accept_published: bool,
     ) -> Result<Outcome, TableError> {
         let store = StoreView::new(self.tables);
-        let taken = if accept_published {
-            store.held_back(number)?
+        let accepted = if accept_published {
+            store.held_back_records(number)?
         } else {
             Vec::new()
         };
-        if accept_published && taken.is_empty() && store.is_open(number)? {
+        if accept_published && accepted.is_empty() && store.is_exception_open(number)? {
             return refused(format!(
                 "Exception {number} has no head office changes to accept, or the records \
                  have changed since. Nothing was settled."
             ));
         }
-        if let Some(reason) = self.refusal_reason(&taken)? {
+        if let Some(reason) = self.refusal_reason(&accepted)? {
             return refused(format!("{reason} Nothing was settled."));
         }
-        self.release_held_back(number, &taken)?;
+        self.release_held_back(number, &accepted)?;
         if let Some(ExceptionRecord {
             kind: ExceptionKind::ReservationsStranded,
             lane: Some(lane),
@@ -180,7 +181,7 @@ impl Rules<'_, '_> {
             ..
         }) = row(self.tables, Table::Exception, &number.to_be_bytes())?
         {
-            self.write_off(lane)?;
+            self.write_off_holdings(lane)?;
         }
         self.record_settlement(number, settlement)
     }
@@ -197,8 +198,8 @@ impl Rules<'_, '_> {
         };
         match record.settled.replace(settlement.clone()) {
             None => {
-                self.increment(SETTLED)?;
-                self.put(Table::Exception, &key, &record)?;
+                self.increment_counter(SETTLED_KEY)?;
+                self.put_row(Table::Exception, &key, &record)?;
             }
             Some(first) if first == *settlement => {}
             Some(Settlement { by, decision, .. }) => {

@@ -14,13 +14,13 @@ pub enum Fact {
     LaneStarted {
         name: String,
         release: String,
-        /// The newest version that it supports, see [`crate::CLUSTER_VERSION`].
+        /// The newest cluster version that the lane supports. See [`crate::CLUSTER_VERSION`].
         supports: u16,
     },
     /// The lane's process shut down cleanly.
     LaneClosed,
-    /// The lane can sell again after its journal could not be written. `reason` is the cause, and `since_ms`
-    /// is the lane's wall-clock time when the failure began.
+    /// The lane resumed selling after a period in which it could not write to its journal. `reason` is the
+    /// cause of the failure, and `since_ms` is the wall-clock time when it began.
     SellingResumed { reason: String, since_ms: u64 },
     /// A register event. `request` is the caller's idempotency key. It is stored on every event of a command,
     /// so that a command sent twice is executed once.
@@ -29,15 +29,16 @@ pub enum Fact {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         request: Option<String>,
     },
-    /// An action performed outside the register. `by` is an employee number, a program or head office.
+    /// An action performed outside the register. `by` identifies who performed it: an employee (by number), a
+    /// program, or head office.
     Audit { by: String, action: AuditAction },
     /// An entry from a forked journal, written by a clone of a lane's disk. A lane that held a replica of the
     /// entry preserves it here unchanged, so that it is not lost with the clone.
     Salvaged { entry: Entry },
     /// The lane will never draw on these shares again.
     SharesReturned { shares: Vec<ShareId> },
-    /// The machine's clock read `machine_ms` when the correct time, according to other machines or a person,
-    /// was `now_ms`.
+    /// The machine's clock was wrong. It read `machine_ms` when other machines or a person gave the time as
+    /// `now_ms`.
     ClockCorrected { machine_ms: u64, now_ms: u64 },
 }
 
@@ -47,7 +48,8 @@ pub enum Fact {
 pub enum AuditAction {
     /// Reference data changes. They are journaled before being proposed, so that a crash cannot hide them.
     Changed(Vec<AuditedChange>),
-    /// The store refused the changes that end at entry `seq` of this journal, or did not answer in time.
+    /// The store refused a batch of changes or did not confirm it in time. `seq` is the sequence number of
+    /// the batch's last entry in this journal.
     Unconfirmed {
         seq: Seq,
         reason: String,

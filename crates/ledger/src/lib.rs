@@ -61,8 +61,8 @@ pub use signing::text_to_sign;
 pub use store::StoreView;
 pub use tables::{
     HASHES_KEPT, HashedTables, MemoryTables, Row, StateHash, Table, TableError, Tables,
-    computed_hash, hash_history, stored_hash,
+    compute_hash, recent_hashes, stored_hash,
 };
 pub use tentative::{Journals, TentativeState, TentativeTables};
 pub use transfers::{Transfer, credited_balances};
-pub use wallet::{Wallet, fence_ms};
+pub use wallet::{Wallet, lease_expiry_ms};

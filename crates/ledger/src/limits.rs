@@ -1,12 +1,13 @@
-//! Redemption counts for limited promotions: per store, per customer and per business day, net of returns.
+//! Redemption counts for limited promotions. Counts are kept per store, per customer and per business day,
+//! and are reduced by returns.
 //!
 //! A promotion is counted only if the receipt's terms show that the lane had a reservation for it. The counts
 //! therefore depend only on the log, not on how a release interprets the promotion file. A customer's
 //! purchase history counts all promotions, limited or not.
 //!
-//! A return releases redemptions in proportion to the returned share of the qualifying items, rounded down. A
-//! full return releases all of them. They are deducted from the customer and day of the original sale, no
-//! matter who returns the items or when.
+//! A return releases redemptions in proportion to the fraction of qualifying items returned, rounded down. A
+//! full return releases all of them. The released redemptions are deducted from the counts for the original
+//! sale's customer and day, no matter who returns the items or when.
 
 use std::collections::BTreeMap;
 
@@ -20,8 +21,8 @@ use crate::{ReceiptRecord, RedemptionRecord, StoreView, Table, TableError};
 /// The number of recent business days for which per-day redemption counts are retained.
 pub const REDEMPTION_DAYS_KEPT: usize = 8;
 
-/// Returns the key of a promotion's redemption count for the store or for a customer. Promotion ids never
-/// contain a zero byte.
+/// Returns the key for a promotion's redemption count, either store-wide or for one customer. A zero byte is
+/// a safe separator, because promotion ids never contain one.
 pub(crate) fn redemption_key(promotion: &str, customer: Option<&CustomerId>) -> Vec<u8> {
     match customer {
         None => promotion.as_bytes().to_vec(),
@@ -60,7 +61,8 @@ impl RedemptionRecord {
 }
 
 impl Rules<'_, '_> {
-    /// Counts a receipt's redemptions. Returns against the receipt may have been applied before it.
+    /// Counts a receipt's redemptions. A return may have been applied before the receipt, in which case the
+    /// redemptions that it released are not counted.
     pub(crate) fn count_redemptions(
         &mut self,
         receipt: &Receipt,
@@ -69,12 +71,12 @@ impl Rules<'_, '_> {
         let times = receipt.totals.redemptions();
         let times = times.map(|(promotion, times)| (promotion, u64::from(times)));
         self.update_redemptions(receipt, times.collect(), RedemptionRecord::add)?;
-        let freed = freed(receipt, &record.returned_milli);
+        let freed = released_redemptions(receipt, &record.returned_milli);
         self.release_redemptions(receipt, freed)
     }
 
-    /// Reverses the points, purchase history and redemptions of returned items. `before` and `after` are the
-    /// original receipt's record before and after the return.
+    /// Reverses the effect that returned items had on points, purchase history and redemptions. `before` and
+    /// `after` are the original receipt's record before and after the return.
     pub(crate) fn reverse_benefits(
         &mut self,
         before: &ReceiptRecord,
@@ -84,20 +86,19 @@ impl Rules<'_, '_> {
         let Some(global) = after.entry.filter(|global| *global > 0) else {
             return Ok(());
         };
-        let Some(receipt) = view.receipt_in(global)? else {
+        let Some(receipt) = view.receipt_in_entry(global)? else {
             return Ok(());
         };
         self.reverse_points(&receipt, before, after)?;
         self.reverse_history(&receipt, before, after)?;
-        let mut more = freed(&receipt, &after.returned_milli);
-        for (promotion, times) in freed(&receipt, &before.returned_milli) {
+        let mut more = released_redemptions(&receipt, &after.returned_milli);
+        for (promotion, times) in released_redemptions(&receipt, &before.returned_milli) {
             let sum = more.entry(promotion).or_default();
             *sum = sum.saturating_sub(times);
         }
         self.release_redemptions(&receipt, more)
     }
 
-    /// Releases some of a receipt's redemptions.
     fn release_redemptions(
         &mut self,
         receipt: &Receipt,
@@ -115,12 +116,13 @@ impl Rules<'_, '_> {
                     *given = given.saturating_sub(times);
                 }
             }
-            self.put(Table::History, key, &history)?;
+            self.put_row(Table::History, key, &history)?;
         }
         self.update_redemptions(receipt, times, RedemptionRecord::subtract)
     }
 
-    /// Updates the counts of the promotions for which the receipt's lane had reservations.
+    /// Updates the redemption counts for a receipt. Only promotions for which the lane had a reservation are
+    /// counted.
     fn update_redemptions(
         &mut self,
         receipt: &Receipt,
@@ -139,20 +141,24 @@ impl Rules<'_, '_> {
                 let record = row::<RedemptionRecord>(self.tables, Table::Redemptions, &key)?;
                 let mut record = record.unwrap_or_default();
                 change(&mut record, &receipt.day, times);
-                self.put(Table::Redemptions, &key, &record)?;
+                self.put_row(Table::Redemptions, &key, &record)?;
             }
         }
         Ok(())
     }
 }
 
-/// Returns the number of redemptions of each promotion that are released by returning `returned_milli`
-/// thousandths of each line.
-fn freed<'r>(receipt: &'r Receipt, returned_milli: &BTreeMap<u32, i64>) -> BTreeMap<&'r str, u64> {
+/// Returns how many redemptions of each promotion a return releases. `returned_milli` is the returned
+/// quantity of each line, in thousandths.
+fn released_redemptions<'r>(
+    receipt: &'r Receipt,
+    returned_milli: &BTreeMap<u32, i64>,
+) -> BTreeMap<&'r str, u64> {
     let mut freed = BTreeMap::new();
     for (promotion, given) in receipt.totals.redemptions() {
         let (mut sold, mut back) = (0_i128, 0_i128);
-        // A promotion that gave no discount is treated as applying to all items on the receipt.
+        // A promotion that awards a gift instead of a discount is treated as applying to all merchandise on
+        // the receipt.
         let is_gift = receipt.totals.gifts.contains_key(promotion);
         let lines = receipt.lines.iter().filter(|line| {
             let total = receipt.totals.lines.iter().find(|t| t.line == line.number);

@@ -52,7 +52,7 @@ pub const FENCED_INCARNATIONS_KEPT: usize = 16;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Departure {
     pub reason: DepartureReason,
-    /// The employee number or the name of the rule that removed the lane.
+    /// Who removed the lane: either an employee number or the name of a rule.
     pub by: String,
     pub at_ms: u64,
 }
@@ -65,7 +65,7 @@ pub enum DepartureReason {
     Replaced { by: LaneId },
     /// The lane was admitted but never started.
     NeverStarted,
-    /// The lane was unreachable when the store was recovered into this epoch.
+    /// The lane was unreachable during the recovery that started `epoch`.
     Missing { epoch: u32 },
 }
 

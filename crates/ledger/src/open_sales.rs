@@ -17,7 +17,7 @@ use crate::{Entry, ExceptionKind, Holder, LaneRecord, Seq, StoreView, Table, Tab
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct OpenSaleRecord {
-    /// See [`Cart::handover`].
+    /// The takeover id. See [`model::Cart::takeover_id`].
     pub handover: String,
     /// The global sequence numbers of the sale's events.
     pub entries: Vec<u64>,
@@ -27,7 +27,8 @@ pub(crate) struct OpenSaleRecord {
     pub is_taken_over: bool,
 }
 
-/// A takeover, with the payments that each lane recorded as made at the old lane. Amounts are in minor units.
+/// A takeover of a sale, with each lane's record of the payments made before the takeover. Amounts are in
+/// minor units.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct HandoverRecord {
     cart: CartId,
@@ -38,24 +39,26 @@ struct HandoverRecord {
     tenders: Vec<Tender>,
     /// Whether the new lane is still waiting for a response from the card terminal.
     awaits_card: bool,
-    /// The charge reported in that response.
+    /// The charge that resulted from a card request that the new lane inherited from the old lane.
     inherited: Option<CardTransaction>,
-    /// Whether a third lane or a person may have accounted for a charge that the new lane has not.
+    /// Whether it is unclear if a stray charge still needs to be reversed. A third lane or a manual review
+    /// may already have handled it.
     is_unclear: bool,
-    /// The old lane's tenders, stored from the time it surrenders the sale until they are reconciled.
+    /// The old lane's tenders. They are stored when that lane surrenders the sale, and kept until they are
+    /// reconciled.
     old_tenders: Option<Vec<Tender>>,
 }
 
 impl HandoverRecord {
     /// Returns whether the new lane has recorded this card charge.
-    fn counts(&self, charge: &CardTransaction) -> bool {
-        let is_it = |tender: &Tender| matches!(tender, Tender::Card { card, .. } if card.approval.transaction == *charge);
-        self.inherited.as_ref() == Some(charge) || self.tenders.iter().any(is_it)
+    fn has_charge(&self, charge: &CardTransaction) -> bool {
+        let is_same_charge = |tender: &Tender| matches!(tender, Tender::Card { card, .. } if card.approval.transaction == *charge);
+        self.inherited.as_ref() == Some(charge) || self.tenders.iter().any(is_same_charge)
     }
 
-    /// Removes and returns the charges in `old_tenders` that only the old lane knows about, up to the amount
-    /// that the customer overpaid.
-    fn take_strays(&self, old_tenders: &mut Vec<Tender>) -> Vec<StrayCharge> {
+    /// Removes and returns the card charges in `old_tenders` that the new lane does not know about. Their
+    /// total never exceeds the amount that the customer overpaid.
+    fn take_stray_charges(&self, old_tenders: &mut Vec<Tender>) -> Vec<StrayCharge> {
         let mut excess = paid_minor(old_tenders).saturating_sub(self.counted_minor);
         let mut strays = Vec::new();
         old_tenders.retain(|tender| match tender {
@@ -63,7 +66,7 @@ impl HandoverRecord {
                 if (1..=excess).contains(&amount.minor())
                     && !self.is_unclear
                     && !tender.is_charged_later()
-                    && !self.counts(&card.approval.transaction) =>
+                    && !self.has_charge(&card.approval.transaction) =>
             {
                 excess -= amount.minor();
                 strays.push(StrayCharge {
@@ -82,7 +85,7 @@ impl HandoverRecord {
 #[derive(Serialize, Deserialize)]
 enum FinishedRecord {
     Receipt(ReceiptId),
-    /// Recorded only for a sale that was taken over.
+    /// The sale was voided. This is recorded only for a sale that was taken over.
     Voided,
 }
 
@@ -109,7 +112,7 @@ impl StoreView<'_> {
         row(self.tables, Table::Handover, name.as_bytes())
     }
 
-    /// Returns the number of the lane that performed the takeover named `handover`.
+    /// Returns the number of the lane that took over a sale. `handover` is the takeover id.
     pub fn takeover_lane(&self, handover: &str) -> Result<Option<u32>, TableError> {
         Ok(self.handover(handover)?.map(|record| record.to))
     }
@@ -155,8 +158,8 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    /// Updates a lane's open sale for `event`. If the event is a receipt, it has already been counted, so its
-    /// reservations are released.
+    /// Updates a lane's open sale for `event`. Completing a sale releases its reservations, so the caller
+    /// must apply the receipt to the balances first.
     pub(crate) fn track_open_sale(
         &mut self,
         entry: &Entry,
@@ -186,7 +189,7 @@ impl Rules<'_, '_> {
                 risk,
                 ..
             }) => {
-                self.draw(entry.lane, drawn, risk.as_deref())?;
+                self.draw_from_shares(entry.lane, drawn, risk.as_deref())?;
                 if let Some(open) = &mut open {
                     open.reservations.clone_from(reservations);
                     if let Some(risk) = risk {
@@ -196,9 +199,9 @@ impl Rules<'_, '_> {
             }
             Event::Card(CardEvent::CardResponded {
                 request, response, ..
-            }) => self.inherited_card(entry, request, Some(response))?,
+            }) => self.record_inherited_card(entry, request, Some(response))?,
             Event::Card(CardEvent::CardDeferred { request, .. }) => {
-                self.inherited_card(entry, request, None)?
+                self.record_inherited_card(entry, request, None)?
             }
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.record_finished_sale(entry, receipt)?;
@@ -224,8 +227,8 @@ impl Rules<'_, '_> {
         self.put_open_sale(entry.lane, before, open, global)
     }
 
-    /// Stores a lane's open sale. `before` holds the sale's reservations before the entry `global`, or `None`
-    /// if no sale was open.
+    /// Stores a lane's open sale after applying the entry with global sequence number `global`. `before`
+    /// holds the sale's previous reservations, or `None` if no sale was open.
     fn put_open_sale(
         &mut self,
         lane: LaneId,
@@ -237,7 +240,7 @@ impl Rules<'_, '_> {
             return Ok(());
         }
         let after = open.as_ref().map_or(&[][..], |open| &open.reservations);
-        self.hold(&Holder::Sale(lane), &before.unwrap_or_default(), after)?;
+        self.replace_holds(&Holder::Sale(lane), &before.unwrap_or_default(), after)?;
         let value = open.map(|mut open| {
             open.entries.push(global);
             encode(&open)
@@ -250,7 +253,8 @@ impl Rules<'_, '_> {
         handover: String,
         reservations: &[Reservation],
     ) -> Result<OpenSaleRecord, TableError> {
-        // Without a quorum, a takeover can reach the store before the sale does.
+        // If the lanes were working without a quorum, the takeover may have been applied before the entry
+        // that opened the sale.
         let is_taken_over = StoreView::new(self.tables).handover(&handover)?.is_some();
         Ok(OpenSaleRecord {
             handover,
@@ -282,16 +286,17 @@ impl Rules<'_, '_> {
             .open_sale_record(from.lane)?
             .filter(|old| old.handover == name)
         {
-            self.hold(
+            self.replace_holds(
                 &Holder::Sale(from.lane),
                 &std::mem::take(&mut old.reservations),
                 &[],
             )?;
             old.is_taken_over = true;
-            self.put(Table::OpenSale, &from.lane.0, &old)?;
+            self.put_row(Table::OpenSale, &from.lane.0, &old)?;
             self.settle_stranded(from.lane, entry)?;
         }
-        // If a pending card request is handed over again, two other lanes may record its payment.
+        // The sale has now been taken over twice while its card request is still in flight, so either of the
+        // two new lanes may record the payment.
         if let Some(earlier) = cart.takeovers.checked_sub(2).filter(|_| from.has_card) {
             self.reconcile_payments(entry, &cart.id.takeover_id(earlier), |record| {
                 record.is_unclear |= record.awaits_card
@@ -308,12 +313,12 @@ impl Rules<'_, '_> {
             is_unclear: false,
             old_tenders: None,
         };
-        self.put(Table::Handover, name.as_bytes(), &record)
+        self.put_row(Table::Handover, name.as_bytes(), &record)
     }
 
     /// Records the outcome of a card request that moved with a sale. `response` is `None` if the request was
     /// left for manual review.
-    fn inherited_card(
+    fn record_inherited_card(
         &mut self,
         entry: &Entry,
         request: &model::CardRequest,
@@ -327,7 +332,9 @@ impl Rules<'_, '_> {
             (Some(CardResponse::Approved { approval }), CardOperation::Pay { amount, .. }) => {
                 amount.minor().min(approval.amount.minor())
             }
-            (Some(CardResponse::Approved { .. }), work) => work.amount().minor().saturating_neg(),
+            (Some(CardResponse::Approved { .. }), operation) => {
+                operation.amount().minor().saturating_neg()
+            }
             _ => 0,
         };
         self.reconcile_payments(entry, &inherited.takeover_id, |record| {
@@ -341,8 +348,8 @@ impl Rules<'_, '_> {
         })
     }
 
-    /// Reconciles payments once both lanes of a takeover have reported. A card charge known only to the old
-    /// lane is reversed. Any other difference raises an exception.
+    /// Reconciles the payments after a takeover, once the old and new lanes have both reported. A card charge
+    /// known only to the old lane is reversed. Any other difference raises an exception.
     fn reconcile_payments(
         &mut self,
         entry: &Entry,
@@ -356,7 +363,7 @@ impl Rules<'_, '_> {
         let currency = store.settings().currency;
         report(&mut record);
         if let Some(mut old_tenders) = record.old_tenders.take_if(|_| !record.awaits_card) {
-            for charge in record.take_strays(&mut old_tenders) {
+            for charge in record.take_stray_charges(&mut old_tenders) {
                 self.report_stray_charge(entry, (record.from.lane, record.to), charge)?;
             }
             let [paid, counted] = [paid_minor(&old_tenders), record.counted_minor]
@@ -371,7 +378,7 @@ impl Rules<'_, '_> {
                 self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), differs.note())?;
             }
         }
-        self.put(Table::Handover, name.as_bytes(), &record)
+        self.put_row(Table::Handover, name.as_bytes(), &record)
     }
 
     /// Records that a sale was voided after a takeover. The old lane may have completed it.
@@ -386,7 +393,7 @@ impl Rules<'_, '_> {
             Some(FinishedRecord::Receipt(receipt)) => {
                 self.report_finished_and_voided(entry, &receipt)
             }
-            _ => self.put(
+            _ => self.put_row(
                 Table::Finished,
                 &finished_key(cart),
                 &FinishedRecord::Voided,
@@ -403,11 +410,11 @@ impl Rules<'_, '_> {
         self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), message.note())
     }
 
-    /// Records a sale's receipt. The first receipt is valid. A second one is voided by its lane; see
-    /// `duplicates`.
+    /// Records a sale's receipt. If the sale gets two receipts, the first is valid and the lane that issued
+    /// the second must void it. See the `duplicates` module.
     fn record_finished_sale(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
         if receipt.voids_duplicate() {
-            return self.duplicate_voided(entry.lane, receipt);
+            return self.record_duplicate_void(entry.lane, receipt);
         }
         let key = finished_key(receipt.cart);
         match row(self.tables, Table::Finished, &key)? {
@@ -420,7 +427,7 @@ impl Rules<'_, '_> {
                 }
             }
             Some(FinishedRecord::Voided) => self.report_finished_and_voided(entry, &receipt.id),
-            None => self.put(
+            None => self.put_row(
                 Table::Finished,
                 &key,
                 &FinishedRecord::Receipt(receipt.id.clone()),
@@ -430,8 +437,8 @@ impl Rules<'_, '_> {
 }
 
 impl StoreView<'_> {
-    /// If `receipt` is the second receipt of a sale that was taken over, returns the id of the first receipt
-    /// and the tenders that moved between the two lanes.
+    /// Checks whether `receipt` is a second receipt for a sale that was taken over. If so, returns the id of
+    /// the first receipt and the tenders that moved between the two lanes.
     pub(crate) fn original_of_duplicate(
         &self,
         receipt: &Receipt,
@@ -441,14 +448,16 @@ impl StoreView<'_> {
         else {
             return Ok(None);
         };
-        // Both receipts include the tenders paid before the sale left the earlier of their two lanes.
+        // Find the first takeover that took the sale away from one of these two lanes. Tenders paid before
+        // that takeover appear on both receipts.
         let lanes = [&first, &receipt.id]
             .map(|id| id.split('-').next().and_then(|number| number.parse().ok()));
         for turn in 0.. {
             match self.handover(&receipt.cart.takeover_id(turn))? {
                 Some(record) if !lanes.contains(&Some(record.from.number)) => {}
                 Some(record) => return Ok(Some((first, record.tenders))),
-                // A ticket that was resumed twice has its own exception.
+                // There was no takeover, so the duplicate must come from a suspended sale that was resumed
+                // twice. A separate exception reports that.
                 None if turn == 0 => break,
                 None => return Ok(Some((first, Vec::new()))),
             }

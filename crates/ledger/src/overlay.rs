@@ -10,7 +10,7 @@ use crate::{Row, Table, TableError, Tables};
 pub(crate) struct ChangedRows(BTreeMap<Table, BTreeMap<Vec<u8>, Option<Vec<u8>>>>);
 
 impl ChangedRows {
-    pub fn changed(&self, table: Table, key: &[u8]) -> Option<&Option<Vec<u8>>> {
+    pub fn get_change(&self, table: Table, key: &[u8]) -> Option<&Option<Vec<u8>>> {
         self.0.get(&table)?.get(key)
     }
 
@@ -18,8 +18,7 @@ impl ChangedRows {
         self.0.entry(table).or_default().insert(key, value);
     }
 
-    /// Iterates over the changed rows of `table`.
-    pub fn of(&self, table: Table) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
+    pub fn table_rows(&self, table: Table) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
         let rows = self.0.get(&table).into_iter().flatten();
         rows.map(|(key, value)| (key.as_slice(), value.as_deref()))
     }
@@ -38,7 +37,7 @@ impl ChangedRows {
         table: Table,
         key: &[u8],
     ) -> Result<Option<Vec<u8>>, TableError> {
-        match self.changed(table, key) {
+        match self.get_change(table, key) {
             Some(changed) => Ok(changed.clone()),
             None => below.get(table, key),
         }

@@ -1,5 +1,5 @@
-//! Detects resources that were spent beyond their supply. Only an accepted risk or a write-off can cause
-//! this.
+//! Detects resources that were spent beyond their supply. This can happen only if a sale accepted the risk of
+//! spending without a share, or if a share was written off.
 //!
 //! An offline lane may have spent value that a reachable peer had just added. Overspending is therefore
 //! reported only after the store has applied every entry that the lane had seen.
@@ -32,7 +32,7 @@ pub(crate) struct SerialRecord {
     pub sold: i64,
     /// The last receipt that sold it.
     receipt: ReceiptId,
-    /// Whether the unit was returned against that receipt.
+    /// Whether the unit was returned against `receipt`.
     is_refunded: bool,
 }
 
@@ -46,18 +46,18 @@ impl StoreView<'_> {
 
     pub(crate) fn is_serial_returned(
         &self,
-        piece: &LimitedResource,
+        unit: &LimitedResource,
         receipt: Option<&str>,
     ) -> Result<bool, TableError> {
-        let known: Option<SerialRecord> = row(self.tables, Table::Serial, &resource_key(piece))?;
-        // If the unit is currently with its most recent buyer, an earlier receipt cannot be used to return
-        // it.
-        let is_resold = |piece: &SerialRecord| {
-            piece.sold == 1
-                && !piece.is_refunded
-                && receipt.is_some_and(|receipt| piece.receipt != receipt)
+        let known: Option<SerialRecord> = row(self.tables, Table::Serial, &resource_key(unit))?;
+        // If the unit was resold and has not been returned since, it can be returned only with the latest
+        // receipt.
+        let is_resold = |unit: &SerialRecord| {
+            unit.sold == 1
+                && !unit.is_refunded
+                && receipt.is_some_and(|receipt| unit.receipt != receipt)
         };
-        Ok(known.is_some_and(|piece| piece.sold <= 0 || is_resold(&piece)))
+        Ok(known.is_some_and(|unit| unit.sold <= 0 || is_resold(&unit)))
     }
 
     fn has_applied(&self, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
@@ -74,8 +74,8 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    /// Reports that the receipt in `entry` overspent a resource. The report is deferred if entries that are
-    /// not yet applied could explain it.
+    /// Reports that the receipt in `entry` overspent a resource. The report is deferred if unapplied entries
+    /// could explain the overspending.
     pub(crate) fn report_overspend(
         &mut self,
         entry: &Entry,
@@ -84,7 +84,8 @@ impl Rules<'_, '_> {
         message: Note,
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
-        // A duplicate receipt repeats the spending of the original, and voiding the duplicate reverses that.
+        // A duplicate receipt spends the same resources as the original. Do not report it, because voiding
+        // the duplicate will restore them.
         if let Ok(Fact::Register {
             event: Event::Sale(SaleEvent::Completed { receipt, .. }),
             ..
@@ -110,7 +111,7 @@ impl Rules<'_, '_> {
             kind,
             message,
         });
-        self.put(Table::Meta, SUSPECTED_OVERSPENDS, &all)
+        self.put_row(Table::Meta, SUSPECTED_OVERSPENDS, &all)
     }
 
     pub(crate) fn review_suspected_overspends(&mut self) -> Result<(), TableError> {
@@ -125,7 +126,7 @@ impl Rules<'_, '_> {
             if !store.has_applied(&one.seen)? {
                 waiting.push(one);
             } else if store.supply(&one.resource)? < 0 {
-                self.raise(one.kind, Some(one.entry.0), Some(one.entry.1), one.message)?;
+                self.raise_exception(one.kind, Some(one.entry.0), Some(one.entry.1), one.message)?;
             }
         }
         let value = (!waiting.is_empty()).then(|| encode(&waiting));
@@ -158,8 +159,9 @@ impl Rules<'_, '_> {
                 .supply(&reservation.resource)?
                 .saturating_neg()
                 .min(reservation.units);
-            // Without a risk or a write-off, the only explanation is that the limit was raised after the sale
-            // obtained its reservations.
+            // Report only if the sale accepted a risk or a share was written off. Otherwise, the supply is
+            // negative only because it is computed from the limit in the reservation, and that limit has
+            // since been raised.
             if count > 0
                 && (!open.seen.is_empty() || self.was_written_off(reservation.resource.kind())?)
             {
@@ -196,16 +198,21 @@ impl Rules<'_, '_> {
         entry: &Entry,
         receipt: &Receipt,
     ) -> Result<(), TableError> {
-        let mut pieces = Vec::from_iter(receipt.lines.iter().filter_map(|line| {
-            let of = line.receipted_return().map(|(receipt, ..)| receipt);
-            Some((line.detail.returned.is_none(), line.serialized_item()?, of))
+        let mut units = Vec::from_iter(receipt.lines.iter().filter_map(|line| {
+            let original = line.receipted_return().map(|(receipt, ..)| receipt);
+            Some((
+                line.detail.returned.is_none(),
+                line.serialized_item()?,
+                original,
+            ))
         }));
-        pieces.sort();
-        for (is_sold, resource, of) in pieces {
+        units.sort();
+        for (is_sold, resource, original) in units {
             let before = StoreView::new(self.tables).serial_record(&resource)?;
-            // A return against one of this store's receipts may be applied before the sale. For any other
-            // return, no sale will follow.
-            let may_be_early = of.is_some_and(|of| !ReceiptCode::is_from_other_store(of));
+            // If the original receipt is from this store, the return may be applied before the sale, so the
+            // count may temporarily go negative. Other returns have no matching sale in this ledger.
+            let may_be_early =
+                original.is_some_and(|original| !ReceiptCode::is_from_other_store(original));
             let after = if is_sold {
                 SerialRecord {
                     sold: before.sold + 1,
@@ -216,10 +223,10 @@ impl Rules<'_, '_> {
                 SerialRecord {
                     sold: before.sold - i64::from(before.sold > 0 || may_be_early),
                     receipt: before.receipt.clone(),
-                    is_refunded: before.is_refunded || of == Some(&before.receipt),
+                    is_refunded: before.is_refunded || original == Some(&before.receipt),
                 }
             };
-            self.put(Table::Serial, &resource_key(&resource), &after)?;
+            self.put_row(Table::Serial, &resource_key(&resource), &after)?;
             if let LimitedResource::Serial { serial, item } = &resource
                 && is_sold
                 && after.sold > 1

@@ -1,9 +1,10 @@
 //! Applies head office publications exactly once and in order.
 //!
-//! Invariant: the number of the last applied publication is written together with its changes, so no
-//! publication is repeated or skipped, however often it is proposed. An unusable record raises an exception
-//! and blocks neither the rest of its publication nor later ones. Conflicts with local changes are resolved
-//! in `conflicts`.
+//! Invariant: no publication is repeated or skipped, no matter how often it is proposed. This holds because a
+//! publication's number is written together with its changes.
+//!
+//! An unusable record raises an exception. It does not block the rest of its publication or any later
+//! publication. Conflicts with local changes are resolved in `conflicts`.
 
 use std::slice;
 
@@ -11,7 +12,7 @@ use catalog::{BookVersion, Record};
 use i18n::{Note, exception};
 
 use crate::apply::{Rules, refused};
-use crate::store::{BOOK, PUBLISHED};
+use crate::store::{BOOK_VERSION_KEY, PUBLISHED_KEY};
 use crate::{
     AppliedPublication, ExceptionKind, Outcome, PublishedRecord, StoreView, Table, TableError,
 };
@@ -31,14 +32,14 @@ impl Rules<'_, '_> {
         records: &[Record],
         skipped: &[String],
     ) -> Result<Outcome, TableError> {
-        let published = StoreView::new(self.tables).published()?;
+        let published = StoreView::new(self.tables).applied_publications()?;
         if after != published.last || number <= after {
             return refused(format!(
                 "The store has applied head office's publications up to {}.",
                 published.last
             ));
         }
-        let version = BookVersion(self.increment(BOOK)?);
+        let version = BookVersion(self.increment_counter(BOOK_VERSION_KEY)?);
         self.record_applied(published, AppliedPublication { number, version })?;
         let (mut reasons, mut conflicts) = (skipped.to_vec(), Vec::new());
         // Add new managers before removing old ones.
@@ -51,7 +52,7 @@ impl Rules<'_, '_> {
                     if let Record::Customer(customer) = record {
                         self.mark_published(&customer.id)?;
                     }
-                    match StoreView::new(self.tables).conflict(record, at_ms)? {
+                    match StoreView::new(self.tables).find_conflict(record, at_ms)? {
                         None => self.apply_published_record(record, version)?,
                         Some(conflict) => {
                             if let Some(settled) = conflict.effective_record() {
@@ -88,7 +89,7 @@ impl Rules<'_, '_> {
         published.recent.push(applied);
         let surplus = published.recent.len().saturating_sub(PUBLICATIONS_KEPT);
         published.recent.drain(..surplus);
-        self.put(Table::Meta, PUBLISHED, &published)
+        self.put_row(Table::Meta, PUBLISHED_KEY, &published)
     }
 }
 
@@ -96,15 +97,23 @@ impl Rules<'_, '_> {
 pub(crate) fn summarize(notes: impl ExactSizeIterator<Item = Note>) -> Option<Note> {
     let count = notes.len().saturating_sub(REASONS_SHOWN);
     let more = (count > 0).then(|| exception::AndMore { count }.note());
-    notes.take(REASONS_SHOWN).chain(more).reduce(Note::and)
+    notes
+        .take(REASONS_SHOWN)
+        .chain(more)
+        .reduce(Note::followed_by)
 }
 
-fn rejection_note(number: u64, of: usize, reasons: &[String]) -> Note {
+fn rejection_note(number: u64, total: usize, reasons: &[String]) -> Note {
     let count = reasons.len();
     let reasons = summarize(reasons.iter().map(|words| exception::Told { words }.note()));
-    let message = exception::NotPublished { number, count, of }.note();
+    let message = exception::NotPublished {
+        number,
+        count,
+        of: total,
+    }
+    .note();
     reasons
         .into_iter()
-        .fold(message, Note::and)
-        .and(exception::PUBLISH_AGAIN.note())
+        .fold(message, Note::followed_by)
+        .followed_by(exception::PUBLISH_AGAIN.note())
 }

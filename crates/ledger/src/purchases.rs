@@ -21,7 +21,7 @@ pub struct ReceiptPosition {
 }
 
 impl ReceiptPosition {
-    pub fn of(receipt: &Receipt) -> ReceiptPosition {
+    pub fn from_receipt(receipt: &Receipt) -> ReceiptPosition {
         ReceiptPosition {
             unix_ms: Reverse(receipt.priced_at.unix_ms),
             id: receipt.id.clone(),
@@ -40,7 +40,7 @@ impl ReceiptPosition {
         .concat()
     }
 
-    fn read(rest: &[u8]) -> Option<ReceiptPosition> {
+    fn from_key_suffix(rest: &[u8]) -> Option<ReceiptPosition> {
         let (newest_first, id) = rest.split_first_chunk()?;
         Some(ReceiptPosition {
             unix_ms: Reverse(u64::MAX - u64::from_be_bytes(*newest_first)),
@@ -64,14 +64,14 @@ impl Rules<'_, '_> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
-        let key = ReceiptPosition::of(receipt).key(&customer);
-        self.put(Table::Purchase, &key, &global)
+        let key = ReceiptPosition::from_receipt(receipt).key(&customer);
+        self.put_row(Table::Purchase, &key, &global)
     }
 }
 
 impl StoreView<'_> {
-    /// Returns the positions and global sequence numbers of up to `limit` of a customer's receipts, newest
-    /// first, starting after `after`.
+    /// Returns up to `limit` receipts for a customer, newest first, starting after `after`. Each receipt is
+    /// given as its position and global sequence number.
     pub fn purchases(
         &self,
         customer: &CustomerId,
@@ -89,10 +89,11 @@ impl StoreView<'_> {
             .map_while(|(key, value)| Some((key.strip_prefix(prefix.as_slice())?, value)));
         theirs
             .map(|(rest, value)| {
-                let position = ReceiptPosition::read(rest).ok_or_else(|| TableError {
-                    action: "read",
-                    reason: "a receipt position is malformed".to_owned(),
-                })?;
+                let position =
+                    ReceiptPosition::from_key_suffix(rest).ok_or_else(|| TableError {
+                        action: "read",
+                        reason: "a receipt position is malformed".to_owned(),
+                    })?;
                 Ok((position, decode(value)?))
             })
             .collect()

@@ -1,4 +1,4 @@
-//! Queries that lanes run against the store's tables, either the applied ones or those of a
+//! Queries that lanes run against the store's tables. They work on both the applied state and a
 //! [`crate::TentativeState`].
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,15 +24,15 @@ impl StoreView<'_> {
     }
 
     /// Returns the receipt in the entry with this global sequence number.
-    pub(crate) fn receipt_in(&self, global: u64) -> Result<Option<Receipt>, TableError> {
+    pub(crate) fn receipt_in_entry(&self, global: u64) -> Result<Option<Receipt>, TableError> {
         Ok(match self.event(global)? {
             Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(*receipt),
             _ => None,
         })
     }
 
-    /// Looks up a receipt by its local name, together with its returns, refunds and void status. `foreign`
-    /// supplies the contents of a receipt issued by another store.
+    /// Looks up a receipt, including its returns, refunds and void status. `name` is the id that this store
+    /// uses for the receipt. If another store issued the receipt, `foreign` supplies its contents.
     pub fn sold_receipt(
         &self,
         name: &str,
@@ -40,7 +40,7 @@ impl StoreView<'_> {
     ) -> Result<Option<SoldReceipt>, TableError> {
         let record = self.receipt(name)?.unwrap_or_default();
         let found = match record.entry {
-            Some(global) => self.receipt_in(global)?,
+            Some(global) => self.receipt_in_entry(global)?,
             None => None,
         };
         let Some(mut receipt) = found.or(foreign) else {
@@ -54,7 +54,7 @@ impl StoreView<'_> {
         }
         receipt.detail.voided_by = record.voided_by;
         for (tender, charge) in record.charged {
-            note_charge(&mut receipt, tender, charge);
+            attach_charge(&mut receipt, tender, charge);
         }
         Ok(Some(SoldReceipt {
             receipt,
@@ -64,10 +64,10 @@ impl StoreView<'_> {
         }))
     }
 
-    /// Returns up to `limit` of a customer's receipts, newest first, starting after the receipt `after`.
-    /// Includes the receipts of merged customers. Returns `None` if the customer or the receipt `after` is
-    /// unknown.
-    pub fn receipts_of(
+    /// Returns up to `limit` receipts for a customer, newest first, starting after the receipt `after`.
+    /// Includes receipts from customers who were merged into this one. Returns `None` if the customer or the
+    /// receipt `after` is unknown.
+    pub fn customer_receipts(
         &self,
         number: &CustomerId,
         after: Option<&str>,
@@ -75,17 +75,17 @@ impl StoreView<'_> {
     ) -> Result<Option<Vec<Receipt>>, TableError> {
         let after = match after {
             Some(id) => match self.sold_receipt(id, None)? {
-                Some(sold) => Some(ReceiptPosition::of(&sold.receipt)),
+                Some(sold) => Some(ReceiptPosition::from_receipt(&sold.receipt)),
                 None => return Ok(None),
             },
             None => None,
         };
-        let Some(customer) = self.customer_of(number)? else {
+        let Some(customer) = self.resolve_customer(number)? else {
             return Ok(None);
         };
         let mut receipts = Vec::new();
         for (_, global) in self.purchases(&customer.id, after.as_ref(), limit)? {
-            receipts.extend(self.receipt_in(global)?);
+            receipts.extend(self.receipt_in_entry(global)?);
         }
         Ok(Some(receipts))
     }
@@ -98,7 +98,7 @@ impl StoreView<'_> {
         is_known: impl Fn(&LaneRecord) -> bool,
     ) -> Result<Vec<LaneAtClose>, TableError> {
         let lanes = self.lanes()?.into_iter().filter(LaneRecord::is_member);
-        let standing = lanes.map(|lane| {
+        let statuses = lanes.map(|lane| {
             let open = self.lane_day(lane.lane)?.open;
             let status = match (is_known(&lane), open) {
                 (false, _) => LaneDayStatus::Missing,
@@ -111,7 +111,7 @@ impl StoreView<'_> {
                 status,
             })
         });
-        standing.collect()
+        statuses.collect()
     }
 
     fn promotion_uses(
@@ -123,14 +123,14 @@ impl StoreView<'_> {
         let in_store = StoreView::redemptions(self, promotion, None)?;
         let (mut on_day, mut in_all) = (0, 0);
         if let Some(customer) = customer {
-            on_day = StoreView::redemptions(self, promotion, Some(customer))?.on(day);
+            on_day = StoreView::redemptions(self, promotion, Some(customer))?.count_on(day);
             let history = StoreView::history(self, customer)?;
             in_all = history.redemptions.get(promotion).copied().unwrap_or(0);
         }
         Ok(PromotionUses {
             before: PriorRedemptions {
                 store: in_store.times,
-                day: in_store.on(day),
+                day: in_store.count_on(day),
                 customer_day: on_day,
             },
             customer: in_all,
@@ -139,7 +139,7 @@ impl StoreView<'_> {
 }
 
 /// Adds the final charge of an offline card payment to a receipt.
-fn note_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
+fn attach_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
     let place = usize::try_from(tender).unwrap_or(0).checked_sub(1);
     let tender = place.and_then(|place| receipt.tenders.get_mut(place));
     if let Some(Tender::Card { card, .. }) = tender {
@@ -149,9 +149,9 @@ fn note_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
 }
 
 /// Answers queries as if all of this store's sales were known and no other stores existed. Read errors are
-/// reported by [`StoreView::check`].
+/// reported by [`StoreView::check_read_errors`].
 impl sale::StoreQueries for StoreView<'_> {
-    fn supply(&self, resource: &LimitedResource) -> i64 {
+    fn unspent_units(&self, resource: &LimitedResource) -> i64 {
         self.defer_error(StoreView::supply(self, resource))
             .unwrap_or(0)
     }
@@ -187,19 +187,20 @@ impl sale::StoreQueries for StoreView<'_> {
             .unwrap_or(true)
     }
 
-    fn suspended(&self, ticket: &str) -> Option<Cart> {
-        self.defer_error(StoreView::suspended(self, ticket))??.open
+    fn suspended_sale(&self, ticket: &str) -> Option<Cart> {
+        self.defer_error(StoreView::suspended_record(self, ticket))??
+            .open
     }
 
     fn unreplicated_receipts(&self) -> u64 {
         0
     }
 
-    fn store_closed(&self, day: &BusinessDay) -> bool {
+    fn is_store_closed(&self, day: &BusinessDay) -> bool {
         self.defer_error(self.store_day(day)).flatten().is_some()
     }
 
-    fn lanes(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
+    fn lane_day_statuses(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
         let lanes = self.lanes_at_close(day, |_| true);
         self.defer_error(lanes).unwrap_or_default()
     }
@@ -213,13 +214,17 @@ impl sale::StoreQueries for StoreView<'_> {
             .flatten()
     }
 
-    fn coupon_used(&self, single: &str) -> Option<String> {
-        self.defer_error(StoreView::coupon_used(self, single))
+    fn coupon_redeemed_on(&self, single: &str) -> Option<String> {
+        self.defer_error(StoreView::coupon_receipt_id(self, single))
             .flatten()
     }
 
-    fn bought(&self, customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32> {
-        let pieces = |item| self.defer_error(StoreView::bought(self, customer, item));
+    fn units_bought(
+        &self,
+        customer: &CustomerId,
+        items: &BTreeSet<ItemId>,
+    ) -> BTreeMap<ItemId, u32> {
+        let pieces = |item| self.defer_error(StoreView::units_bought(self, customer, item));
         let bought = items.iter().filter_map(|item| {
             let pieces = pieces(item).filter(|pieces| *pieces > 0)?;
             Some((item.clone(), u32::try_from(pieces).unwrap_or(u32::MAX)))
@@ -241,7 +246,7 @@ impl sale::StoreQueries for StoreView<'_> {
             .collect()
     }
 
-    fn history(&self, customer: &CustomerId) -> PurchaseHistory {
+    fn purchase_history(&self, customer: &CustomerId) -> PurchaseHistory {
         self.defer_error(StoreView::history(self, customer))
             .unwrap_or_default()
     }
@@ -252,7 +257,7 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn stock_milli(&self, item: &ItemId) -> Option<i64> {
-        self.defer_error(self.stock_known(item)).flatten()
+        self.defer_error(self.tracked_stock_milli(item)).flatten()
     }
 
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {

@@ -23,7 +23,8 @@ pub struct StoreRecord {
     pub name: String,
     /// Incremented when the store is recovered after permanently losing its quorum.
     pub epoch: u32,
-    /// The random mark of the [`crate::Epoch`], or 0 in the first epoch.
+    /// The random value that distinguishes independent recoveries, or 0 in the first epoch. See
+    /// [`crate::Epoch`].
     #[serde(default, skip_serializing_if = "is_zero")]
     pub epoch_mark: u32,
     /// The highest version that all lanes support. See [`crate::CLUSTER_VERSION`].
@@ -55,13 +56,15 @@ pub struct LaneRecord {
     /// The lane's Raft node id, which is the log index of its admission.
     pub node: u64,
     pub head: Head,
-    /// The time of admission by the admitting lane's wall clock, or 0 for the first lane.
+    /// When the lane was admitted, according to the admitting lane's wall clock. This is 0 for the first
+    /// lane.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub admitted_ms: u64,
     /// Whether the lane's applied journal ends with a clean shutdown.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub closed: bool,
-    /// The newest version that the lane supports. Until the lane first starts, this is the cluster version.
+    /// The newest version that the lane supports. Until the lane starts for the first time, this is set to
+    /// the store's cluster version.
     pub supports: u16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub departure: Option<Departure>,
@@ -69,13 +72,12 @@ pub struct LaneRecord {
     /// lane's disk.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fenced: Vec<Incarnation>,
-    /// The incarnations that stayed active when those in `fenced` were fenced.
+    /// The incarnations that were allowed to keep running when a clone was fenced.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub confirmed: Vec<Incarnation>,
 }
 
 impl LaneRecord {
-    /// Returns whether the lane still belongs to the store.
     pub fn is_member(&self) -> bool {
         self.departure.is_none()
     }
@@ -123,7 +125,7 @@ impl DayTotal {
 
     /// Adds a receipt. On error, the totals are unchanged.
     pub fn add_receipt(&mut self, receipt: &Receipt) -> Result<(), TotalError> {
-        let one = DayTotal::of(receipt).ok_or(TotalError::TooLarge)?;
+        let one = DayTotal::from_receipt(receipt).ok_or(TotalError::TooLarge)?;
         self.add(&one)
     }
 
@@ -135,12 +137,12 @@ impl DayTotal {
                 found: other.currency,
             });
         }
-        *self = self.plus(other).ok_or(TotalError::TooLarge)?;
+        *self = self.checked_add(other).ok_or(TotalError::TooLarge)?;
         Ok(())
     }
 
-    /// Returns the totals of one receipt, or `None` if its tenders overflow.
-    fn of(receipt: &Receipt) -> Option<DayTotal> {
+    /// Returns the totals for one receipt, or `None` if the sum of its tenders overflows.
+    fn from_receipt(receipt: &Receipt) -> Option<DayTotal> {
         let totals = &receipt.totals;
         let mut tenders: BTreeMap<String, i64> = BTreeMap::new();
         for tender in &receipt.tenders {
@@ -166,7 +168,7 @@ impl DayTotal {
         })
     }
 
-    fn plus(&self, other: &DayTotal) -> Option<DayTotal> {
+    fn checked_add(&self, other: &DayTotal) -> Option<DayTotal> {
         let mut tenders = self.tenders.clone();
         for (kind, amount) in &other.tenders {
             let sum = tenders.entry(kind.clone()).or_default();
@@ -187,8 +189,8 @@ impl DayTotal {
     }
 }
 
-/// An error adding to a [`DayTotal`]. Only a damaged or forged receipt can cause it, and that must not
-/// prevent other receipts from being counted.
+/// An error from adding to a [`DayTotal`]. Only a corrupt or forged receipt can cause it. Callers must skip
+/// that receipt and keep counting the others.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TotalError {
     #[error("it is in {found}, but the total is in {expected}")]
@@ -208,8 +210,8 @@ pub struct SuspendedRecord {
 /// The ledger's record of a receipt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReceiptRecord {
-    /// The global sequence number of the receipt's entry, or `None` if only a return against it has been
-    /// applied so far.
+    /// The global sequence number of the receipt's entry. This is `None` if a return against the receipt has
+    /// been applied but the receipt itself has not.
     pub entry: Option<u64>,
     /// The quantity sold per line, in thousandths.
     pub sold_milli: BTreeMap<u32, i64>,
@@ -219,7 +221,8 @@ pub struct ReceiptRecord {
     /// attributed to the first cash tender.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub refunded_minor: BTreeMap<u32, i64>,
-    /// The completed charges for the receipt's offline card payments, by tender number starting at 1.
+    /// The completed charges for the receipt's offline card payments, keyed by tender number. Tenders are
+    /// numbered from 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub charged: BTreeMap<u32, CardTransaction>,
     /// The global sequence number of the entry that holds the receipt's signature.
@@ -259,7 +262,7 @@ pub struct RedemptionRecord {
 }
 
 impl RedemptionRecord {
-    pub fn on(&self, day: &BusinessDay) -> u64 {
+    pub fn count_on(&self, day: &BusinessDay) -> u64 {
         self.days.get(day).copied().unwrap_or(0)
     }
 }
@@ -275,7 +278,7 @@ pub struct LaneDayRecord {
     pub closed: Option<BusinessDay>,
 }
 
-/// The record of a store-wide close of a business day.
+/// Records that a business day was closed for the whole store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreDayRecord {
     /// The lane on which the day was closed.
@@ -310,8 +313,8 @@ pub struct AppliedPublication {
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum ExceptionKind {
-    /// An entry is unreadable or newer than the cluster version. It is stored and uploaded but is not counted
-    /// in any total, even after an upgrade, because entries are never applied twice.
+    /// An entry is unreadable or newer than the cluster version. It is stored and uploaded but excluded from
+    /// all totals. It stays excluded after an upgrade, because entries are never applied twice.
     UnreadableFact,
     /// An entry does not continue its lane's hash chain and was rejected.
     BrokenChain,
@@ -321,10 +324,10 @@ pub enum ExceptionKind {
     NotCounted,
     /// Two lanes resumed the same suspended sale.
     ResumedTwice,
-    /// More of a receipt line was returned than was sold, because two partitioned lanes both accepted the
-    /// return.
+    /// The quantity returned on a receipt line exceeds the quantity sold, because two partitioned lanes both
+    /// accepted the return.
     ReturnedTwice,
-    /// One person's returns without a receipt exceeded the daily limit, because lanes were partitioned or the
+    /// A person exceeded the daily limit for returns without a receipt. Either lanes were partitioned or the
     /// limit was lowered that day.
     ReturnedOverLimit,
     /// Store credit, a gift card or points were spent beyond their balance.
@@ -342,21 +345,22 @@ pub enum ExceptionKind {
     LaneMissing,
     /// Two processes claimed the same lane because its disk was cloned.
     LaneCloned,
-    /// A clone of a lane issued a receipt. The receipt is preserved in the journal that salvaged it and is
-    /// not counted in any total.
+    /// A clone of a lane issued a receipt. The receipt is preserved in another lane's journal and is excluded
+    /// from all totals.
     SoldOnClone,
-    /// This store cannot use some records of a head office publication. The rest of the publication was
-    /// applied.
+    /// This store cannot use some of the records in a head office publication. The rest of the publication
+    /// was applied.
     RecordsRejected,
     /// A card charge or refund has an unknown outcome, and the sale continued without it.
     CardInDoubt,
     /// The outcome of an in-doubt card payment has become known.
     CardResolved,
-    /// An offline card payment was later declined or could not be charged for a long time.
+    /// An offline card payment was later declined, or attempts to charge it kept failing for a long time.
     CardUnpaid,
     /// Partitioned lanes made conflicting changes to a customer.
     CustomerConflict,
-    /// Several sign-ins failed on one day, with wrong PINs for one employee or with unknown employee numbers.
+    /// Several sign-ins failed on the same day. They used either wrong PINs for one employee or unknown
+    /// employee numbers.
     WrongPins,
     /// A promotion was redeemed more often than its limit allows.
     OfferOverLimit,
@@ -377,7 +381,8 @@ pub enum ExceptionKind {
     StockBelowZero,
     /// Head office published a record that the store had also changed. See [`catalog::ConflictRule`].
     RecordConflict,
-    /// Receipts for a closed business day arrived from a lane that was unreachable at the close.
+    /// Receipts arrived for a business day that was already closed. Their lane was unreachable when the day
+    /// was closed.
     LateReceipts,
     /// A lane's system clock is wrong, so the lane uses the store's time instead.
     ClockWrong,

@@ -1,5 +1,5 @@
-//! Applies the effects of a receipt: returnable quantities, store credit, used coupons and vouchers, and the
-//! customer's purchase history.
+//! Applies a receipt's effects on returnable quantities, store credit, coupons, vouchers and the customer's
+//! purchase history.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use catalog::{CustomerId, ItemId, Reference};
 use i18n::{Note, exception};
 use model::{
     LimitedResource, PostVoid, PurchaseHistory, Receipt, ReceiptId, SigningEvent, Tender,
-    account_key, customer_of_points, gift_card_of, points_key, voucher_of,
+    account_balance_key, parse_gift_card_key, parse_points_key, parse_voucher_key, points_key,
 };
 use money::Money;
 
@@ -17,7 +17,7 @@ use crate::purchases::customer_prefix;
 use crate::store::{offline_card_key, row, unreceipted_key};
 use crate::{Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, StoreView, Table, TableError};
 
-/// Returns the key of the quantity of an item that a customer has bought.
+/// Returns the key for the row that counts how much of `item` a customer has bought.
 pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
     [customer_prefix(customer).as_slice(), item.0.as_bytes()].concat()
 }
@@ -36,7 +36,7 @@ impl Rules<'_, '_> {
         let sold = receipt.lines.iter().filter(|l| l.detail.returned.is_none());
         record.sold_milli = sold.map(|l| (l.number, l.quantity.milli())).collect();
         let over = record.over_returned_lines();
-        self.put(Table::Receipt, receipt.id.as_bytes(), &record)?;
+        self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
         self.add_to_history(receipt)?;
         self.reverse_history(receipt, &ReceiptRecord::default(), &record)?;
         self.index_purchase(receipt, global)?;
@@ -54,7 +54,7 @@ impl Rules<'_, '_> {
                 self.record_return(entry, (of, number), milli, refund.note())?;
             }
         }
-        for (key, minor) in receipt.unreceipted() {
+        for (key, minor) in receipt.unreceipted_refunds() {
             self.record_unreceipted_return(entry, receipt, &key, minor)?;
         }
         // Apply credits before debits, so that no balance is temporarily negative.
@@ -72,13 +72,14 @@ impl Rules<'_, '_> {
         }
         for payment in receipt.offline_card_payments() {
             let (lane, key) = (entry.lane, offline_card_key(&payment.source));
-            self.put(
+            self.put_row(
                 Table::OfflineCard,
                 &key,
                 &OfflineCardRecord { lane, payment },
             )?;
         }
-        // If the receipt's void was applied first, its single-use coupons and vouchers stay available.
+        // The receipt may have been voided before it was applied. In that case, its single-use coupons and
+        // vouchers stay available.
         if record.voided_by.is_none() {
             for key in receipt.single_use_ids() {
                 self.record_single_use(entry, &key, receipt)?;
@@ -94,7 +95,7 @@ impl Rules<'_, '_> {
     fn record_void(&mut self, voids: &PostVoid, by: &ReceiptId) -> Result<(), TableError> {
         let mut record = self.receipt_record(&voids.receipt)?;
         record.voided_by.get_or_insert(by.clone());
-        self.put(Table::Receipt, voids.receipt.as_bytes(), &record)?;
+        self.put_row(Table::Receipt, voids.receipt.as_bytes(), &record)?;
         for key in &voids.released {
             let used: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
             if used.as_ref() == Some(&voids.receipt) {
@@ -109,9 +110,9 @@ impl Rules<'_, '_> {
     pub(crate) fn record_signature(
         &mut self,
         global: u64,
-        what: &SigningEvent,
+        value: &SigningEvent,
     ) -> Result<(), TableError> {
-        let SigningEvent::Signed { link } = what else {
+        let SigningEvent::Signed { link } = value else {
             return Ok(());
         };
         let Some(id) = &link.receipt else {
@@ -122,10 +123,9 @@ impl Rules<'_, '_> {
             return Ok(());
         }
         record.signed = Some(global);
-        self.put(Table::Receipt, id.as_bytes(), &record)
+        self.put_row(Table::Receipt, id.as_bytes(), &record)
     }
 
-    /// Adds a receipt to its customer's purchase history.
     fn add_to_history(&mut self, receipt: &Receipt) -> Result<(), TableError> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
@@ -134,8 +134,8 @@ impl Rules<'_, '_> {
         let mut history: PurchaseHistory =
             row(self.tables, Table::History, key)?.unwrap_or_default();
         sale::add_to_history(&mut history, receipt);
-        self.put(Table::History, key, &history)?;
-        self.update_bought(&customer, receipt.bought())
+        self.put_row(Table::History, key, &history)?;
+        self.update_units_bought(&customer, receipt.units_bought())
     }
 
     /// Removes returned items from the buyer's purchase history.
@@ -156,12 +156,12 @@ impl Rules<'_, '_> {
         let mut history: PurchaseHistory =
             row(self.tables, Table::History, key)?.unwrap_or_default();
         sale::deduct_returns(&mut history, receipt, before, after);
-        self.put(Table::History, key, &history)?;
-        self.update_bought(&customer, receipt.bought_change(before, after))
+        self.put_row(Table::History, key, &history)?;
+        self.update_units_bought(&customer, receipt.units_bought_change(before, after))
     }
 
     /// Updates the per-item quantities that a customer has bought.
-    fn update_bought(
+    fn update_units_bought(
         &mut self,
         customer: &CustomerId,
         change: BTreeMap<&ItemId, i64>,
@@ -169,11 +169,11 @@ impl Rules<'_, '_> {
         let view = StoreView::new(self.tables);
         let mut counted = Vec::new();
         for (item, pieces) in change {
-            let before = view.bought(customer, item)?;
+            let before = view.units_bought(customer, item)?;
             counted.push((bought_key(customer, item), before.saturating_add(pieces)));
         }
         for (key, pieces) in counted {
-            self.put(Table::Bought, &key, &pieces)?;
+            self.put_row(Table::Bought, &key, &pieces)?;
         }
         Ok(())
     }
@@ -187,9 +187,10 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let first: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
         let Some(first) = first else {
-            return self.put(Table::Coupon, key.as_bytes(), &receipt.id);
+            return self.put_row(Table::Coupon, key.as_bytes(), &receipt.id);
         };
-        // Duplicate receipts of one sale share its coupons and any vouchers tendered before the takeover.
+        // If a takeover produced two receipts for one sale, both list the same coupons and any vouchers
+        // tendered before the takeover. That does not count as using them twice.
         if let Some((original, inherited)) =
             StoreView::new(self.tables).original_of_duplicate(receipt)?
         {
@@ -198,12 +199,12 @@ impl Rules<'_, '_> {
                     |tender| matches!(tender, Tender::Voucher { number, .. } if number.expose() == voucher),
                 )
             };
-            if original == first && voucher_of(key).is_none_or(was_inherited) {
+            if original == first && parse_voucher_key(key).is_none_or(was_inherited) {
                 return Ok(());
             }
         }
         let (second, lane) = (&receipt.id, self.lane_number(entry.lane)?);
-        let (kind, twice) = match voucher_of(key) {
+        let (kind, twice) = match parse_voucher_key(key) {
             Some(voucher) => {
                 let twice = exception::VoucherTwice {
                     voucher,
@@ -242,7 +243,7 @@ impl Rules<'_, '_> {
         let sum = record.returned_milli.entry(line).or_default();
         *sum = sum.saturating_add(milli);
         let over = record.over_returned_lines().contains(&line);
-        self.put(Table::Receipt, id.as_bytes(), &record)?;
+        self.put_row(Table::Receipt, id.as_bytes(), &record)?;
         self.reverse_benefits(&before, &record)?;
         if over {
             self.report_over_return(entry, (id, line), Some(refund))
@@ -251,7 +252,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// Adds a refund without a receipt to the person's total for the business day.
+    /// Records a refund made without a receipt, adding it to the person's total for the business day.
     fn record_unreceipted_return(
         &mut self,
         entry: &Entry,
@@ -262,10 +263,12 @@ impl Rules<'_, '_> {
         let key = unreceipted_key(&receipt.day, person);
         let before: i64 = row(self.tables, Table::Unreceipted, &key)?.unwrap_or(0);
         let sum = before.saturating_add(minor);
-        self.put(Table::Unreceipted, &key, &sum)?;
+        self.put_row(Table::Unreceipted, &key, &sum)?;
         let settings = StoreView::new(self.tables).settings();
-        let most = settings.unreceipted_returns.day_max(settings.currency);
-        if sum <= most || before > most {
+        let limit = settings
+            .unreceipted_returns
+            .daily_limit_minor(settings.currency);
+        if sum <= limit || before > limit {
             return Ok(());
         }
         let amount = |minor| Money::from_minor(minor, settings.currency);
@@ -273,7 +276,7 @@ impl Rules<'_, '_> {
             amount: amount(sum),
             person,
             day: &receipt.day,
-            most: amount(most),
+            most: amount(limit),
             lane: self.lane_number(entry.lane)?,
         };
         self.raise_for_entry(ExceptionKind::ReturnedOverLimit, Some(entry), over.note())
@@ -284,7 +287,7 @@ impl Rules<'_, '_> {
         let mut record = self.receipt_record(receipt)?;
         let sum = record.refunded_minor.entry(tender).or_default();
         *sum = sum.saturating_add(minor);
-        self.put(Table::Receipt, receipt.as_bytes(), &record)
+        self.put_row(Table::Receipt, receipt.as_bytes(), &record)
     }
 
     fn report_over_return(
@@ -302,7 +305,7 @@ impl Rules<'_, '_> {
             receipt: id,
             lane: self.lane_number(entry.lane)?,
         };
-        let message = refund.into_iter().fold(twice.note(), Note::and);
+        let message = refund.into_iter().fold(twice.note(), Note::followed_by);
         self.raise_for_entry(ExceptionKind::ReturnedTwice, Some(entry), message)
     }
 
@@ -341,15 +344,15 @@ impl Rules<'_, '_> {
         let Some(customer) = customer.filter(|_| back != 0) else {
             return Ok(());
         };
-        // Points that an open sale already holds were valid when the customer tendered them, so spending them
-        // is not overspending.
+        // An open sale may already have reserved these points. Mark the supply as reduced, so that completing
+        // that sale is not reported as overspending.
         let mut escrow =
             StoreView::new(self.tables).escrow(&LimitedResource::Points(customer.clone()))?;
         escrow.has_shrunk = true;
         self.put_escrow(escrow)?;
         let key = points_key(&customer);
         let held: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
-        self.put(Table::Credit, key.as_bytes(), &held.saturating_sub(back))
+        self.put_row(Table::Credit, key.as_bytes(), &held.saturating_sub(back))
     }
 
     /// Adds to the amount that a customer owes on account. A negative amount is a payment.
@@ -367,10 +370,10 @@ impl Rules<'_, '_> {
             };
             return self.raise_for_entry(ExceptionKind::AccountErased, Some(entry), lost.note());
         };
-        let key = account_key(&customer);
+        let key = account_balance_key(&customer);
         let before: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
         let owed = before.saturating_add(added);
-        self.put(Table::Credit, key.as_bytes(), &owed)?;
+        self.put_row(Table::Credit, key.as_bytes(), &owed)?;
         let settings = StoreView::new(self.tables).settings();
         let limit = settings.account_limit_minor.unwrap_or(i64::MAX);
         if added <= 0 || owed <= limit {
@@ -404,12 +407,12 @@ impl Rules<'_, '_> {
         }
         let held: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
         let left = held.saturating_add(added);
-        self.put(Table::Credit, key.as_bytes(), &left)?;
+        self.put_row(Table::Credit, key.as_bytes(), &left)?;
         if left >= 0 || added >= 0 {
             return Ok(());
         }
         let lane = self.lane_number(entry.lane)?;
-        let what = match (gift_card_of(key), customer_of_points(key)) {
+        let value = match (parse_gift_card_key(key), parse_points_key(key)) {
             (_, Some(customer)) => LimitedResource::Points(customer.into()),
             (Some(number), None) => LimitedResource::GiftCard(number.into()),
             (None, None) => LimitedResource::StoreCredit(key.into()),
@@ -417,10 +420,11 @@ impl Rules<'_, '_> {
         let over = exception::Overspent {
             receipt: &receipt.id,
             lane,
-            amount: what.format_amount(left.max(added).saturating_neg(), receipt.change.currency()),
+            amount: value
+                .format_amount(left.max(added).saturating_neg(), receipt.change.currency()),
         };
-        let message = what.name().and(over.note());
-        self.report_overspend(entry, what, ExceptionKind::CreditOverspent, message)
+        let message = value.display_name().followed_by(over.note());
+        self.report_overspend(entry, value, ExceptionKind::CreditOverspent, message)
     }
 }
 

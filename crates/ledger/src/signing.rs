@@ -1,22 +1,23 @@
 //! The text that a signing device signs for a journal entry.
 //!
-//! Fields are separated by `_`, so that both machines and people can read the code on a receipt:
+//! The text, followed by `_` and the signature, forms the *code* printed on a receipt. Fields are separated
+//! by `_`, so that both machines and people can read the code:
 //!
 //! ```text
 //! LM1_17_receipt_3-000042_2026-11-27T17:03:12+01:00_EUR12.34_7%:0.46,19%:0.85_ENTRY_BEFORE
 //! ```
 //!
 //! - `LM1`, the version of this layout.
-//! - The position in the lane's signature chain, starting at 1, without gaps.
+//! - The position in the lane's signature chain. Positions start at 1 and have no gaps.
 //! - The kind: `receipt`, `training` (not counted in any total), `void` (an abandoned sale), or `begun` (a
 //!   device starts signing).
 //! - The number of the receipt or of the voided sale.
 //! - The date and time.
 //! - The total with its currency, followed by the amount of each tax. Amounts are negative for returns.
-//! - The BLAKE3 hash of the journal entry, which contains all other details and the hash of the previous
+//! - The BLAKE3 hash of the journal entry. The entry contains all other details and the hash of the previous
 //!   entry.
-//! - The first 16 bytes of the BLAKE3 hash of the previous code. A code is the text, `_` and the signature.
-//!   The first code uses the hash of the empty string.
+//! - The first 16 bytes of the BLAKE3 hash of the previous code. The first code uses the hash of the empty
+//!   string.
 //!
 //! Hashes are encoded as base64 without padding.
 
@@ -27,8 +28,8 @@ use model::{Event, Receipt, SignatureLink};
 use crate::Entry;
 
 const LAYOUT: &str = "LM1";
-/// The number of bytes of the previous code's hash to include. The hash is truncated so that the code fits in
-/// a QR code.
+/// How many bytes to keep from the hash of the previous code. The hash is truncated so that the signed code
+/// fits in a QR code.
 const PREVIOUS_HASH_BYTES: usize = 16;
 
 /// Returns the text to sign for `entry`, which contains `event`. `last` is the previous link in the lane's
@@ -41,28 +42,28 @@ pub fn text_to_sign(entry: &Entry, event: &Event, last: Option<&SignatureLink>) 
         .receipt
         .map(|receipt| receipt.id.to_string())
         .or(cart);
-    let code_before = last.map_or(String::new(), SignatureLink::code);
+    let code_before = last.map_or(String::new(), SignatureLink::qr_code_text);
     let before = blake3::hash(code_before.as_bytes());
     let fields = [
         LAYOUT.to_owned(),
         number,
         signed.kind.to_owned(),
         id.unwrap_or_default(),
-        signed.at.iso(),
-        signed.receipt.map_or(String::new(), total),
-        signed.receipt.map_or(String::new(), taxes),
+        signed.at.to_iso_string(),
+        signed.receipt.map_or(String::new(), format_total),
+        signed.receipt.map_or(String::new(), format_taxes),
         STANDARD_NO_PAD.encode(entry.hash().0),
         STANDARD_NO_PAD.encode(&before.as_bytes()[..PREVIOUS_HASH_BYTES]),
     ];
     Some(fields.join("_"))
 }
 
-fn total(receipt: &Receipt) -> String {
+fn format_total(receipt: &Receipt) -> String {
     let total = receipt.totals.total;
     format!("{}{total}", total.currency().code())
 }
 
-fn taxes(receipt: &Receipt) -> String {
+fn format_taxes(receipt: &Receipt) -> String {
     let taxes = receipt.totals.taxes.iter();
     let taxes: Vec<String> = taxes
         .map(|tax| format!("{}:{}", tax.rate, tax.amount))

@@ -9,8 +9,8 @@ use crate::apply::Rules;
 use crate::store::{lot_key, row};
 use crate::{Entry, ExceptionKind, StoreView, Table, TableError};
 
-/// Returns the key that stores which receipt sold an item's last unit. It is cleared when the item is
-/// delivered or counted.
+/// Returns the key that records the receipt on which an item's last unit was sold. The record is cleared when
+/// the item is delivered or counted.
 fn last_unit_key(item: &ItemId) -> Vec<u8> {
     [b"last-piece/", item.0.as_bytes()].concat()
 }
@@ -26,25 +26,27 @@ impl StoreView<'_> {
 impl Rules<'_, '_> {
     pub(crate) fn import_stock(&mut self, item: &ItemId, milli: i64) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
-        let before = store.stock_known(item)?;
+        let before = store.tracked_stock_milli(item)?;
         let added = milli
             .saturating_sub(before.unwrap_or(0))
             .saturating_add(store.imported_milli(item)?);
         if before == Some(0) {
             self.clear_last_unit(item)?;
         }
-        self.put(Table::StockImported, item.0.as_bytes(), &added)?;
-        self.put(Table::Stock, item.0.as_bytes(), &milli)
+        self.put_row(Table::StockImported, item.0.as_bytes(), &added)?;
+        self.put_row(Table::Stock, item.0.as_bytes(), &milli)
     }
 
     pub(crate) fn clear_last_unit(&mut self, item: &ItemId) -> Result<(), TableError> {
         self.tables.set(Table::Meta, &last_unit_key(item), None)
     }
 
-    /// Deducts a sold line from stock. Raises one exception if an item is sold after its last unit was sold
-    /// on the same day. An item that was never in stock has no last unit, so a store that does not track
-    /// stock gets no exceptions.
-    pub(crate) fn sell_stock(
+    /// Deducts a sold line from stock.
+    ///
+    /// Raises one exception if the line sells an item whose last unit was already sold on the same business
+    /// day. Items that were never in stock are not checked, so a store that does not track stock gets no
+    /// exceptions.
+    pub(crate) fn deduct_sold_stock(
         &mut self,
         entry: &Entry,
         receipt: &Receipt,
@@ -54,10 +56,10 @@ impl Rules<'_, '_> {
         for StockMove { item, milli, .. } in moves.iter().filter(|moved| moved.milli < 0) {
             let key = last_unit_key(item);
             let before = StoreView::new(self.tables)
-                .stock_known(item)?
+                .tracked_stock_milli(item)?
                 .map(i128::from);
             if before == Some(-milli) {
-                self.put(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
+                self.put_row(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
             } else if before == Some(0)
                 && let Some((first, day)) =
                     row::<(ReceiptId, BusinessDay)>(self.tables, Table::Meta, &key)?
@@ -77,8 +79,8 @@ impl Rules<'_, '_> {
         self.move_stock(&moves)
     }
 
-    /// Applies stock movements, saturating on overflow. Only damaged lines can overflow, and such stock needs
-    /// to be recounted anyway.
+    /// Applies stock movements, saturating on overflow. Only a receipt with a corrupt quantity can overflow,
+    /// and the item then has to be recounted anyway.
     pub(crate) fn move_stock(&mut self, moves: &[StockMove<'_>]) -> Result<(), TableError> {
         let after = |stock: Option<i64>, milli: i128| {
             let left = i128::from(stock.unwrap_or(0)).saturating_add(milli);
@@ -88,12 +90,12 @@ impl Rules<'_, '_> {
         for moved in moves {
             let key = moved.item.0.as_bytes();
             let left = after(row(self.tables, Table::Stock, key)?, moved.milli);
-            self.put(Table::Stock, key, &left)?;
+            self.put_row(Table::Stock, key, &left)?;
             if let Some(lot) = moved.lot {
                 let key = lot_key(moved.item, lot);
                 match after(row(self.tables, Table::Lot, &key)?, moved.milli) {
                     0 => self.tables.set(Table::Lot, &key, None)?,
-                    left => self.put(Table::Lot, &key, &left)?,
+                    left => self.put_row(Table::Lot, &key, &left)?,
                 }
             }
         }

@@ -20,19 +20,18 @@ use crate::{
     SuspendedRecord, Table, TableError, Tables,
 };
 
-pub(crate) const STORE: &[u8] = b"store";
-pub(crate) const ENTRIES: &[u8] = b"entries";
-pub(crate) const BOOK: &[u8] = b"book";
-pub(crate) const ITEMS: &[u8] = b"items";
-pub(crate) const LANES: &[u8] = b"lanes";
-pub(crate) const EXCEPTIONS: &[u8] = b"exceptions";
-pub(crate) const HQ_CURSOR: &[u8] = b"hq-cursor";
-pub(crate) const PUBLISHED: &[u8] = b"published";
-pub(crate) const SETTINGS: &[u8] = b"settings";
+pub(crate) const STORE_KEY: &[u8] = b"store";
+pub(crate) const ENTRY_COUNT_KEY: &[u8] = b"entries";
+pub(crate) const BOOK_VERSION_KEY: &[u8] = b"book";
+pub(crate) const ITEM_COUNT_KEY: &[u8] = b"items";
+pub(crate) const LANE_COUNT_KEY: &[u8] = b"lanes";
+pub(crate) const EXCEPTION_COUNT_KEY: &[u8] = b"exceptions";
+pub(crate) const HQ_CURSOR_KEY: &[u8] = b"hq-cursor";
+pub(crate) const PUBLISHED_KEY: &[u8] = b"published";
+pub(crate) const SETTINGS_KEY: &[u8] = b"settings";
 
 const ROW_BYTES_TYPICAL: usize = 256;
 
-/// Decodes a row's value.
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, TableError> {
     cbor4ii::serde::from_slice(bytes).map_err(|error| TableError {
         action: "read",
@@ -40,7 +39,6 @@ pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, TableError>
     })
 }
 
-/// Encodes a row's value.
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     cbor4ii::serde::to_vec(Vec::with_capacity(ROW_BYTES_TYPICAL), value)
         .expect("plain data always encodes")
@@ -68,20 +66,20 @@ pub(crate) fn day_key(day: &BusinessDay, lane: LaneId) -> Vec<u8> {
     key
 }
 
-pub(crate) fn read_day_key(key: &[u8]) -> Option<(BusinessDay, LaneId)> {
+pub(crate) fn parse_day_key(key: &[u8]) -> Option<(BusinessDay, LaneId)> {
     let (day, lane) = key.split_at_checked(key.len().checked_sub(17)?)?;
     let day = str::from_utf8(day).ok()?.parse().ok()?;
     Some((day, LaneId(lane[1..].try_into().ok()?)))
 }
 
-/// Returns the key of a person's daily total of refunds without a receipt.
+/// Returns the key for the total amount refunded to a person without a receipt on one business day.
 pub(crate) fn unreceipted_key(day: &BusinessDay, person: &str) -> Vec<u8> {
     format!("{day}/{person}").into_bytes()
 }
 
 /// Returns the key of an offline card payment that has not been charged yet.
-pub(crate) fn offline_card_key(of: &CardTenderRef) -> Vec<u8> {
-    format!("{}/{}", of.receipt, of.tender).into_bytes()
+pub(crate) fn offline_card_key(tender: &CardTenderRef) -> Vec<u8> {
+    format!("{}/{}", tender.receipt, tender.tender).into_bytes()
 }
 
 /// Returns the key that marks an entry as salvaged.
@@ -114,9 +112,9 @@ pub struct StoreView<'a> {
 }
 
 /// The number of rows read per scan.
-const PAGE: usize = 1000;
+const PAGE_SIZE: usize = 1000;
 /// The maximum number of rows in one listing.
-pub(crate) const LISTING_MAX: usize = 100_000;
+pub(crate) const LISTING_ROWS_MAX: usize = 100_000;
 
 impl<'a> StoreView<'a> {
     pub fn new(tables: &'a dyn Tables) -> StoreView<'a> {
@@ -127,9 +125,9 @@ impl<'a> StoreView<'a> {
         }
     }
 
-    /// Returns the first read error deferred by an infallible query, such as those of [`Reference`]. Call
-    /// this after making a decision and before acting on it.
-    pub fn check(&self) -> Result<(), TableError> {
+    /// Returns the first read error that was saved by an infallible query, such as a method of [`Reference`].
+    /// Call this before acting on the results of such queries.
+    pub fn check_read_errors(&self) -> Result<(), TableError> {
         match self.error.borrow_mut().take() {
             Some(error) => Err(error),
             None => Ok(()),
@@ -140,7 +138,7 @@ impl<'a> StoreView<'a> {
         self.defer_error(row(self.tables, table, key)).flatten()
     }
 
-    /// Converts a result to an `Option`, saving any error for [`StoreView::check`].
+    /// Converts a result to an `Option`, saving any error for [`StoreView::check_read_errors`].
     pub fn defer_error<T>(&self, read: Result<T, TableError>) -> Option<T> {
         read.map_err(|error| {
             self.error.borrow_mut().get_or_insert(error);
@@ -148,9 +146,10 @@ impl<'a> StoreView<'a> {
         .ok()
     }
 
-    /// Reads the settings. If they contain no store name, the name given at the store's creation is used.
+    /// Reads the settings. If they contain no store name, falls back to the name that the store was created
+    /// with.
     fn read_settings(&self) -> Result<Settings, TableError> {
-        let set: Option<Settings> = row(self.tables, Table::Settings, SETTINGS)?;
+        let set: Option<Settings> = row(self.tables, Table::Settings, SETTINGS_KEY)?;
         let mut settings = set.unwrap_or_default();
         if settings.store_name.is_empty() {
             settings.store_name = self.store()?.map_or(String::new(), |store| store.name);
@@ -158,13 +157,16 @@ impl<'a> StoreView<'a> {
         Ok(settings)
     }
 
-    pub(crate) fn list<T: DeserializeOwned>(&self, table: Table) -> Result<Vec<T>, TableError> {
-        let rows = self.tables.scan(table, &[], LISTING_MAX)?;
+    pub(crate) fn list_rows<T: DeserializeOwned>(
+        &self,
+        table: Table,
+    ) -> Result<Vec<T>, TableError> {
+        let rows = self.tables.scan(table, &[], LISTING_ROWS_MAX)?;
         rows.iter().map(|(_, value)| decode(value)).collect()
     }
 
     pub fn store(&self) -> Result<Option<StoreRecord>, TableError> {
-        row(self.tables, Table::Meta, STORE)
+        row(self.tables, Table::Meta, STORE_KEY)
     }
 
     pub fn lane(&self, lane: LaneId) -> Result<Option<LaneRecord>, TableError> {
@@ -173,37 +175,37 @@ impl<'a> StoreView<'a> {
 
     /// Returns every lane ever admitted, in order of lane number.
     pub fn lanes(&self) -> Result<Vec<LaneRecord>, TableError> {
-        let mut lanes: Vec<LaneRecord> = self.list(Table::Lane)?;
+        let mut lanes: Vec<LaneRecord> = self.list_rows(Table::Lane)?;
         lanes.sort_by_key(|lane| lane.number);
         Ok(lanes)
     }
 
     pub fn employees(&self) -> Result<Vec<Employee>, TableError> {
-        self.list(Table::Employee)
+        self.list_rows(Table::Employee)
     }
 
     pub fn departments(&self) -> Result<Vec<Department>, TableError> {
-        self.list(Table::Department)
+        self.list_rows(Table::Department)
     }
 
     pub fn taxes(&self) -> Result<Vec<TaxCategory>, TableError> {
-        self.list(Table::Tax)
+        self.list_rows(Table::Tax)
     }
 
     pub fn invitation(&self, id: InvitationId) -> Result<Option<InvitationRecord>, TableError> {
         row(self.tables, Table::Invitation, &id.to_be_bytes())
     }
 
-    /// Returns whether any invitation is neither used nor expired.
+    /// Returns whether there is an unused invitation that has not expired.
     pub fn has_open_invitation(&self, now_ms: u64) -> Result<bool, TableError> {
-        let invitations: Vec<InvitationRecord> = self.list(Table::Invitation)?;
+        let invitations: Vec<InvitationRecord> = self.list_rows(Table::Invitation)?;
         let open = |i: &InvitationRecord| i.used_by.is_none() && i.expires_ms >= now_ms;
         Ok(invitations.iter().any(open))
     }
 
     /// Returns the number of applied journal entries, which is also the latest global sequence number.
     pub fn entry_count(&self) -> Result<u64, TableError> {
-        counter(self.tables, ENTRIES)
+        counter(self.tables, ENTRY_COUNT_KEY)
     }
 
     /// Returns whether the entry with this hash was salvaged. See [`crate::Fact::Salvaged`].
@@ -211,26 +213,25 @@ impl<'a> StoreView<'a> {
         Ok(self.tables.get(Table::Meta, &salvaged_key(hash))?.is_some())
     }
 
-    /// Returns the global sequence number up to which head office has all entries.
+    /// Returns the global sequence number of the last entry that head office has received without gaps.
     pub fn hq_cursor(&self) -> Result<u64, TableError> {
-        counter(self.tables, HQ_CURSOR)
+        counter(self.tables, HQ_CURSOR_KEY)
     }
 
-    /// Returns the head office publications that the store has applied.
-    pub fn published(&self) -> Result<PublishedRecord, TableError> {
-        Ok(row(self.tables, Table::Meta, PUBLISHED)?.unwrap_or_default())
+    pub fn applied_publications(&self) -> Result<PublishedRecord, TableError> {
+        Ok(row(self.tables, Table::Meta, PUBLISHED_KEY)?.unwrap_or_default())
     }
 
     pub fn item_count(&self) -> Result<u64, TableError> {
-        counter(self.tables, ITEMS)
+        counter(self.tables, ITEM_COUNT_KEY)
     }
 
     pub fn exception_count(&self) -> Result<u64, TableError> {
-        counter(self.tables, EXCEPTIONS)
+        counter(self.tables, EXCEPTION_COUNT_KEY)
     }
 
     pub fn exception_list(&self) -> Result<Vec<ExceptionRecord>, TableError> {
-        self.list(Table::Exception)
+        self.list_rows(Table::Exception)
     }
 
     /// Returns up to `limit` applied entries after the global sequence number `after`, in order.
@@ -252,7 +253,7 @@ impl<'a> StoreView<'a> {
 
     /// Returns the promotion file that was in effect at a price book version.
     pub fn promotions_at(&self, version: BookVersion) -> Result<Option<String>, TableError> {
-        let rows = self.tables.scan(Table::Promotions, &[], LISTING_MAX)?;
+        let rows = self.tables.scan(Table::Promotions, &[], LISTING_ROWS_MAX)?;
         rows.iter()
             .rev()
             .find(|(key, _)| key.as_slice() <= version.0.to_be_bytes().as_slice())
@@ -261,24 +262,24 @@ impl<'a> StoreView<'a> {
     }
 
     /// Returns all daily totals, ordered by business day and lane.
-    pub fn totals(&self) -> Result<Vec<(BusinessDay, LaneId, DayTotal)>, TableError> {
-        let rows = self.tables.scan(Table::Total, &[], LISTING_MAX)?;
+    pub fn daily_totals(&self) -> Result<Vec<(BusinessDay, LaneId, DayTotal)>, TableError> {
+        let rows = self.tables.scan(Table::Total, &[], LISTING_ROWS_MAX)?;
         rows.into_iter()
             .filter_map(|(key, value)| {
-                let (day, lane) = read_day_key(&key)?;
+                let (day, lane) = parse_day_key(&key)?;
                 Some(decode(&value).map(|total| (day, lane, total)))
             })
             .collect()
     }
 
     /// Looks up a suspended sale by its ticket, even if it has been resumed.
-    pub fn suspended(&self, ticket: &str) -> Result<Option<SuspendedRecord>, TableError> {
+    pub fn suspended_record(&self, ticket: &str) -> Result<Option<SuspendedRecord>, TableError> {
         row(self.tables, Table::Suspended, ticket.as_bytes())
     }
 
     /// Returns up to `limit` sales that are still suspended, in ticket order, starting after the ticket
     /// `after`.
-    pub fn suspended_after(
+    pub fn suspended_sales_after(
         &self,
         after: Option<&str>,
         limit: usize,
@@ -286,8 +287,8 @@ impl<'a> StoreView<'a> {
         let mut from = after.map_or(Vec::new(), |ticket| [ticket.as_bytes(), &[0]].concat());
         let mut found = Vec::new();
         loop {
-            let rows = self.tables.scan(Table::Suspended, &from, PAGE)?;
-            let is_last = rows.len() < PAGE;
+            let rows = self.tables.scan(Table::Suspended, &from, PAGE_SIZE)?;
+            let is_last = rows.len() < PAGE_SIZE;
             for (key, value) in rows {
                 let record: SuspendedRecord = decode(&value)?;
                 if let Some(cart) = record.open {
@@ -305,14 +306,13 @@ impl<'a> StoreView<'a> {
         }
     }
 
-    /// Looks up a receipt by its number.
     pub fn receipt(&self, id: &str) -> Result<Option<ReceiptRecord>, TableError> {
         row(self.tables, Table::Receipt, id.as_bytes())
     }
 
     /// Returns the offline card payments of all lanes that have not been charged yet.
     pub fn offline_cards(&self) -> Result<Vec<OfflineCardRecord>, TableError> {
-        self.list(Table::OfflineCard)
+        self.list_rows(Table::OfflineCard)
     }
 
     /// Returns a store credit balance in minor units, or `None` if none was issued under this number.
@@ -329,11 +329,10 @@ impl<'a> StoreView<'a> {
 
     /// Returns the receipt on which a single-use coupon or a voucher was used. Vouchers are identified by
     /// [`model::voucher_key`].
-    pub fn coupon_used(&self, single: &str) -> Result<Option<String>, TableError> {
+    pub fn coupon_receipt_id(&self, single: &str) -> Result<Option<String>, TableError> {
         row(self.tables, Table::Coupon, single.as_bytes())
     }
 
-    /// Returns a customer's purchase history.
     pub fn history(&self, customer: &CustomerId) -> Result<PurchaseHistory, TableError> {
         let found = row(self.tables, Table::History, customer.0.as_bytes())?;
         Ok(found.unwrap_or_default())
@@ -341,7 +340,7 @@ impl<'a> StoreView<'a> {
 
     /// Returns how many units of an item a customer bought, net of returns. The result is negative if more
     /// were returned than sold.
-    pub fn bought(&self, customer: &CustomerId, item: &ItemId) -> Result<i64, TableError> {
+    pub fn units_bought(&self, customer: &CustomerId, item: &ItemId) -> Result<i64, TableError> {
         let found = row(self.tables, Table::Bought, &bought_key(customer, item))?;
         Ok(found.unwrap_or(0))
     }
@@ -363,7 +362,7 @@ impl<'a> StoreView<'a> {
     /// Returns each lane's report tally for a business day.
     pub fn tallies(&self, day: &BusinessDay) -> Result<Vec<(LaneId, Tally)>, TableError> {
         let prefix = format!("{day}/").into_bytes();
-        let rows = self.tables.scan(Table::Tally, &prefix, LISTING_MAX)?;
+        let rows = self.tables.scan(Table::Tally, &prefix, LISTING_ROWS_MAX)?;
         rows.iter()
             .filter_map(|(key, value)| {
                 let lane = LaneId(key.strip_prefix(prefix.as_slice())?.try_into().ok()?);
@@ -372,7 +371,6 @@ impl<'a> StoreView<'a> {
             .collect()
     }
 
-    /// Returns a lane's business day state.
     pub fn lane_day(&self, lane: LaneId) -> Result<LaneDayRecord, TableError> {
         Ok(row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default())
     }
@@ -380,16 +378,16 @@ impl<'a> StoreView<'a> {
     /// Returns an item's stock in thousandths of its unit. The result is negative if more was sold than
     /// received, and 0 if the item has no stock movements.
     pub fn stock_milli(&self, item: &ItemId) -> Result<i64, TableError> {
-        Ok(self.stock_known(item)?.unwrap_or(0))
+        Ok(self.tracked_stock_milli(item)?.unwrap_or(0))
     }
 
     /// Like [`StoreView::stock_milli`], but returns `None` if the item has no stock movements.
-    pub fn stock_known(&self, item: &ItemId) -> Result<Option<i64>, TableError> {
+    pub fn tracked_stock_milli(&self, item: &ItemId) -> Result<Option<i64>, TableError> {
         row(self.tables, Table::Stock, item.0.as_bytes())
     }
 
-    /// Returns up to `limit` lots of an item that have nonzero stock, with quantities in thousandths of the
-    /// item's unit.
+    /// Returns up to `limit` of an item's lots and their stock, in thousandths of the item's unit. Lots with
+    /// zero stock are omitted.
     pub fn lots(&self, item: &ItemId, limit: usize) -> Result<BTreeMap<String, i64>, TableError> {
         let of_item = lot_key(item, "");
         let rows = self.tables.scan(Table::Lot, &of_item, limit)?;
@@ -406,8 +404,8 @@ impl<'a> StoreView<'a> {
         row(self.tables, Table::Lot, &lot_key(item, lot))
     }
 
-    /// Returns the stock of up to `limit` items after `after`, in order of id. Items without stock movements
-    /// are omitted.
+    /// Returns the stock levels for up to `limit` items in id order, starting after the item `after`. Items
+    /// without stock movements are omitted.
     pub fn stock_after(
         &self,
         after: Option<&ItemId>,
@@ -425,7 +423,7 @@ impl<'a> StoreView<'a> {
             .collect()
     }
 
-    /// Returns up to `limit` catalog items after `after`, in order of id.
+    /// Returns up to `limit` catalog items in id order, starting after the item `after`.
     pub fn items_after(
         &self,
         after: Option<&ItemId>,
@@ -438,7 +436,7 @@ impl<'a> StoreView<'a> {
 
 impl Reference for StoreView<'_> {
     fn version(&self) -> BookVersion {
-        BookVersion(self.look_up(Table::Meta, BOOK).unwrap_or(0))
+        BookVersion(self.look_up(Table::Meta, BOOK_VERSION_KEY).unwrap_or(0))
     }
 
     fn item(&self, id: &ItemId) -> Option<Item> {
@@ -469,7 +467,7 @@ impl Reference for StoreView<'_> {
     }
 
     fn customer(&self, id: &CustomerId) -> Option<Customer> {
-        self.defer_error(self.customer_of(id)).flatten()
+        self.defer_error(self.resolve_customer(id)).flatten()
     }
 
     fn settings(&self) -> Arc<Settings> {
@@ -483,7 +481,7 @@ impl Reference for StoreView<'_> {
     }
 
     fn badge_holder(&self, code: &str) -> Option<Employee> {
-        match self.holder_of(code).ok()?? {
+        match self.credential_holder(code).ok()?? {
             crate::CredentialHolder::Employee(id) => self.employee(&id),
             crate::CredentialHolder::Program(_) => None,
         }

@@ -1,13 +1,13 @@
 //! Reports partly paid sales and reservations that are stranded on an unreachable lane.
 //!
 //! Both raise exceptions, which are settled automatically when the lane reconnects or its sale is taken over.
-//! Reservations are reported only after their shares have expired. They count as spent unless a manager
-//! writes them off.
+//! A reservation is reported only after the lane's lease on it has expired. It counts as spent unless a
+//! manager writes it off.
 
 use std::collections::BTreeMap;
 
 use catalog::Reference;
-use i18n::{Note, exception, scarce};
+use i18n::{Note, exception, resource};
 use model::{LaneId, LocalTime};
 use money::Money;
 
@@ -17,7 +17,7 @@ use crate::{
     Entry, ExceptionKind, LaneRecord, Outcome, Seq, Settlement, StoreView, Table, TableError,
 };
 
-/// Returns the key that stores the exception numbers of an unreachable lane.
+/// Returns the key that stores the numbers of the exceptions raised for an unreachable lane.
 fn unreachable_key(lane: LaneId) -> Vec<u8> {
     [b"away/".as_slice(), &lane.0].concat()
 }
@@ -31,8 +31,9 @@ impl StoreView<'_> {
         Ok(row(self.tables, Table::Meta, &unreachable_key(lane))?.unwrap_or_default())
     }
 
-    /// Returns the exceptions that still need to be raised if this lane is unreachable.
-    pub fn stranded(
+    /// Returns the exceptions to raise for the open sale and reservations of an unreachable lane, excluding
+    /// any that were already raised.
+    pub fn unreported_stranded_sales(
         &self,
         record: &LaneRecord,
         leases_expired: bool,
@@ -42,14 +43,14 @@ impl StoreView<'_> {
         if let Some(open) = self.open_sale_of(record)?
             && (open.card.is_some() || !open.cart.tenders.is_empty())
         {
-            let paid = open.cart.paid().unwrap_or(Money::zero(currency));
+            let paid = open.cart.amount_paid().unwrap_or(Money::zero(currency));
             let reported = exception::SaleStranded { lane, paid }.note();
             found.push((
                 ExceptionKind::SaleStranded,
                 open.card
                     .iter()
                     .map(crate::cards::in_doubt_note)
-                    .fold(reported, Note::and),
+                    .fold(reported, Note::followed_by),
             ));
         }
         let mut held = Vec::new();
@@ -61,8 +62,8 @@ impl StoreView<'_> {
             let units = own.fold(0_i64, |sum, (_, units)| sum.saturating_add(*units));
             if units > 0 {
                 held.push(
-                    escrow.resource.name().and(
-                        scarce::Amount {
+                    escrow.resource.display_name().followed_by(
+                        resource::Amount {
                             amount: escrow.resource.format_amount(units, currency),
                         }
                         .note(),
@@ -73,10 +74,10 @@ impl StoreView<'_> {
         if leases_expired && !held.is_empty() {
             let reported = held
                 .into_iter()
-                .fold(exception::RightsStranded { lane }.note(), Note::and);
+                .fold(exception::RightsStranded { lane }.note(), Note::followed_by);
             found.push((
                 ExceptionKind::ReservationsStranded,
-                reported.and(exception::WRITE_OFF.note()),
+                reported.followed_by(exception::WRITE_OFF.note()),
             ));
         }
         let reported = self.stranded_exceptions(record.lane)?;
@@ -101,15 +102,15 @@ impl Rules<'_, '_> {
             return Ok(Outcome::Done);
         };
         let mut numbers = store.stranded_exceptions(lane)?;
-        for (kind, message) in store.stranded(&record, leases_expired)? {
-            numbers.insert(kind, self.raise(kind, Some(lane), None, message)?);
-            self.put(Table::Meta, &unreachable_key(lane), &numbers)?;
+        for (kind, message) in store.unreported_stranded_sales(&record, leases_expired)? {
+            numbers.insert(kind, self.raise_exception(kind, Some(lane), None, message)?);
+            self.put_row(Table::Meta, &unreachable_key(lane), &numbers)?;
         }
         Ok(Outcome::Done)
     }
 
-    /// Settles a lane's stranded exceptions. `entry` comes from that lane or from the lane that took over its
-    /// sale.
+    /// Settles the exceptions that were raised because `lane` was unreachable. `entry` comes from that lane
+    /// or from the lane that took over its sale.
     pub(crate) fn settle_stranded(
         &mut self,
         lane: LaneId,

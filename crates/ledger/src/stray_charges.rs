@@ -1,6 +1,7 @@
-//! Card charges that a lane made after its sale had been taken over. Each remains an open exception until
-//! that lane reverses it ([`sale::reverse_stray_charge`]). If a manager settles the exception first, the charge is
-//! not reversed.
+//! Card charges that a lane made after its sale had been taken over.
+//!
+//! Each charge raises an exception, which stays open until the lane reverses the charge
+//! ([`sale::reverse_stray_charge`]). If a manager settles the exception first, the charge is not reversed.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ use crate::{Entry, ExceptionKind, Settlement, StoreView, Table, TableError};
 #[derive(Serialize, Deserialize)]
 struct StrayRecord {
     charge: StrayCharge,
-    /// The number of the lane's reversal request.
+    /// The number of the card request that the lane made to reverse the charge.
     request: Option<u64>,
 }
 
@@ -27,14 +28,14 @@ fn key(lane: LaneId) -> Vec<u8> {
 }
 
 impl StoreView<'_> {
-    fn strays(&self, lane: LaneId) -> Result<Strays, TableError> {
+    fn stray_charges(&self, lane: LaneId) -> Result<Strays, TableError> {
         Ok(row(self.tables, Table::Meta, &key(lane))?.unwrap_or_default())
     }
 
     /// Returns the next charge that a lane has to reverse.
-    pub fn stray_charge(&self, lane: LaneId) -> Result<Option<StrayCharge>, TableError> {
-        for (number, stray) in self.strays(lane)? {
-            if stray.request.is_none() && self.is_open(number)? {
+    pub fn next_stray_charge(&self, lane: LaneId) -> Result<Option<StrayCharge>, TableError> {
+        for (number, stray) in self.stray_charges(lane)? {
+            if stray.request.is_none() && self.is_exception_open(number)? {
                 return Ok(Some(stray.charge));
             }
         }
@@ -58,13 +59,13 @@ impl Rules<'_, '_> {
             request: charge.card.number,
             terminal: &charge.card.terminal,
         };
-        let number = self.raise(
+        let number = self.raise_exception(
             ExceptionKind::StrayCharge,
             Some(entry.lane),
             Some(entry.seq),
             message.note(),
         )?;
-        let mut strays = StoreView::new(self.tables).strays(lane)?;
+        let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
         strays.insert(
             number,
             StrayRecord {
@@ -72,7 +73,7 @@ impl Rules<'_, '_> {
                 request: None,
             },
         );
-        self.put(Table::Meta, &key(lane), &strays)
+        self.put_row(Table::Meta, &key(lane), &strays)
     }
 
     /// Records a card request if it reverses a stray charge.
@@ -84,7 +85,7 @@ impl Rules<'_, '_> {
         let CardOperation::Reverse { original, .. } = &request.operation else {
             return Ok(());
         };
-        let mut strays = StoreView::new(self.tables).strays(lane)?;
+        let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
         let Some(stray) = strays
             .values_mut()
             .find(|stray| stray.charge.card.approval.transaction == *original)
@@ -92,10 +93,11 @@ impl Rules<'_, '_> {
             return Ok(());
         };
         stray.request = Some(request.number);
-        self.put(Table::Meta, &key(lane), &strays)
+        self.put_row(Table::Meta, &key(lane), &strays)
     }
 
-    /// Handles a card response if its request reverses a stray charge. Returns whether it was handled.
+    /// Handles a card response if it answers a request to reverse a stray charge. Returns whether the
+    /// response was handled.
     pub(crate) fn record_reversal_response(
         &mut self,
         lane: LaneId,
@@ -103,7 +105,7 @@ impl Rules<'_, '_> {
         response: &CardResponse,
         at: LocalTime,
     ) -> Result<bool, TableError> {
-        let mut strays = StoreView::new(self.tables).strays(lane)?;
+        let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
         let Some((&number, _)) = strays
             .iter()
             .find(|(_, stray)| stray.request == Some(request.number))
@@ -126,7 +128,7 @@ impl Rules<'_, '_> {
             }
         }
         strays.remove(&number);
-        self.put(Table::Meta, &key(lane), &strays)?;
+        self.put_row(Table::Meta, &key(lane), &strays)?;
         Ok(true)
     }
 }

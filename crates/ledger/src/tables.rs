@@ -70,24 +70,24 @@ pub enum Table {
     Bought = 25,
     /// Redemption counts of limited promotions, by promotion and optionally by customer.
     Redemptions = 26,
-    /// Metadata by customer: the last write to each field, merges and erasures.
+    /// Metadata by customer: merges, erasures, and the last write to each field.
     CustomerMetadata = 27,
     /// Refunds without a receipt in minor units, by business day and person.
     Unreceipted = 28,
-    /// Stock of lot-tracked items by item id and lot, in thousandths of the item's unit. A lot with zero
-    /// stock has no row.
+    /// Stock levels for lot-tracked items, keyed by item id and lot. Values are in thousandths of the item's
+    /// unit. A lot with zero stock has no row.
     Lot = 29,
     /// An index of receipts by customer, newest first.
     Purchase = 30,
     /// Offline card payments that have not been charged yet, by receipt and tender.
     OfflineCard = 31,
-    /// Store-wide closes by business day.
+    /// Records of business days that were closed for the whole store, keyed by day.
     StoreDay = 32,
-    /// Escrow holdings by limited resource.
+    /// Escrow holdings, keyed by the limited resource that is held.
     Escrow = 33,
     /// The open sale of each lane.
     OpenSale = 34,
-    /// Takeovers by name.
+    /// Takeovers by takeover id.
     Handover = 35,
     /// The receipt of each sale.
     Finished = 36,
@@ -104,7 +104,7 @@ impl Table {
 
     /// Returns whether lanes read this table from the committed state rather than the tentative one. This
     /// applies to prices and other data that take effect only once they are committed.
-    pub fn is_reference(self) -> bool {
+    pub fn is_committed_only(self) -> bool {
         matches!(
             self,
             Table::Meta
@@ -175,7 +175,7 @@ impl Tables for MemoryTables {
 pub struct StateHash([u64; 4]);
 
 impl StateHash {
-    fn of_row(table: Table, key: &[u8], value: &[u8]) -> StateHash {
+    fn from_row(table: Table, key: &[u8], value: &[u8]) -> StateHash {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&[table as u8]);
         hasher.update(&(key.len() as u64).to_be_bytes());
@@ -185,14 +185,14 @@ impl StateHash {
     }
 
     pub fn add_row(&mut self, table: Table, key: &[u8], value: &[u8]) {
-        let row = StateHash::of_row(table, key, value);
+        let row = StateHash::from_row(table, key, value);
         for (word, other) in self.0.iter_mut().zip(row.0) {
             *word = word.wrapping_add(other);
         }
     }
 
     pub fn remove_row(&mut self, table: Table, key: &[u8], value: &[u8]) {
-        let row = StateHash::of_row(table, key, value);
+        let row = StateHash::from_row(table, key, value);
         for (word, other) in self.0.iter_mut().zip(row.0) {
             *word = word.wrapping_sub(other);
         }
@@ -227,7 +227,7 @@ impl fmt::Debug for StateHash {
     }
 }
 
-/// The key of the running hash. Like the table of past hashes, this row is not hashed.
+/// The key that stores the running hash. This row is excluded from the hash, as is the table of past hashes.
 const HASH_KEY: &[u8] = b"state-hash";
 
 /// Returns whether a row is included in the state hash.
@@ -271,7 +271,7 @@ impl<'a> HashedTables<'a> {
     }
 
     /// Stores the current hash as the state hash at `index`, and removes the oldest retained hash.
-    pub fn seal(self, index: u64) -> Result<StateHash, TableError> {
+    pub fn save_hash(self, index: u64) -> Result<StateHash, TableError> {
         let bytes = self.hash.to_bytes();
         self.inner.set(Table::Meta, HASH_KEY, Some(&bytes))?;
         self.inner
@@ -304,7 +304,8 @@ impl Tables for HashedTables<'_> {
         }
         self.inner.set(table, key, value)?;
         match table {
-            // Imports write hundreds of these rows once each, so caching them is pointless.
+            // An import writes hundreds of these rows and touches each only once, so caching them is
+            // pointless.
             Table::Item | Table::Code => drop(self.cache.get_mut().remove(&(table, key.to_vec()))),
             _ => self.cache_row(table, key, value),
         }
@@ -316,7 +317,7 @@ impl Tables for HashedTables<'_> {
     }
 }
 
-/// Returns the hash stored by the last call to `seal`.
+/// Returns the hash stored by the last call to [`HashedTables::save_hash`].
 pub fn stored_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
     Ok(tables
         .get(Table::Meta, HASH_KEY)?
@@ -326,7 +327,7 @@ pub fn stored_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
 }
 
 /// Returns the retained state hashes by applied index.
-pub fn hash_history(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>, TableError> {
+pub fn recent_hashes(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>, TableError> {
     let rows = tables.scan(Table::HashAt, &[], 2 * HASHES_KEPT as usize)?;
     Ok(rows
         .into_iter()
@@ -338,7 +339,7 @@ pub fn hash_history(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>, Tab
 }
 
 /// Recomputes the state hash from all rows, for verification.
-pub fn computed_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
+pub fn compute_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
     const PAGE_ROWS: usize = 4096;
     let mut hash = StateHash::default();
     for table in Table::ALL {
@@ -374,10 +375,10 @@ mod tests {
                     .set(*table, key.as_bytes(), value.map(str::as_bytes))
                     .unwrap();
             }
-            let hash = hashed.seal(7).unwrap();
-            assert_eq!(hash, computed_hash(&tables).unwrap());
+            let hash = hashed.save_hash(7).unwrap();
+            assert_eq!(hash, compute_hash(&tables).unwrap());
             assert_eq!(hash, stored_hash(&tables).unwrap());
-            assert_eq!(hash_history(&tables).unwrap()[&7], hash);
+            assert_eq!(recent_hashes(&tables).unwrap()[&7], hash);
             hash
         };
         let straight = write(&[
@@ -412,7 +413,7 @@ mod tests {
                 assert_eq!(read.as_deref(), value, "{number}");
             }
         }
-        let hash = hashed.seal(1).unwrap();
-        assert_eq!(hash, computed_hash(&tables).unwrap());
+        let hash = hashed.save_hash(1).unwrap();
+        assert_eq!(hash, compute_hash(&tables).unwrap());
     }
 }

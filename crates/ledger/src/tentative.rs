@@ -12,7 +12,10 @@ use model::{BusinessDay, LaneId};
 
 use crate::apply::Rules;
 use crate::overlay::{ChangedRows, Overlay};
-use crate::store::{ENTRIES, EXCEPTIONS, LISTING_MAX, STORE, decode, encode, read_day_key, row};
+use crate::store::{
+    ENTRY_COUNT_KEY, EXCEPTION_COUNT_KEY, LISTING_ROWS_MAX, STORE_KEY, decode, encode,
+    parse_day_key, row,
+};
 use crate::{DayTotal, Entry, LaneRecord, Outcome, Row, Seq, StoreView, Table, TableError, Tables};
 
 /// Pending entries are numbered above this value, so they never collide with the global sequence numbers of
@@ -30,19 +33,21 @@ pub struct TentativeState {
     rows: ChangedRows,
     /// The pending entries by tentative sequence number. Their bytes stay in the journals.
     entries: BTreeMap<u64, (LaneId, Seq)>,
-    /// The next expected sequence number of each lane. A lane is absent if the local replica of its journal
-    /// has forked from the store's.
+    /// The next expected sequence number for each lane. A lane is omitted if the local replica of its journal
+    /// has forked from the store's copy.
     next: BTreeMap<LaneId, Seq>,
 }
 
 impl TentativeState {
     /// Creates a tentative state with no pending entries.
-    pub fn of(applied: &dyn Tables) -> Result<TentativeState, TableError> {
+    pub fn new(applied: &dyn Tables) -> Result<TentativeState, TableError> {
         let mut state = TentativeState::default();
         let number = Some(encode(&TENTATIVE_SEQ_BASE));
-        state.rows.set(Table::Meta, ENTRIES.to_vec(), number);
+        state
+            .rows
+            .set(Table::Meta, ENTRY_COUNT_KEY.to_vec(), number);
         // Copy the lane records, so that the chain heads do not move when the committed state advances.
-        for (key, value) in applied.scan(Table::Lane, &[], LISTING_MAX)? {
+        for (key, value) in applied.scan(Table::Lane, &[], LISTING_ROWS_MAX)? {
             let record: LaneRecord = decode(&value)?;
             state.next.insert(record.lane, record.head.next_seq);
             state.rows.set(Table::Lane, key, Some(value));
@@ -50,7 +55,8 @@ impl TentativeState {
         Ok(state)
     }
 
-    /// Returns the next expected sequence number of a lane, or `None` if its entries are excluded.
+    /// Returns the next expected sequence number for a lane, or `None` if the lane is excluded from this
+    /// state.
     pub fn next(&self, lane: LaneId) -> Option<Seq> {
         self.next.get(&lane).copied()
     }
@@ -65,12 +71,12 @@ impl TentativeState {
         self.next.remove(&lane);
     }
 
-    /// Applies entries, which must be in journal order for each lane. On error, no entries of the failing
-    /// lane are applied.
+    /// Applies entries, which must be in journal order for each lane. If applying a lane's entries fails,
+    /// none of them take effect.
     ///
-    /// `applied` may have advanced since this state was created. In that case, the overlaid rows lack changes
-    /// that other entries have made since then. They still include every entry passed here, even one that has
-    /// been committed in the meantime.
+    /// `applied` may have advanced since this state was created. Rows that this state has already changed do
+    /// not pick up the newer changes in `applied`. However, those rows do reflect every entry passed to this
+    /// method, even entries that have been committed in the meantime.
     pub fn apply(
         &mut self,
         applied: &dyn Tables,
@@ -98,7 +104,7 @@ impl TentativeState {
         let Some(last) = entries.last() else {
             return Ok(());
         };
-        let seen = self.over(applied, journals);
+        let seen = self.as_tables(applied, journals);
         let mut over = Overlay::new(&seen);
         let mut rules = Rules {
             tables: &mut over,
@@ -108,10 +114,10 @@ impl TentativeState {
         for (table, key, value) in over.changed.into_rows() {
             match table {
                 Table::Exception => {}
-                Table::Meta if [EXCEPTIONS, STORE].contains(&key.as_slice()) => {}
-                Table::Entry => self.note_entry(&key, value.as_deref())?,
+                Table::Meta if [EXCEPTION_COUNT_KEY, STORE_KEY].contains(&key.as_slice()) => {}
+                Table::Entry => self.record_entry(&key, value.as_deref())?,
                 _ if scope == ApplyScope::OverlayOnly
-                    && self.rows.changed(table, &key).is_none() => {}
+                    && self.rows.get_change(table, &key).is_none() => {}
                 _ => self.rows.set(table, key, value),
             }
         }
@@ -126,7 +132,7 @@ impl TentativeState {
         Ok(())
     }
 
-    fn note_entry(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
+    fn record_entry(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
         if let (Ok(number), Some(value)) = (key.try_into().map(u64::from_be_bytes), value) {
             let entry: Entry = decode(value)?;
             self.entries.insert(number, (entry.lane, entry.seq));
@@ -136,7 +142,7 @@ impl TentativeState {
 
     /// Returns a view of the tentative tables. Rows that no pending entry has changed are read from
     /// `applied`.
-    pub fn over<'a>(
+    pub fn as_tables<'a>(
         &'a self,
         applied: &'a dyn Tables,
         journals: &'a dyn Journals,
@@ -153,8 +159,8 @@ impl TentativeState {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ApplyScope {
     All,
-    /// Only rows that are already in the overlay. The entry was committed after this state was created, so
-    /// all other rows already reflect it.
+    /// Only rows that the tentative state has already changed. The entry was committed after that state was
+    /// created, so all other rows already reflect the entry.
     OverlayOnly,
 }
 
@@ -166,14 +172,15 @@ pub struct TentativeTables<'a> {
 }
 
 impl TentativeTables<'_> {
-    /// Returns the number of uncommitted receipts for the lanes and days that `counts` accepts.
+    /// Returns the number of uncommitted receipts. The `counts` predicate selects the lanes and business days
+    /// to include.
     pub fn unreplicated_receipts(
         &self,
         counts: impl Fn(LaneId, &BusinessDay) -> bool,
     ) -> Result<u64, TableError> {
         let mut receipts: u64 = 0;
-        for (key, total) in self.state.rows.of(Table::Total) {
-            let is_counted = read_day_key(key).is_some_and(|(day, lane)| counts(lane, &day));
+        for (key, total) in self.state.rows.table_rows(Table::Total) {
+            let is_counted = parse_day_key(key).is_some_and(|(day, lane)| counts(lane, &day));
             let Some(total) = total.filter(|_| is_counted) else {
                 continue;
             };

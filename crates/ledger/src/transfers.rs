@@ -1,14 +1,15 @@
-//! Balances that move between the stores of a chain: gift cards, and the points of customers published by
-//! head office.
+//! Balances that move between the stores in a chain: gift card balances, and the points of any customer whose
+//! record was published by head office.
 //!
-//! A balance lives in one store at a time, so that store can spend it without an internet connection. When
-//! another store requests the balance, head office arranges a transfer. Both stores track the cumulative
-//! amount transferred, like the bounded counters of Balegas et al., so a late, lost or repeated message can
-//! neither create nor destroy value.
+//! A balance lives in one store at a time, which lets that store spend it without an internet connection.
+//! When another store requests the balance, head office arranges a transfer. Both stores track the cumulative
+//! amount transferred, as in the bounded counters of Balegas et al. A late, lost or repeated message can
+//! therefore neither create nor destroy value.
 
 use catalog::{CustomerId, Reference};
 use model::{
-    LimitedResource, Receipt, StoreId, customer_of_points, gift_card_key, gift_card_of, points_key,
+    LimitedResource, Receipt, StoreId, gift_card_key, parse_gift_card_key, parse_points_key,
+    points_key,
 };
 use money::Currency;
 use serde::{Deserialize, Serialize};
@@ -18,10 +19,10 @@ use crate::customers::resolve_merged;
 use crate::store::{encode, row};
 use crate::{Outcome, StoreView, Table, TableError};
 
-/// The cumulative amount of one balance that was sent to or received from another store.
+/// The cumulative amount transferred to or from another store for one balance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transfer {
-    /// See [`StoreView::chain_name`].
+    /// The balance's chain-wide name. See [`StoreView::chain_wide_name`].
     pub balance: String,
     pub store: StoreId,
     /// The amount in minor units or points.
@@ -32,19 +33,19 @@ pub struct Transfer {
 enum Key<'a> {
     Sent(&'a str, StoreId),
     Received(&'a str, StoreId),
-    /// Marks a customer published by head office. Locally assigned numbers refer to different people in other
-    /// stores.
+    /// Marks a customer whose number was assigned by head office. Only such numbers identify the same person
+    /// in every store.
     Published(&'a CustomerId),
 }
 
-fn name(currency: Currency, key: &str) -> String {
+fn qualified_name(currency: Currency, key: &str) -> String {
     format!("{currency}/{key}")
 }
 
 /// Returns the chain-wide names of the balances that a receipt increases.
 pub fn credited_balances(receipt: &Receipt) -> Vec<String> {
     let cards = receipt.credit_changes().into_iter();
-    let cards = cards.filter(|(key, added)| *added > 0 && gift_card_of(key).is_some());
+    let cards = cards.filter(|(key, added)| *added > 0 && parse_gift_card_key(key).is_some());
     let earner = receipt
         .customer
         .iter()
@@ -54,14 +55,17 @@ pub fn credited_balances(receipt: &Receipt) -> Vec<String> {
         .chain(refunded.map(|(customer, _)| customer))
         .map(points_key);
     let keys = cards.map(|(key, _)| key).chain(points);
-    keys.map(|key| name(receipt.change.currency(), &key))
+    keys.map(|key| qualified_name(receipt.change.currency(), &key))
         .collect()
 }
 
 impl StoreView<'_> {
-    /// Returns the name that identifies a balance in all stores with this currency, or `None` if the balance
-    /// is local to this store.
-    pub fn chain_name(&self, resource: &LimitedResource) -> Result<Option<String>, TableError> {
+    /// Returns the name that identifies a balance across all stores that use the same currency, or `None` if
+    /// the balance is local to this store.
+    pub fn chain_wide_name(
+        &self,
+        resource: &LimitedResource,
+    ) -> Result<Option<String>, TableError> {
         let key = match resource {
             LimitedResource::GiftCard(number) => gift_card_key(number),
             LimitedResource::Points(customer) => {
@@ -77,7 +81,7 @@ impl StoreView<'_> {
             }
             _ => return Ok(None),
         };
-        Ok(Some(name(self.settings().currency, &key)))
+        Ok(Some(qualified_name(self.settings().currency, &key)))
     }
 
     /// Resolves a chain-wide balance name to the local resource and its balance key.
@@ -85,10 +89,10 @@ impl StoreView<'_> {
         &self,
         balance: &str,
     ) -> Result<Option<(LimitedResource, String)>, TableError> {
-        let Some(key) = balance.strip_prefix(&name(self.settings().currency, "")) else {
+        let Some(key) = balance.strip_prefix(&qualified_name(self.settings().currency, "")) else {
             return Ok(None);
         };
-        Ok(match (gift_card_of(key), customer_of_points(key)) {
+        Ok(match (parse_gift_card_key(key), parse_points_key(key)) {
             (Some(number), _) => Some((LimitedResource::GiftCard(number.into()), key.to_owned())),
             (_, Some(id)) => {
                 let key = points_key(&resolve_merged(self.tables, &id.into())?);
@@ -101,7 +105,7 @@ impl StoreView<'_> {
 
 impl Rules<'_, '_> {
     pub(crate) fn mark_published(&mut self, customer: &CustomerId) -> Result<(), TableError> {
-        self.put(Table::Transfer, &encode(&Key::Published(customer)), &true)
+        self.put_row(Table::Transfer, &encode(&Key::Published(customer)), &true)
     }
 
     /// Credits any new amounts in `incoming`, then sends the unreserved part of each balance in `outgoing`.
@@ -120,11 +124,11 @@ impl Rules<'_, '_> {
                     &key,
                     one.total - failpoints::instead("transfer-credited-twice", 0, before),
                 )?;
-                self.put(Table::Transfer, &counter, &one.total)?;
+                self.put_row(Table::Transfer, &counter, &one.total)?;
             }
         }
-        let given = outgoing.iter().map(|one| self.send_balance(one));
-        Ok(Outcome::Transferred(given.collect::<Result<_, _>>()?))
+        let sent = outgoing.iter().map(|one| self.send_balance(one));
+        Ok(Outcome::Transferred(sent.collect::<Result<_, _>>()?))
     }
 
     fn send_balance(&mut self, request: &Transfer) -> Result<Transfer, TableError> {
@@ -132,13 +136,13 @@ impl Rules<'_, '_> {
         let counter = encode(&Key::Sent(&request.balance, request.store));
         let mut total: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
         if let Some((resource, key)) = store.resolve_balance(&request.balance)?
-            && store.chain_name(&resource)?.is_some()
+            && store.chain_wide_name(&resource)?.is_some()
         {
-            let units = store.available(&store.escrow(&resource)?)?;
+            let units = store.available_units(&store.escrow(&resource)?)?;
             if units > 0 {
                 total = total.saturating_add(units);
                 self.add_credit(&key, failpoints::instead("transfer-not-debited", 0, -units))?;
-                self.put(Table::Transfer, &counter, &total)?;
+                self.put_row(Table::Transfer, &counter, &total)?;
             }
         }
         Ok(Transfer {
@@ -149,6 +153,6 @@ impl Rules<'_, '_> {
 
     fn add_credit(&mut self, key: &str, units: i64) -> Result<(), TableError> {
         let held: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
-        self.put(Table::Credit, key.as_bytes(), &held.saturating_add(units))
+        self.put_row(Table::Credit, key.as_bytes(), &held.saturating_add(units))
     }
 }

@@ -1,9 +1,11 @@
-//! A lane's side of escrow: the shares that the current process may spend.
+//! A lane's side of escrow: the shares of limited resources that the current process may spend.
 //!
-//! A wallet is never persisted. A process starts with no shares, so neither a restored nor a cloned disk can
-//! spend anything twice. All times come from a monotonic clock. A share is a lease that starts when it is
-//! requested. The holder stops using it shortly before it expires, and the store allows a write-off shortly
-//! after.
+//! A wallet is never persisted. A process starts with no shares, so restoring or cloning a disk cannot cause
+//! anything to be spent twice.
+//!
+//! A share is a lease that starts at the time of the request. The holder stops using the share shortly before
+//! the lease expires, and the store allows it to be written off shortly after the lease expires. All times
+//! come from a monotonic clock.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,16 +14,16 @@ use model::{LaneId, LimitedResource, Reservation, Share, ShareId};
 
 use crate::{Grant, Holder, Seq, ShareRequest, StoreView, TableError};
 
-/// A lane prefetches as many units of an offer as it used during this window, and returns a share that has
-/// been idle this long.
+/// How long an idle share of an offer is retained. This is also the window for prefetching: a lane prefetches
+/// as many units of an offer as it used during the last window.
 const OFFER_IDLE_MS: u64 = 30_000;
-/// How long an idle share of any other resource is retained, so that the cashier can retry.
+/// How long an idle share of a resource other than an offer is retained, so that the cashier can retry.
 const SHARE_IDLE_MS: u64 = 5_000;
-/// How long an idle share of a nearly exhausted offer is retained: just long enough for the command that
-/// requested it.
+/// How long an idle share of a nearly exhausted offer is retained. This is just long enough for the
+/// requesting command to use it.
 const LAST_UNITS_IDLE_MS: u64 = 250;
 
-/// The assumed maximum clock drift, as one part in this number.
+/// The assumed maximum clock drift, as the denominator of a fraction: 20 means 5%.
 const DRIFT_ONE_IN: u64 = 20;
 
 fn lease_ms(kind: ResourceKind) -> u64 {
@@ -31,8 +33,9 @@ fn lease_ms(kind: ResourceKind) -> u64 {
     }
 }
 
-/// Returns the time after a grant by which its holder is guaranteed to have stopped spending it.
-pub fn fence_ms(kind: ResourceKind) -> u64 {
+/// Returns the time from a grant until the holder is guaranteed to have stopped spending the share, allowing
+/// for clock drift.
+pub fn lease_expiry_ms(kind: ResourceKind) -> u64 {
     lease_ms(kind) + lease_ms(kind) / DRIFT_ONE_IN
 }
 
@@ -46,13 +49,14 @@ struct Lease {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Wallet {
     last: ShareId,
-    /// The current leases. An empty share is retained until the store is certain to know that it is empty.
+    /// The current leases. A fully spent share is retained until the store has had time to apply the
+    /// spending.
     leases: Vec<Lease>,
     /// The requests in flight and the times they were sent.
     in_flight: BTreeMap<ShareId, u64>,
-    /// Shares whose return has been journaled but not yet applied.
+    /// Shares that are recorded as returned in a journal entry that the store has not applied yet.
     returned: BTreeSet<ShareId>,
-    /// The times and amounts of recent draws on each offer.
+    /// When and how much this lane recently spent from each offer.
     uses: BTreeMap<LimitedResource, Vec<(u64, i64)>>,
 }
 
@@ -69,7 +73,7 @@ impl Wallet {
     }
 
     /// Returns the shares that can be spent at `now_ms`.
-    pub fn shares(&self, now_ms: u64) -> Vec<Share> {
+    pub fn spendable_shares(&self, now_ms: u64) -> Vec<Share> {
         self.leases
             .iter()
             .filter(|lease| lease.share.reservation.units > 0 && now_ms < lease.ends_ms)
@@ -124,7 +128,8 @@ impl Wallet {
             && share.reservation.units > 0
         {
             let lease_ms = lease_ms(share.reservation.resource.kind());
-            // No command is waiting for a top-up, so its share counts as idle since the offer was last used.
+            // A top-up (a request for zero units) only prefetches units, so the new share counts as idle
+            // since the offer was last used.
             let used_ms = match request.share.reservation.units {
                 0 => self.last_use_ms(&share.reservation.resource),
                 _ => now_ms,
@@ -137,7 +142,7 @@ impl Wallet {
         }
     }
 
-    /// Deducts the units that a sale drew.
+    /// Deducts the units that a sale used from this wallet's shares.
     pub fn spend(&mut self, drawn: &[Share], now_ms: u64) {
         for Share { id, reservation } in drawn {
             if let Some(Lease { share, used_ms, .. }) =
@@ -156,8 +161,11 @@ impl Wallet {
         }
     }
 
-    /// Drops shares that are idle or that other lanes need more. Returns the shares that the store attributes
-    /// to this lane but that this wallet will never spend. The caller must journal them as returned.
+    /// Drops shares that have been idle for too long. The timeout is shorter for offers that the store has
+    /// almost run out of.
+    ///
+    /// Returns the ids of all shares that are still assigned to this lane in the store but that this wallet
+    /// will never spend. The caller must record them as returned in the journal.
     pub fn shares_to_return(
         &mut self,
         store: &StoreView<'_>,
@@ -177,7 +185,7 @@ impl Wallet {
             }));
             if !own.is_empty()
                 && record.resource.kind() == ResourceKind::Offer
-                && store.available(&record)? < store.active_lane_count()?
+                && store.available_units(&record)? < store.active_lane_count()?
             {
                 running_out.extend(own.iter().copied());
             }
@@ -212,18 +220,21 @@ impl Wallet {
     }
 
     /// Records that the return of these shares is durable in the journal.
-    pub fn set_returned(&mut self, ids: &[ShareId]) {
+    pub fn mark_returned(&mut self, ids: &[ShareId]) {
         self.returned.extend(ids);
     }
 
-    /// Clears the set of returned shares. Call this once the store has applied the whole journal: any share
-    /// that still exists was recreated by a delayed duplicate request.
+    /// Clears the set of returned shares. Call this once the store has applied the lane's whole journal.
+    ///
+    /// If the store still lists one of these shares at that point, the share was recreated by a delayed
+    /// duplicate request and must be returned again.
     pub fn forget_returned(&mut self) {
         self.returned.clear();
     }
 
-    /// Starts requests for offers that are running low on this lane but not in the store.
-    pub fn top_ups(
+    /// Starts requests for more units of any offer that is running low on this lane, provided that the store
+    /// has enough left.
+    pub fn start_top_ups(
         &mut self,
         store: &StoreView<'_>,
         now_ms: u64,
@@ -235,8 +246,8 @@ impl Wallet {
                 .iter()
                 .filter(|lease| lease.share.reservation.resource == *resource);
             let left: i64 = own.map(|lease| lease.share.reservation.units).sum();
-            let fair =
-                store.available(&store.escrow(resource)?)? / (2 * store.active_lane_count()?);
+            let fair = store.available_units(&store.escrow(resource)?)?
+                / (2 * store.active_lane_count()?);
             if 2 * left < self.recent_use(resource).min(fair) {
                 low.push(Reservation {
                     resource: resource.clone(),

@@ -63,7 +63,7 @@ pub fn percentile<T: Copy>(sorted: &[T], percent: usize) -> Option<T> {
 }
 
 /// Describes the current machine, so that measurements from different machines are not compared by accident.
-pub fn machine() -> Value {
+pub fn machine_info() -> Value {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let cpu = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let model = cpu
@@ -80,7 +80,7 @@ pub fn machine() -> Value {
 }
 
 /// Formats measurements as a human-readable table.
-pub fn table(measurements: &[Measurement]) -> String {
+pub fn format_table(measurements: &[Measurement]) -> String {
     let mut text = format!(
         "{:<58} {:>8} {:>6} {:>10} {:>10} {:>10} {:>10} {:>6}\n",
         "name", "unit", "n", "p50", "p99", "max", "baseline", "ratio"

@@ -1,5 +1,6 @@
-//! Measures the round-trip time of a 200-byte frame over QUIC and over TCP, compared with unencrypted TCP on
-//! the same runtime. The three take turns, so that load on the machine affects them equally.
+//! Measures the round-trip time for a 200-byte frame over QUIC and over TCP. Unencrypted TCP on the same
+//! runtime serves as the baseline. The three transports take turns, so that load on the machine affects them
+//! equally.
 //!
 //! Run it with `cargo run --release -p mesh --example echo`.
 
@@ -43,7 +44,8 @@ async fn echo_frames(mut stream: FrameStream) -> Outcome<()> {
     Ok(())
 }
 
-/// Starts two lanes, one of which echoes every frame. The lanes are returned to keep them alive.
+/// Starts two lanes, one of which echoes every frame, and returns a stream between them. The lanes are
+/// returned too, so that the caller can keep them alive.
 async fn mesh_echo(transports: Transports) -> Outcome<(FrameStream, [Arc<Mesh>; 2])> {
     let (one, two) = (lane(1, transports).await?, lane(2, transports).await?);
     one.set_members([two.local_peer()].into());
@@ -96,13 +98,13 @@ async fn measure_plain(stream: &mut TcpStream, times: &mut Vec<Duration>) -> Out
     Ok(())
 }
 
-fn report(what: &str, times: &mut [Duration], baseline: Option<Duration>) -> Duration {
+fn report(label: &str, times: &mut [Duration], baseline: Option<Duration>) -> Duration {
     times.sort_unstable();
     let at = |percent: usize| times[(times.len() - 1) * percent / 100];
     let micros = |time: Duration| time.as_secs_f64() * 1e6;
     let ratio = micros(at(50)) / micros(baseline.unwrap_or(at(50)));
     println!(
-        "{what:<10} n {:>6}  p50 {:>7.1} us  p99 {:>7.1} us  {ratio:>5.2} x plain TCP",
+        "{label:<10} n {:>6}  p50 {:>7.1} us  p99 {:>7.1} us  {ratio:>5.2} x plain TCP",
         times.len(),
         micros(at(50)),
         micros(at(99)),

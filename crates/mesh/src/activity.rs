@@ -28,7 +28,7 @@ impl LastActivity {
     }
 
     /// Returns the number of milliseconds since the last activity.
-    pub fn silent_ms(&self, now: Instant) -> u64 {
+    pub fn idle_ms(&self, now: Instant) -> u64 {
         let age = now.saturating_duration_since(self.since).as_millis();
         let age = u64::try_from(age).unwrap_or(u64::MAX);
         age.saturating_sub(self.after_ms.load(Ordering::Relaxed))
@@ -45,12 +45,12 @@ mod tests {
         let start = Instant::now();
         let at = |ms: u64| start + Duration::from_millis(ms);
         let activity = LastActivity::new(start);
-        assert_eq!(activity.silent_ms(at(40)), 40);
+        assert_eq!(activity.idle_ms(at(40)), 40);
         activity.record(at(100));
-        assert_eq!(activity.silent_ms(at(250)), 150);
+        assert_eq!(activity.idle_ms(at(250)), 150);
         // Two threads may record activity out of order.
         activity.record(at(90));
-        assert_eq!(activity.silent_ms(at(250)), 150);
-        assert_eq!(activity.silent_ms(at(60)), 0);
+        assert_eq!(activity.idle_ms(at(250)), 150);
+        assert_eq!(activity.idle_ms(at(60)), 0);
     }
 }

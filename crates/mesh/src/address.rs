@@ -1,7 +1,7 @@
 //! Parses lane addresses and keeps the address book used for dialing. This module does no I/O.
 //!
-//! Invariant: the book holds at most `PEERS_MAX` peers with `ADDRESSES_MAX` addresses each, and an untested
-//! address never evicts one that has worked.
+//! Invariant: the address book holds at most `PEERS_MAX` peers with `ADDRESSES_MAX` addresses each, and an
+//! untested address never evicts an address that has worked.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -10,8 +10,8 @@ use libp2p::{Multiaddr, PeerId, multiaddr::Protocol};
 
 /// The maximum number of addresses stored per peer.
 const ADDRESSES_MAX: usize = 16;
-/// The maximum number of peers in the book. A store has a few dozen lanes, and the rest is headroom for
-/// former lanes.
+/// The maximum number of peers in the address book. A store has a few dozen lanes, and the rest is headroom
+/// for former lanes.
 const PEERS_MAX: usize = 256;
 
 /// The transport protocol of an address.
@@ -70,7 +70,7 @@ impl Endpoint {
         Endpoint::from_address(&text.parse().ok()?)
     }
 
-    /// Returns the endpoint as a multiaddr without a peer id.
+    /// Converts the endpoint to a multiaddr without a peer id.
     pub fn address(&self) -> Multiaddr {
         let address = Multiaddr::from(self.ip);
         match self.transport {
@@ -81,7 +81,7 @@ impl Endpoint {
         }
     }
 
-    /// Returns the same port on the loopback interface.
+    /// Returns an endpoint with the same port and transport on the loopback interface.
     pub fn on_loopback(self) -> Endpoint {
         let ip = match self.ip {
             IpAddr::V4(_) => IpAddr::V4(Ipv4Addr::LOCALHOST),
@@ -96,8 +96,9 @@ impl Endpoint {
     }
 }
 
-/// Returns the addresses in `listening` to advertise, QUIC first. Link-local IPv6 addresses are excluded.
-/// Loopback addresses are included only if requested or if there are no others.
+/// Selects the addresses in `listening` that should be advertised, QUIC first. Link-local IPv6 addresses are
+/// excluded. Loopback addresses are included only if `loopback_wanted` is set or there are no other
+/// addresses.
 pub(crate) fn advertised_addresses<'a>(
     listening: impl Iterator<Item = &'a Multiaddr>,
     loopback_wanted: bool,
@@ -117,9 +118,9 @@ pub(crate) fn advertised_addresses<'a>(
 #[derive(Debug)]
 struct Entry {
     endpoint: Endpoint,
-    /// The value of the book's counter at the last successful connection, or 0 if there was none.
+    /// The value of `AddressBook::count` at the last successful connection, or 0 if there was none.
     last_success: u64,
-    /// The value of the book's counter when the address was last reported.
+    /// The value of `AddressBook::count` when the address was last reported.
     last_seen: u64,
 }
 
@@ -127,12 +128,13 @@ struct Entry {
 #[derive(Debug, Default)]
 pub(crate) struct AddressBook {
     peers: BTreeMap<PeerId, Vec<Entry>>,
-    /// A logical clock that increases with every update to the book.
+    /// A logical clock that increases with every update to the address book.
     count: u64,
 }
 
 impl AddressBook {
-    /// Adds an untested address. Untested addresses are tried after those that have worked, newest first.
+    /// Adds an untested address. Addresses that have worked are dialed first, followed by untested addresses
+    /// from newest to oldest.
     pub fn add(&mut self, peer: PeerId, endpoint: Endpoint) {
         self.upsert(peer, endpoint, false);
     }
@@ -149,8 +151,8 @@ impl AddressBook {
         }
     }
 
-    /// The addresses of `peer`, the most recently successful first.
-    pub fn get(&self, peer: &PeerId) -> Vec<Endpoint> {
+    /// Returns the addresses for `peer`, starting with the one that worked most recently.
+    pub fn endpoints(&self, peer: &PeerId) -> Vec<Endpoint> {
         let entries = self.peers.get(peer).map_or(&[][..], Vec::as_slice);
         entries.iter().map(|entry| entry.endpoint).collect()
     }
@@ -272,7 +274,7 @@ mod tests {
         let mut book = AddressBook::default();
         let check = |book: &AddressBook, expected: &[&str]| {
             let expected: Vec<Endpoint> = expected.iter().map(|text| endpoint(text)).collect();
-            assert_eq!(book.get(&peer(1)), expected);
+            assert_eq!(book.endpoints(&peer(1)), expected);
         };
         let [a, b, c] = [1, 2, 3].map(|n| format!("/ip4/10.0.0.{n}/tcp/1"));
         check(&book, &[]);
@@ -298,8 +300,8 @@ mod tests {
             let hint = endpoint(&format!("/ip4/10.0.0.9/tcp/{port}"));
             book.add(peer(0), hint);
         }
-        assert_eq!(book.get(&peer(0)).len(), ADDRESSES_MAX);
-        assert_eq!(book.get(&peer(0))[0], good);
+        assert_eq!(book.endpoints(&peer(0)).len(), ADDRESSES_MAX);
+        assert_eq!(book.endpoints(&peer(0))[0], good);
 
         for number in 0..300u32 {
             let key = libp2p::identity::Keypair::ed25519_from_bytes({
@@ -311,6 +313,6 @@ mod tests {
             book.add(stranger, endpoint("/ip4/10.0.0.2/tcp/1"));
         }
         assert_eq!(book.peers.len(), PEERS_MAX);
-        assert_eq!(book.get(&peer(0))[0], good);
+        assert_eq!(book.endpoints(&peer(0))[0], good);
     }
 }

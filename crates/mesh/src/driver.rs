@@ -25,17 +25,18 @@ use crate::gate::{Gate, IncomingStream, OpenError, OpenReply, OpenRequest, Polic
 
 /// How long QUIC is tried before TCP is tried as well.
 const QUIC_HEAD_START: Duration = Duration::from_millis(300);
-/// The dial timeout. Unanswered attempts continue in the background, but the next `open` starts a new dial,
-/// because the old handshake backs off and would be slow to reach a lane that just restarted.
+/// The dial timeout. Unanswered attempts continue in the background, but the next `open` starts a new dial
+/// instead of waiting for them. An old attempt retries less and less often, so it would be slow to reach a
+/// lane that just restarted.
 const DIAL_TIME_MAX: Duration = Duration::from_secs(2);
 /// The maximum number of stream requests waiting for one dial.
-const WAITING_MAX: usize = 64;
+const WAITING_REQUESTS_MAX: usize = 64;
 /// How often to check for silent connections and expired guests.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the connections may take to close at shutdown.
 const SHUTDOWN_TIME_MAX: Duration = Duration::from_secs(1);
 /// The sleep duration when no timer is pending.
-const IDLE: Duration = Duration::from_secs(3600);
+const IDLE_SLEEP: Duration = Duration::from_secs(3600);
 /// The maximum number of failed addresses listed in an error.
 const REASONS_MAX: usize = 3;
 
@@ -86,13 +87,14 @@ struct Dial {
     deadline: Instant,
     waiting: Vec<OpenRequest>,
     attempts: BTreeSet<ConnectionId>,
-    /// When to add the fallback addresses to the dial, and which addresses.
+    /// The fallback addresses, and the time at which to start dialing them.
     fallback: Option<(Instant, Vec<Multiaddr>)>,
     failures: Vec<String>,
 }
 
 impl Dial {
-    /// Returns the time at which the dial next needs attention.
+    /// Returns when the dial next needs attention: at the fallback time or at the deadline, whichever comes
+    /// first.
     fn next_wake(&self) -> Instant {
         let later = self.fallback.as_ref().map(|(at, _)| *at);
         later.map_or(self.deadline, |at| at.min(self.deadline))
@@ -113,7 +115,7 @@ pub(crate) struct Driver {
     view: SharedStateHandle,
     dials: BTreeMap<PeerId, Dial>,
     next_check: Instant,
-    /// Set during shutdown to the time by which the driver must exit.
+    /// The time by which the driver must exit. This is `None` until shutdown starts.
     shutdown_deadline: Option<Instant>,
 }
 
@@ -172,8 +174,8 @@ impl Driver {
     }
 
     fn apply(&mut self, event: Event) {
-        // Apply policy changes first, so that any request made after `set_members` sees the new policy. An
-        // error means that all handles were dropped, so the policy no longer matters.
+        // Apply policy changes first, so that any request made after `set_members` sees the new policy.
+        // `has_changed` fails only if all handles were dropped, and then the policy no longer matters.
         let policy_changed = self.policy.has_changed().unwrap_or(false);
         if policy_changed || matches!(event, Event::Policy) {
             let policy = self.policy.borrow_and_update().clone();
@@ -194,7 +196,8 @@ impl Driver {
         }
         let connected = self.swarm.behaviour().gate.connected_members();
         lock(&self.view).connected = connected;
-        let is_valid = |dial: &Dial| dial.waiting.len() <= WAITING_MAX && !dial.is_exhausted();
+        let is_valid =
+            |dial: &Dial| dial.waiting.len() <= WAITING_REQUESTS_MAX && !dial.is_exhausted();
         debug_assert!(self.dials.values().all(is_valid));
     }
 
@@ -209,7 +212,7 @@ impl Driver {
         let busy = self.swarm.behaviour().gate.has_connections();
         let check = busy.then_some(self.next_check);
         let soonest = dials.chain(check).chain(self.shutdown_deadline).min();
-        soonest.unwrap_or_else(|| Instant::now() + IDLE)
+        soonest.unwrap_or_else(|| Instant::now() + IDLE_SLEEP)
     }
 
     fn gate(&mut self) -> &mut Gate {
@@ -278,10 +281,10 @@ impl Driver {
         let refusal = if request.class != StreamClass::Join && !policy.members.contains(&peer) {
             OpenError::NotAMember
         } else if self.swarm.behaviour().gate.is_connected(&peer) {
-            return self.gate().open(&peer, request);
+            return self.gate().open_stream(&peer, request);
         } else if let Some(dial) = self.dials.get_mut(&peer) {
             dial.waiting.retain(|waiting| !waiting.reply.is_closed());
-            if dial.waiting.len() < WAITING_MAX {
+            if dial.waiting.len() < WAITING_REQUESTS_MAX {
                 return dial.waiting.push(request);
             }
             OpenError::Unreachable(
@@ -295,7 +298,7 @@ impl Driver {
     }
 
     fn begin_dial(&mut self, peer: PeerId, request: OpenRequest) {
-        let known = lock(&self.view).book.get(&peer);
+        let known = lock(&self.view).book.endpoints(&peer);
         let usable = known
             .into_iter()
             .filter(|endpoint| self.transports.contains(&endpoint.transport));
@@ -324,7 +327,7 @@ impl Driver {
         if quic.is_empty() {
             self.dial_fallback(peer);
         } else {
-            self.attempt(peer, addresses(&quic));
+            self.start_attempt(peer, addresses(&quic));
         }
     }
 
@@ -334,16 +337,17 @@ impl Driver {
             return;
         };
         if let Some((_, addresses)) = dial.fallback.take() {
-            self.attempt(peer, addresses);
+            self.start_attempt(peer, addresses);
         } else if dial.is_exhausted() {
             let reason = dial.failures.join("; ");
             self.give_up(peer, reason);
         }
     }
 
-    fn attempt(&mut self, peer: PeerId, addresses: Vec<Multiaddr>) {
-        // Use a new port for each dial. A listener bound to loopback cannot reach other machines, and a TCP
-        // connection from the listening port would block the next one to the same address.
+    fn start_attempt(&mut self, peer: PeerId, addresses: Vec<Multiaddr>) {
+        // Dial from a new port instead of the listening port, for two reasons. A listener bound to loopback
+        // cannot reach other machines. Also, a TCP connection from the listening port would block the next
+        // connection to the same address.
         let options = DialOpts::peer_id(peer)
             .addresses(addresses)
             .condition(PeerCondition::Always)
@@ -359,7 +363,7 @@ impl Driver {
                 dial.attempts.insert(id);
             }
             Err(error) => {
-                dial.failures.extend(reasons(&error));
+                dial.failures.extend(describe_dial_error(&error));
                 self.dial_fallback(peer);
             }
         }
@@ -371,10 +375,10 @@ impl Driver {
         {
             lock(&self.view).book.record_success(peer, endpoint);
         }
-        // Other attempts keep running, and either fail or become a second connection.
+        // The dial's other attempts keep running. Each one either fails or creates an additional connection.
         let waiting = self.dials.remove(&peer).map(|dial| dial.waiting);
         for request in waiting.into_iter().flatten() {
-            self.gate().open(&peer, request);
+            self.gate().open_stream(&peer, request);
         }
     }
 
@@ -387,8 +391,9 @@ impl Driver {
         if let Some(dial) = self.dials.get_mut(&peer)
             && dial.attempts.remove(&id)
         {
-            dial.failures.extend(reasons(error));
-            // The attempt failed, so try the fallback without waiting for the head start to end.
+            dial.failures.extend(describe_dial_error(error));
+            // The attempt failed, so dial the fallback addresses now instead of waiting for `QUIC_HEAD_START`
+            // to elapse.
             self.dial_fallback(peer);
         }
     }
@@ -408,7 +413,7 @@ fn addresses(endpoints: &[Endpoint]) -> Vec<Multiaddr> {
 }
 
 /// Describes a failed dial, with one message per address.
-fn reasons(error: &DialError) -> Vec<String> {
+fn describe_dial_error(error: &DialError) -> Vec<String> {
     match error {
         DialError::Transport(failed) => {
             let named = failed.iter().take(REASONS_MAX).map(|(address, error)| {
@@ -425,7 +430,8 @@ fn reasons(error: &DialError) -> Vec<String> {
     }
 }
 
-/// Returns the innermost error, because libp2p wraps the informative error in several uninformative ones.
+/// Returns the message of the innermost error, because libp2p wraps the useful error in several generic
+/// errors.
 fn root_cause(error: &dyn Error) -> String {
     let mut cause = error;
     while let Some(inner) = cause.source() {

@@ -8,11 +8,11 @@ use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep_until};
 
-/// How often the list is repeated, in case its lanes were offline before.
+/// How often the list of lanes is yielded again, in case some lanes were offline the last time.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Yields every lane in a list immediately and again every 10 s. The store and lane name in each result are
-/// empty, because the list does not include them.
+/// Yields every lane in a list immediately, and again every 10 seconds. The store and lane names in each
+/// result are empty, because the list does not include them.
 pub struct StaticDiscovery {
     list: Vec<DiscoveredLane>,
     interval: Duration,
@@ -49,10 +49,10 @@ impl StaticDiscovery {
 
 #[async_trait]
 impl Discovery for StaticDiscovery {
-    /// Does nothing: the others have this lane on their own lists.
+    /// Does nothing, because the other lanes already have this lane in their static lists.
     fn announce(&self, _announcement: Announcement) {}
 
-    async fn next(&self) -> Option<DiscoveredLane> {
+    async fn next_lane(&self) -> Option<DiscoveredLane> {
         let mut round = self.round.lock().await;
         loop {
             if let Some(found) = round.left.pop_front() {
@@ -88,7 +88,7 @@ mod tests {
         };
         let mut seen = Vec::new();
         for _ in 0..4 {
-            let found = discovery.next().await.expect("never ends");
+            let found = discovery.next_lane().await.expect("never ends");
             assert_eq!((found.store, found.lane_name), Default::default());
             seen.push((found.peer.0, found.addresses));
         }

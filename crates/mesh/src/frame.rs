@@ -28,7 +28,7 @@ use crate::activity::LastActivity;
 
 const HEADER_BYTES: usize = 4;
 /// The length value that marks a clean end of the stream.
-const END: u32 = u32::MAX;
+const END_MARKER: u32 = u32::MAX;
 /// A frame up to this size is written together with its header, in one write and one wakeup.
 const SINGLE_WRITE_BYTES_MAX: usize = 16 * 1024;
 /// The minimum and maximum number of bytes requested per read.
@@ -37,7 +37,7 @@ const READ_BYTES_MAX: usize = 64 * 1024;
 /// How long a dropped sink may keep flushing its remaining data in the background.
 const CLOSE_TIME_MAX: Duration = Duration::from_secs(5);
 
-const _: () = assert!(FRAME_BYTES_MAX < END as usize);
+const _: () = assert!(FRAME_BYTES_MAX < END_MARKER as usize);
 
 /// Encodes a frame as two buffers to write. The second is empty for a small frame.
 fn encode(frame: Bytes) -> Result<[Bytes; 2], NetworkError> {
@@ -47,14 +47,14 @@ fn encode(frame: Bytes) -> Result<[Bytes; 2], NetworkError> {
     }
     let with_header = bytes.min(SINGLE_WRITE_BYTES_MAX);
     let mut first = BytesMut::with_capacity(HEADER_BYTES + with_header);
-    // The cast cannot truncate, because the size limit is below `END`.
+    // The cast cannot truncate, because the size limit is below `END_MARKER`.
     first.put_u32(bytes as u32);
     first.put_slice(&frame[..with_header]);
     Ok([first.freeze(), frame.slice(with_header..)])
 }
 
 fn end_marker() -> Bytes {
-    Bytes::copy_from_slice(&END.to_be_bytes())
+    Bytes::copy_from_slice(&END_MARKER.to_be_bytes())
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -75,7 +75,7 @@ impl Decoder {
         let Some(length) = self.length() else {
             return Ok(None);
         };
-        if length == END {
+        if length == END_MARKER {
             return Ok(Some(Decoded::End));
         }
         let bytes = length as usize;
@@ -94,7 +94,8 @@ impl Decoder {
         Some(u32::from_be_bytes(*header))
     }
 
-    /// Returns the size of the next read: the rest of the frame, clamped to the read limits.
+    /// Returns how many bytes to read next. This is the number of bytes missing from the frame, clamped to
+    /// the read limits.
     fn next_read_size(&self) -> usize {
         let frame = self
             .length()
@@ -118,12 +119,11 @@ struct StreamState {
     stream: Option<Stream>,
     reader: Option<Waker>,
     writer: Option<Waker>,
-    /// The reason the stream was closed.
     close_reason: String,
 }
 
-/// A libp2p stream shared by its two halves and the gate. The gate closes it when the peer loses access or
-/// stops responding.
+/// A libp2p stream shared by its sink, its source and the gate. The gate closes the stream when the peer
+/// loses access or stops responding.
 pub(crate) struct SharedStream {
     state: Mutex<StreamState>,
     /// The activity tracker of the stream's connection.
@@ -149,7 +149,7 @@ impl SharedStream {
         })
     }
 
-    /// Ends the stream at once, in both directions. Both halves report `reason` from now on.
+    /// Ends the stream immediately in both directions. All later reads and writes fail with `reason`.
     pub fn end(&self, reason: &str) {
         let (stream, wakers) = {
             let mut state = self.lock();
@@ -213,7 +213,7 @@ impl SharedStream {
     }
 }
 
-/// Stores the waker of a pending half, so that `SharedStream::end` can wake it.
+/// Stores the waker of a pending read or write, so that `SharedStream::end` can wake its task.
 fn update_waker(place: &mut Option<Waker>, context: &Context<'_>, waits: bool) {
     match place {
         _ if !waits => *place = None,
@@ -227,7 +227,7 @@ fn closed(error: std::io::Error) -> NetworkError {
 }
 
 /// Splits a stream into a frame sink and a frame source.
-pub(crate) fn split(shared: Arc<SharedStream>) -> FrameStream {
+pub(crate) fn into_frame_stream(shared: Arc<SharedStream>) -> FrameStream {
     FrameStream {
         sink: Box::new(Sink(Outbox {
             shared: Arc::clone(&shared),
@@ -343,7 +343,7 @@ impl FrameSource for Source {
     async fn recv(&mut self) -> Result<Option<Bytes>, NetworkError> {
         let outcome = self.next().await;
         if let Err(error) = &outcome {
-            // Close the other direction too, because a peer that violates the framing gets no response.
+            // The peer violated the framing and should get no response, so close the sending direction too.
             self.shared.end(&error.to_string());
         }
         outcome

@@ -8,15 +8,16 @@
 //! our protocols are offered. While joining is open, a limited number of non-members are admitted as guests
 //! for a limited time, and may open only `Join` streams.
 //!
-//! Two lanes that dial each other simultaneously end up with two connections. New streams use the newest one,
-//! because the older one may be half dead. Both sides choose the same connection to keep alive while idle.
-//! The other closes once it is unused, so cleanup never breaks a stream.
+//! Two lanes that dial each other simultaneously end up with two connections. New streams use the newer
+//! connection, because the older connection may have failed without being noticed. Both sides choose the same
+//! connection to keep alive while idle. The other connection closes once it is unused, so cleanup never
+//! breaks a stream.
 //!
 //! Bulk data and heartbeats share a connection. With QUIC, each stream has its own flow control and ordering,
 //! and the streams take turns. With TCP, all streams share one byte stream. Yamux interleaves them in 16 KiB
-//! pieces and limits each stream's in-flight data to its window, so a heartbeat waits only for the socket
-//! buffer to drain (milliseconds on a store network). However, a lost segment stalls every stream, which is
-//! why TCP is only the fallback.
+//! pieces and limits each stream's in-flight data to its window. A heartbeat therefore waits only for the
+//! socket buffer to drain, which takes milliseconds on a store network. However, a lost TCP segment stalls
+//! every stream, which is why TCP is only the fallback.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::convert::Infallible;
@@ -53,15 +54,16 @@ const GUESTS_MAX: usize = 8;
 const STREAMS_PER_GUEST_MAX: usize = 2;
 /// A guest's connection is closed after this long, even if it is in use.
 const GUEST_TIME_MAX: Duration = Duration::from_secs(30);
-/// The maximum number of connections per member. This allows two from simultaneous dialing, plus some that
-/// have not yet been detected as dead.
+/// The maximum number of connections per member. Simultaneous dialing creates two, and the rest is headroom
+/// for dead connections that have not been detected yet.
 const CONNECTIONS_PER_MEMBER_MAX: usize = 8;
 /// The maximum number of open streams on one member connection.
 const STREAMS_PER_MEMBER_MAX: usize = 64;
 /// The maximum number of concurrent incoming handshakes.
 const HANDSHAKES_MAX: usize = 128;
-/// The maximum number of concurrent handshakes from one IP address, so that an attacker who never finishes
-/// handshakes cannot lock lanes out. Lanes on the same machine share an address.
+/// The maximum number of concurrent handshakes from one IP address. This stops an attacker from locking lanes
+/// out with handshakes that never finish. The limit is generous because lanes on the same machine share an
+/// address.
 const HANDSHAKES_PER_ADDRESS_MAX: usize = 32;
 /// The maximum number of queued streams per connection and direction. Further streams are dropped.
 const WAITING_STREAMS_MAX: usize = 64;
@@ -82,7 +84,7 @@ pub(crate) struct Policy {
 
 impl Policy {
     /// Whether `peer` may open a stream of `class` to this lane.
-    pub fn allows(&self, peer: &PeerId, class: StreamClass) -> bool {
+    pub fn allows_stream(&self, peer: &PeerId, class: StreamClass) -> bool {
         self.members.contains(peer) || (self.joining && class == StreamClass::Join)
     }
 }
@@ -94,8 +96,8 @@ pub(crate) enum Access {
     Member,
     /// A non-member that dialed this lane while joining is open. It may open `Join` streams.
     Guest,
-    /// A lane that this lane dialed in order to join its store. This lane may open `Join` streams, and the
-    /// host may open none.
+    /// A lane whose store this lane wants to join. This lane dialed the host and may open `Join` streams. The
+    /// host may not open any streams.
     Host,
 }
 
@@ -185,7 +187,7 @@ struct Connection {
 }
 
 impl Connection {
-    /// Registers a new stream, or drops it if the connection has too many.
+    /// Registers a new stream. Drops the stream and returns `None` if the connection already has too many.
     fn add_stream(&mut self, stream: Stream) -> Option<Arc<SharedStream>> {
         self.streams.retain(|line| line.strong_count() > 0);
         if self.streams.len() >= self.access.streams_max() {
@@ -209,7 +211,7 @@ pub(crate) struct Gate {
     connections: BTreeMap<ConnectionId, Connection>,
     /// Incoming connections that are not yet authenticated, with their source addresses.
     handshakes: BTreeMap<ConnectionId, Option<IpAddr>>,
-    /// Events for the swarm, which polls after every call.
+    /// Events waiting for the swarm to poll them.
     events: VecDeque<ToSwarm<IncomingStream, ToHandler>>,
 }
 
@@ -258,7 +260,7 @@ impl Gate {
         for id in lost {
             self.close(id, "its peer is no longer allowed to talk to this lane");
         }
-        let peers: BTreeSet<PeerId> = self.live().map(|(_, live)| live.peer).collect();
+        let peers: BTreeSet<PeerId> = self.live_connections().map(|(_, live)| live.peer).collect();
         peers
             .into_iter()
             .for_each(|peer| self.choose_keep_alive(peer));
@@ -266,13 +268,13 @@ impl Gate {
 
     /// Whether a stream to `peer` can be opened without dialing.
     pub fn is_connected(&self, peer: &PeerId) -> bool {
-        self.newest(peer).is_some()
+        self.newest_connection(peer).is_some()
     }
 
     /// Opens a stream on the newest connection to `peer` and sends the result to the request's reply channel.
     /// If the connection ends first, the reply sender is dropped.
-    pub fn open(&mut self, peer: &PeerId, request: OpenRequest) {
-        let refusal = match self.newest(peer) {
+    pub fn open_stream(&mut self, peer: &PeerId, request: OpenRequest) {
+        let refusal = match self.newest_connection(peer) {
             None => OpenError::ConnectionLost("the connection ended".to_owned()),
             Some(id) if !self.connections[&id].access.allows_outbound(request.class) => {
                 OpenError::NotAMember
@@ -297,7 +299,7 @@ impl Gate {
     /// Closes unresponsive connections and expired guest connections.
     pub fn close_expired(&mut self, now: Instant) {
         let overdue = |live: &Connection| {
-            if live.activity.silent_ms(now) > SILENCE_MS_MAX {
+            if live.activity.idle_ms(now) > SILENCE_MS_MAX {
                 Some("its peer does not answer")
             } else if live.access == Access::Guest
                 && now.saturating_duration_since(live.since) > GUEST_TIME_MAX
@@ -307,7 +309,7 @@ impl Gate {
                 None
             }
         };
-        let all = self.live();
+        let all = self.live_connections();
         let due: Vec<_> = all
             .filter_map(|(id, live)| overdue(live).map(|reason| (id, reason)))
             .collect();
@@ -317,9 +319,8 @@ impl Gate {
         }
     }
 
-    /// Closes every connection.
     pub fn close_all(&mut self) {
-        let all: Vec<ConnectionId> = self.live().map(|(id, _)| id).collect();
+        let all: Vec<ConnectionId> = self.live_connections().map(|(id, _)| id).collect();
         for id in all {
             self.close(id, "this lane is shutting down");
         }
@@ -328,7 +329,7 @@ impl Gate {
     /// Returns the members that have a live connection.
     pub fn connected_members(&self) -> BTreeSet<PeerId> {
         let members = self
-            .live()
+            .live_connections()
             .filter(|(_, live)| live.access == Access::Member);
         members.map(|(_, live)| live.peer).collect()
     }
@@ -337,23 +338,24 @@ impl Gate {
         !self.connections.is_empty()
     }
 
-    fn live(&self) -> impl Iterator<Item = (ConnectionId, &Connection)> {
+    fn live_connections(&self) -> impl Iterator<Item = (ConnectionId, &Connection)> {
         let all = self.connections.iter().map(|(id, all)| (*id, all));
         all.filter(|(_, connection)| !connection.is_closing)
     }
 
     fn live_for_peer(&self, peer: &PeerId) -> impl Iterator<Item = (ConnectionId, &Connection)> {
-        self.live().filter(move |(_, live)| live.peer == *peer)
+        self.live_connections()
+            .filter(move |(_, live)| live.peer == *peer)
     }
 
-    fn newest(&self, peer: &PeerId) -> Option<ConnectionId> {
+    fn newest_connection(&self, peer: &PeerId) -> Option<ConnectionId> {
         let of_peer = self.live_for_peer(peer);
         of_peer
             .max_by_key(|(id, live)| (live.since, *id))
             .map(|(id, _)| id)
     }
 
-    /// Ends a connection's streams immediately and closes the connection as soon as the peer allows.
+    /// Ends a connection's streams immediately, then tells the swarm to close the connection.
     fn close(&mut self, id: ConnectionId, reason: &str) {
         let Some(connection) = self.connections.get_mut(&id) else {
             return;
@@ -368,8 +370,8 @@ impl Gate {
         self.choose_keep_alive(peer_id);
     }
 
-    /// Chooses which of a member's connections stays open while idle. Both lanes choose the same one, because
-    /// the choice depends on the dialer and the transport.
+    /// Chooses which connection to a member stays open while idle. The choice depends only on which lane
+    /// dialed and on the transport. Both lanes have that information, so they choose the same connection.
     fn choose_keep_alive(&mut self, peer: PeerId) {
         let of_peer = self.live_for_peer(&peer);
         let members = of_peer.filter(|(_, live)| live.access == Access::Member);
@@ -394,10 +396,12 @@ impl Gate {
             (self.live_for_peer(peer).count() < CONNECTIONS_PER_MEMBER_MAX)
                 .then_some(Access::Member)
         } else if dialed_by_us {
-            // The driver dials a non-member only to join its store.
+            // The driver dials a non-member only when this lane wants to join that peer's store.
             Some(Access::Host)
         } else if self.policy.joining {
-            let guests = self.live().filter(|(_, live)| live.access == Access::Guest);
+            let guests = self
+                .live_connections()
+                .filter(|(_, live)| live.access == Access::Guest);
             (guests.count() < GUESTS_MAX).then_some(Access::Guest)
         } else {
             None
@@ -411,7 +415,8 @@ impl Gate {
 
     fn on_established(&mut self, peer: PeerId, id: ConnectionId, endpoint: &ConnectedPoint) {
         let dialed_by_us = endpoint.is_dialer();
-        // This gives the same result as in `admit`, because nothing can have changed in between.
+        // This gives the same access level as in `admit`, because the gate's state cannot have changed since
+        // that call.
         let Some(access) = self.access_for(&peer, dialed_by_us) else {
             return;
         };
@@ -573,7 +578,7 @@ impl NetworkBehaviour for Gate {
         &mut self,
         _context: &mut Context<'_>,
     ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
-        // No waker is needed, because events are only queued by calls after which the swarm polls again.
+        // No waker is needed, because the swarm polls again after every call that can queue an event.
         self.events.pop_front().map_or(Poll::Pending, Poll::Ready)
     }
 }
@@ -633,8 +638,8 @@ impl ConnectionHandler for Handler {
         &mut self,
         _context: &mut Context<'_>,
     ) -> Poll<ConnectionHandlerEvent<ClassUpgrade, OpenRequest, FromHandler>> {
-        // No waker is needed, because both queues are only filled by calls after which the connection polls
-        // again.
+        // No waker is needed, because the connection polls again after every call that can add to either
+        // queue.
         if let Some(event) = self.outbox.pop_front() {
             return Poll::Ready(ConnectionHandlerEvent::NotifyBehaviour(event));
         }

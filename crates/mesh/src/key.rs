@@ -40,7 +40,7 @@ impl LaneKey {
         let mut secret: [u8; SECRET_BYTES] = bytes.try_into().map_err(|_| MeshError::BadKey {
             reason: format!("it has {} bytes instead of {SECRET_BYTES}", bytes.len()),
         })?;
-        // Wipes `secret`.
+        // This call also zeroes `secret`.
         let secret =
             ed25519::SecretKey::try_from_bytes(&mut secret).map_err(|error| MeshError::BadKey {
                 reason: error.to_string(),
@@ -56,7 +56,7 @@ impl LaneKey {
         self.pair.secret().as_ref().to_vec()
     }
 
-    /// The public identity that other lanes know this one by.
+    /// Returns the public id that identifies this lane to its peers.
     pub fn peer_id(&self) -> PeerId {
         PeerId(self.keypair().public().to_peer_id().to_string())
     }

@@ -4,8 +4,8 @@
 //! member of the store. The one exception is a `Join` stream while an invitation is open. Every resource that
 //! a non-member can make this lane allocate (connections, streams, handshakes, bytes) has a named maximum.
 //!
-//! This crate does not interpret frames, decide who is a member (the node calls `set_members`), or reconnect
-//! in the background (callers open a stream when they need one).
+//! This crate does not interpret frames or decide who is a member (the lane calls `set_members`). It also
+//! does not reconnect in the background: callers open a stream when they need one.
 //!
 //! - `key`: the lane's identity.
 //! - `address`: address parsing and the address book.
@@ -16,9 +16,11 @@
 //! - `mesh`: the handle that implements `providers::Network`.
 //! - `mdns`, `fixed`: `providers::Discovery` by multicast and from a static list.
 //!
-//! `gate` opens streams itself instead of using the `libp2p-stream` crate. That crate drops an incoming
-//! stream when two of the same class arrive at once, opens streams on a random connection even if it is half
-//! dead, and keeps a sender for every connection that ever existed.
+//! `gate` opens streams itself because the `libp2p-stream` crate has three problems:
+//!
+//! - It drops an incoming stream when two streams of the same class arrive at once.
+//! - It opens streams on a random connection, which may already be dead.
+//! - It keeps a sender for every connection that ever existed.
 
 mod activity;
 mod address;

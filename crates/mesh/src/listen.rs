@@ -1,7 +1,7 @@
 //! Listener configuration, port selection and transport setup.
 //!
-//! Invariant: QUIC (UDP) and TCP use the same port number, so users have only one number to open in a
-//! firewall or pass on.
+//! Invariant: QUIC (UDP) and TCP use the same port number, so users need to know only one number, for example
+//! to configure a firewall.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
@@ -21,10 +21,10 @@ use crate::address::{Endpoint, TransportKind};
 const PORT_ATTEMPTS_MAX: usize = 16;
 /// How long a handshake may take.
 const HANDSHAKE_TIME_MAX: Duration = Duration::from_secs(3);
-/// QUIC considers a connection dead after this long without a packet. The gate usually notices sooner, so
-/// this matters only for a side that is passively waiting.
+/// QUIC considers a connection dead after this long without a packet. The gate's liveness check usually
+/// closes the connection sooner, so this timeout matters only to a peer that is just waiting for data.
 const QUIC_IDLE_MS_MAX: u32 = 5_000;
-const QUIC_KEEP_ALIVE: Duration = Duration::from_secs(2);
+const QUIC_KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The transports to use. Use both unless one of them causes problems on a network or in a test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -49,15 +49,16 @@ impl Transports {
 /// Where to listen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListenOn {
-    /// Addresses of this machine; `0.0.0.0` for all IPv4 addresses, `::` for all IPv6 addresses.
+    /// The local addresses to listen on. Use `0.0.0.0` for all IPv4 addresses and `::` for all IPv6
+    /// addresses.
     pub ips: Vec<IpAddr>,
-    /// The port, the same for QUIC (UDP) and TCP; 0 for any free one.
+    /// The port for both QUIC (UDP) and TCP. Use 0 to pick any free port.
     pub port: u16,
 }
 
 impl ListenOn {
     /// Listens on all IPv4 addresses of this machine.
-    pub fn every_interface(port: u16) -> ListenOn {
+    pub fn all_interfaces(port: u16) -> ListenOn {
         ListenOn {
             ips: vec![IpAddr::V4(Ipv4Addr::UNSPECIFIED)],
             port,
@@ -72,18 +73,19 @@ impl ListenOn {
         }
     }
 
-    pub(crate) fn loopback_wanted(&self) -> bool {
+    pub(crate) fn includes_loopback(&self) -> bool {
         self.ips.iter().any(IpAddr::is_loopback)
     }
 
     /// Returns a copy with a port that is currently free.
     ///
-    /// libp2p enables port reuse for TCP, so a second process on the same port would not fail but would steal
-    /// some of the first one's connections. Binding the port exclusively here detects that case.
+    /// libp2p enables port reuse for TCP. A second process could therefore listen on the same port without an
+    /// error, and would receive some of the first process's connections. This method detects the conflict by
+    /// binding the port exclusively.
     pub(crate) fn with_free_port(&self, transports: Transports) -> Result<ListenOn, MeshError> {
         let first = *self.ips.first().ok_or(MeshError::NoAddress)?;
         if self.port != 0 {
-            self.check_free(transports)?;
+            self.check_port_free(transports)?;
             return Ok(self.clone());
         }
         let mut taken = 0;
@@ -94,7 +96,7 @@ impl ListenOn {
                 ips: self.ips.clone(),
                 port,
             };
-            match candidate.check_free(transports) {
+            match candidate.check_port_free(transports) {
                 Err(MeshError::PortInUse { port }) => taken = port,
                 outcome => return outcome.map(|()| candidate),
             }
@@ -102,7 +104,7 @@ impl ListenOn {
         Err(MeshError::PortInUse { port: taken })
     }
 
-    pub(crate) fn check_free(&self, transports: Transports) -> Result<(), MeshError> {
+    pub(crate) fn check_port_free(&self, transports: Transports) -> Result<(), MeshError> {
         for ip in &self.ips {
             let at = SocketAddr::new(*ip, self.port);
             for carrier in transports.kinds() {
@@ -167,7 +169,6 @@ fn cannot_listen(address: impl ToString, error: &io::Error) -> MeshError {
     }
 }
 
-/// The configuration of the mesh.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MeshConfig {
     pub listen: ListenOn,
@@ -184,7 +185,8 @@ impl MeshConfig {
     }
 }
 
-/// Builds the transport: QUIC, and TCP with Noise and Yamux. Both authenticate the peer's key first.
+/// Builds the transport, which combines QUIC with a TCP stack that uses Noise and Yamux. Both authenticate
+/// the peer's key first.
 pub(crate) fn transport(
     key: &identity::Keypair,
     transports: Transports,
@@ -200,7 +202,7 @@ pub(crate) fn transport(
     let mut config = quic::Config::new(key);
     config.handshake_timeout = HANDSHAKE_TIME_MAX;
     config.max_idle_timeout = QUIC_IDLE_MS_MAX;
-    config.keep_alive_interval = QUIC_KEEP_ALIVE;
+    config.keep_alive_interval = QUIC_KEEP_ALIVE_INTERVAL;
     let quic = quic::tokio::Transport::new(config)
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
 

@@ -3,12 +3,12 @@
 //! A lane's TXT record holds `store`, `peer`, `name`, and its addresses as `address0`, `address1`, and so on.
 //! Each address has its own key because a TXT string holds only 255 bytes.
 //!
-//! Invariant: only well-formed announcements are passed on, and at most `FOUND_MAX` results are queued.
+//! Invariant: only well-formed announcements are passed on, and at most `RESULTS_MAX` results are queued.
 //! Discovery does not authenticate a peer. Only the mesh's handshake does.
 //!
 //! Loopback addresses are only meaningful on the machine that announces them. If an announcement comes from
-//! this machine, its loopback addresses are kept and loopback variants of its other addresses are added, so
-//! lanes on one machine find each other even when the network is unplugged.
+//! this machine, its loopback addresses are kept, and a loopback variant of each other address is added.
+//! Lanes on one machine can then find each other even when the network is unplugged.
 //!
 //! The mDNS daemon does not recover when an interface goes down and comes back up. It is therefore restarted
 //! when the interfaces change or when it does not receive its own announcement.
@@ -26,9 +26,9 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use crate::address::Endpoint;
 
-const SERVICE: &str = "_lanemesh._udp.local.";
+const SERVICE_TYPE: &str = "_lanemesh._udp.local.";
 /// The maximum number of queued results. Further results are dropped, since announcements repeat.
-const FOUND_MAX: usize = 64;
+const RESULTS_MAX: usize = 64;
 /// The maximum number of addresses written to or read from an announcement.
 const ADDRESSES_MAX: usize = 8;
 /// The maximum length of a store or lane name. The name and its key must fit in 255 bytes.
@@ -37,7 +37,7 @@ const NAME_BYTES_MAX: usize = 120;
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 /// How often to repeat the query. On its own, the daemon queries less and less often.
 const QUERY_INTERVAL: Duration = Duration::from_secs(30);
-/// How long this lane's own announcement may take to come back.
+/// How long this lane waits to receive its own announcement before it assumes that multicast is not working.
 const ECHO_TIME_MAX: Duration = Duration::from_secs(5);
 /// How often a failing daemon is restarted.
 const RESTART_INTERVAL: Duration = Duration::from_secs(30);
@@ -73,11 +73,11 @@ impl SharedFault {
 }
 
 impl MdnsDiscovery {
-    /// Starts discovery on the current tokio runtime. `peer` is this lane, whose own announcements are
-    /// ignored. Discovery stops when the value is dropped.
+    /// Starts discovery on the current tokio runtime. `peer` is this lane's id, so that its own announcements
+    /// can be ignored. Discovery stops when the returned value is dropped.
     pub fn start(peer: PeerId) -> MdnsDiscovery {
         let (announcement, announcements) = watch::channel(None);
-        let (found_sender, found) = mpsc::channel(FOUND_MAX);
+        let (found_sender, found) = mpsc::channel(RESULTS_MAX);
         let fault = SharedFault::default();
         let watcher = Watcher {
             peer,
@@ -103,7 +103,7 @@ impl Discovery for MdnsDiscovery {
         self.announcement.send_replace(Some(announcement));
     }
 
-    async fn next(&self) -> Option<DiscoveredLane> {
+    async fn next_lane(&self) -> Option<DiscoveredLane> {
         self.found.lock().await.recv().await
     }
 
@@ -120,7 +120,7 @@ struct Daemon {
     last_query: Instant,
     /// The announced service name and the time of the first announcement.
     announced: Option<(String, Instant)>,
-    /// Whether it has heard its own announcement.
+    /// Whether the daemon has received its own announcement.
     echoed: bool,
 }
 
@@ -128,7 +128,7 @@ impl Daemon {
     fn start() -> Result<Daemon, mdns_sd::Error> {
         let handle = ServiceDaemon::new()?;
         Ok(Daemon {
-            events: handle.browse(SERVICE)?,
+            events: handle.browse(SERVICE_TYPE)?,
             monitor: handle.monitor()?,
             last_query: Instant::now(),
             announced: None,
@@ -141,14 +141,15 @@ impl Daemon {
         let service = service(announcement)?;
         let name = service.get_fullname().to_owned();
         self.handle.register(service)?;
-        // Keep the time of the first announcement, because repeating an identical one produces no new echo.
+        // Keep the time of the first announcement, because repeating an identical announcement does not
+        // produce another echo.
         let since = self.announced.take().map(|(_, since)| since);
         self.announced = Some((name, since.unwrap_or_else(Instant::now)));
         Ok(())
     }
 
     fn query_again(&mut self) -> Result<(), mdns_sd::Error> {
-        self.events = self.handle.browse(SERVICE)?;
+        self.events = self.handle.browse(SERVICE_TYPE)?;
         self.last_query = Instant::now();
         Ok(())
     }
@@ -158,7 +159,8 @@ impl Daemon {
         !self.echoed && since.is_some_and(|since| now - since > ECHO_TIME_MAX)
     }
 
-    /// Stops the daemon's thread. If `goodbye` is true, first tells other lanes that this one is leaving.
+    /// Stops the daemon's thread. If `goodbye` is true, first tells the other lanes that this lane is
+    /// leaving.
     async fn stop(self, goodbye: bool) {
         if let Some((name, _)) = self.announced.filter(|_| goodbye)
             && let Ok(done) = self.handle.unregister(&name)
@@ -342,8 +344,8 @@ fn interfaces() -> BTreeSet<(String, IpAddr)> {
         .collect()
 }
 
-/// Whether an announcement with these host addresses came from this machine. Every machine has a loopback
-/// address, so loopback counts only if the sender has no other address.
+/// Whether an announcement came from this machine, judging by the sender's addresses. Every machine has a
+/// loopback address, so a loopback address counts only if the sender has no other address.
 fn is_from_this_machine(sender: &[IpAddr], own: &BTreeSet<IpAddr>) -> bool {
     let mut outside = sender.iter().filter(|ip| !ip.is_loopback()).peekable();
     if outside.peek().is_none() {
@@ -376,7 +378,7 @@ fn service(announcement: &Announcement) -> Result<ServiceInfo, mdns_sd::Error> {
     let tail: String = peer.chars().rev().take(12).collect();
     let host = format!("lanemesh-{}.local.", tail.to_lowercase());
     let port = endpoints.first().map_or(0, |endpoint| endpoint.port);
-    let service = ServiceInfo::new(SERVICE, peer, &host, "", port, &properties[..])?;
+    let service = ServiceInfo::new(SERVICE_TYPE, peer, &host, "", port, &properties[..])?;
     Ok(service.enable_addr_auto())
 }
 

@@ -18,13 +18,14 @@ use crate::address::{AddressBook, Endpoint};
 use crate::driver::{
     Behaviour, Command, Driver, DriverChannels, SharedState, SharedStateHandle, lock,
 };
-use crate::frame::{SharedStream, split};
+use crate::frame::{SharedStream, into_frame_stream};
 use crate::gate::{Gate, IncomingStream, OpenError, Policy};
 use crate::{LaneKey, MeshConfig, MeshError, listen};
 
 /// The timeout for `open`. The `Network` contract allows 5 s.
 const OPEN_TIME_MAX: Duration = Duration::from_millis(4_500);
-/// The maximum number of attempts that `open` makes if the connection it was using ends.
+/// The maximum number of attempts per `open` call. Another attempt is made if the connection ends while the
+/// stream is being opened.
 const OPEN_ATTEMPTS_MAX: usize = 2;
 /// The maximum number of incoming streams waiting to be accepted.
 const ARRIVALS_MAX: usize = 256;
@@ -32,9 +33,11 @@ const ARRIVALS_MAX: usize = 256;
 const COMMANDS_MAX: usize = 256;
 /// How long the listeners may take to come up.
 const LISTEN_TIME_MAX: Duration = Duration::from_secs(5);
-/// How long `shutdown` waits for the port to be released. QUIC keeps its socket until late packets for closed
-/// connections can no longer arrive. That is three times its worst-case round-trip estimate, which can be
-/// long on a busy machine. A process that exits releases the port immediately.
+/// How long `shutdown` waits for the port to be released.
+///
+/// QUIC keeps its socket open until late packets for closed connections can no longer arrive. It waits three
+/// times its worst-case round-trip estimate, which can be long on a busy machine. A process that exits
+/// releases the port immediately.
 const PORT_FREE_TIME_MAX: Duration = Duration::from_secs(10);
 const PORT_FREE_INTERVAL: Duration = Duration::from_millis(10);
 /// How often each connection is pinged. A response is expected within `PING_TIME_MAX`.
@@ -44,13 +47,13 @@ const PING_TIME_MAX: Duration = Duration::from_secs(2);
 const IDLE_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// The maximum number of attempts to listen, in case another process takes the chosen port first.
-const LISTEN_TRIES: u32 = 4;
+const LISTEN_ATTEMPTS_MAX: u32 = 4;
 
 /// A lane's connections to the other lanes.
 ///
-/// A connection is made when a stream is first needed and then kept open. If it is lost, its streams end and
-/// the next `open` reconnects. Dropping the last handle closes everything in the background. Use `shutdown`
-/// to wait for that.
+/// A connection is made when a stream is first needed and then kept open. If a connection is lost, its
+/// streams end and the next `open` reconnects. Dropping the last handle closes all connections in the
+/// background. Use `shutdown` to wait until they are closed.
 pub struct Mesh {
     local: PeerId,
     config: MeshConfig,
@@ -93,7 +96,7 @@ impl Mesh {
             arrivals: arrival_sender,
             view: Arc::clone(&view),
         };
-        let loopback_wanted = config.listen.loopback_wanted();
+        let loopback_wanted = config.listen.includes_loopback();
         let driver = Driver::new(swarm, transports.kinds(), loopback_wanted, channels);
         Ok(Arc::new(Mesh {
             local: key.peer_id(),
@@ -111,17 +114,18 @@ impl Mesh {
         self.config.listen.port
     }
 
-    /// Simulates a pulled network cable. While `unplugged` is set, every connection is closed and no new one
-    /// is made or accepted, so the lane and its peers cannot reach each other.
+    /// Simulates a pulled network cable. While `unplugged` is true, all connections are closed and new
+    /// connections are neither dialed nor accepted.
     pub fn set_unplugged(&self, unplugged: bool) {
         self.policy.send_if_modified(|policy| {
             std::mem::replace(&mut policy.unplugged, unplugged) != unplugged
         });
     }
 
-    /// Closes every connection and stops listening. Afterwards `accept` returns `None` and `open` fails.
-    /// Returns once the port is free again, usually in under a second and at most in 11 s. A caller that is
-    /// about to exit only needs to wait 1 s for the connections to close.
+    /// Closes every connection and stops listening. Afterwards, `accept` returns `None` and `open` fails.
+    ///
+    /// Returns once the port is free again. This usually takes less than a second, and never more than 11
+    /// seconds. A caller that is about to exit only needs to wait 1 second for the connections to close.
     pub async fn shutdown(&self) {
         let Some(driver) = self.driver.lock().await.take() else {
             return;
@@ -133,7 +137,7 @@ impl Mesh {
         }
         let until = Instant::now() + PORT_FREE_TIME_MAX;
         let config = &self.config;
-        while config.listen.check_free(config.transports).is_err() && Instant::now() < until {
+        while config.listen.check_port_free(config.transports).is_err() && Instant::now() < until {
             sleep(PORT_FREE_INTERVAL).await;
         }
     }
@@ -183,7 +187,7 @@ async fn bind_swarm(
     key: &LaneKey,
     wanted: &MeshConfig,
 ) -> Result<(Swarm<Behaviour>, MeshConfig), MeshError> {
-    let mut tries_left = LISTEN_TRIES;
+    let mut tries_left = LISTEN_ATTEMPTS_MAX;
     loop {
         tries_left -= 1;
         let config = MeshConfig {
@@ -198,8 +202,8 @@ async fn bind_swarm(
     }
 }
 
-/// Starts every listener and waits until it has the addresses it should have, so that the first
-/// announcement of this lane is complete.
+/// Starts every listener and waits until all expected addresses are up, so that this lane's first
+/// announcement includes all of them.
 async fn start_listening(
     swarm: &mut Swarm<Behaviour>,
     config: &MeshConfig,
@@ -250,7 +254,7 @@ impl Network for Mesh {
         self.policy.send_modify(|policy| policy.members = members);
     }
 
-    fn set_joining(&self, open: bool) {
+    fn set_joining_allowed(&self, open: bool) {
         self.policy.send_modify(|policy| policy.joining = open);
     }
 
@@ -277,7 +281,7 @@ impl Network for Mesh {
             return Err(unreachable("the network is unplugged".to_owned()));
         }
         match timeout(OPEN_TIME_MAX, self.open_stream(key, class)).await {
-            Ok(Ok(line)) => Ok(split(line)),
+            Ok(Ok(line)) => Ok(into_frame_stream(line)),
             Ok(Err(OpenError::NotAMember)) => Err(not_a_member()),
             Ok(Err(OpenError::ConnectionLost(reason) | OpenError::Unreachable(reason))) => {
                 Err(unreachable(reason))
@@ -295,17 +299,17 @@ impl Network for Mesh {
                 stream,
             } = arrivals.recv().await?;
             // The peer may have lost access while the stream was queued.
-            if self.policy.borrow().allows(&peer, class) {
+            if self.policy.borrow().allows_stream(&peer, class) {
                 return Some(Incoming {
                     peer: PeerId(peer.to_string()),
                     class,
-                    stream: split(stream),
+                    stream: into_frame_stream(stream),
                 });
             }
         }
     }
 
-    fn connected(&self) -> BTreeSet<PeerId> {
+    fn connected_peers(&self) -> BTreeSet<PeerId> {
         let connected = &lock(&self.view).connected;
         connected
             .iter()

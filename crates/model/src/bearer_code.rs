@@ -1,4 +1,4 @@
-//! Numbers that anyone who knows them can spend.
+//! Gift card numbers and similar codes, whose value can be spent by anyone who knows them.
 
 use std::fmt;
 
@@ -17,7 +17,7 @@ use crate::receipt_code::SECRET_CHARS;
 pub struct BearerCode(String);
 
 impl BearerCode {
-    /// Returns the full number, which is enough to spend it.
+    /// Returns the full number. Anyone who sees it can spend its value.
     pub fn expose(&self) -> &str {
         &self.0
     }
@@ -54,7 +54,8 @@ impl From<String> for BearerCode {
 }
 
 impl fmt::Display for BearerCode {
-    /// Shows only the last four characters. Store credit ends in its secret, so it shows its label instead.
+    /// Shows only the last four characters. For a store credit number, those characters are part of the
+    /// secret, so [`BearerCode::store_credit_label`] is shown instead.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let label = self.store_credit_label();
         if label != self.0 && ReceiptCode::from_store_credit(&label).is_some() {

@@ -1,21 +1,21 @@
-//! The breakdown of a report's totals into sales, returns, voids, and money that the store only holds for
+//! The breakdown of a report's totals into sales, returns, voids, and money that the store holds for
 //! customers.
 //!
-//! The other totals in a [`Tally`] are net of returns and voids, and include gift cards and account payments.
-//! All amounts are in minor units.
+//! Outside this breakdown, the totals in a [`Tally`] are net of returns and voids, and include gift cards and
+//! account payments. All amounts are in minor units.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::terms::is_default;
 use crate::totals::{add_to, merge_all};
-use crate::{ACCOUNT_LINE, Receipt, Sum, Sums, Tally};
+use crate::{ACCOUNT_PAYMENT_ID, Receipt, Sum, Sums, Tally};
 
 /// Totals for returned or voided items, at their original sale prices. Amounts are positive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct ReturnTotals {
-    /// The number of lines for returns, or of receipts for voids.
+    /// For returns, the number of lines returned. For voids, the number of receipts voided.
     pub count: u64,
     /// The amount before discounts.
     pub gross: i64,
@@ -48,7 +48,7 @@ pub struct Breakdown {
     /// Voided receipts.
     #[serde(skip_serializing_if = "is_default")]
     pub voids: ReturnTotals,
-    /// Money loaded onto gift cards, minus what was reversed, by department.
+    /// The net amount loaded onto gift cards after reversals, by department.
     #[serde(skip_serializing_if = "Sums::is_empty")]
     pub gift_cards: Sums,
     /// Payments on customer accounts.
@@ -102,7 +102,8 @@ impl Breakdown {
     }
 }
 
-/// Sales totals in report order. Net sales are gross sales minus discounts, returns and voids.
+/// Sales totals, in the order in which they appear on a report. Net sales are gross sales minus discounts,
+/// returns and voids.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Sales {
     /// Items sold, before discounts.
@@ -121,7 +122,6 @@ pub struct Sales {
 }
 
 impl Tally {
-    /// Returns the sales totals for a report.
     pub fn sales(&self) -> Sales {
         let breakdown = &self.breakdown;
         let mut gift_cards = Sum::default();
@@ -155,7 +155,7 @@ impl Tally {
     /// Returns item sales after discounts, by department.
     pub fn sales_by_department(&self) -> Sums {
         let mut departments = self.departments.clone();
-        let mut less = |department: &str, sum: &Sum| {
+        let mut subtract = |department: &str, sum: &Sum| {
             let Some(all) = departments.get_mut(department) else {
                 return;
             };
@@ -166,9 +166,9 @@ impl Tally {
             }
         };
         for (department, sum) in &self.breakdown.gift_cards {
-            less(department, sum);
+            subtract(department, sum);
         }
-        less(ACCOUNT_LINE, &self.breakdown.accounts_paid);
+        subtract(ACCOUNT_PAYMENT_ID, &self.breakdown.accounts_paid);
         departments
     }
 }

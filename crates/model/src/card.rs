@@ -10,10 +10,12 @@ use serde::{Deserialize, Serialize};
 use crate::terms::is_default;
 use crate::{CartId, InheritedCardRequest, LocalTime, Receipt, ReceiptId, Tender, truncate_text};
 
-/// The maximum number of deferred requests that are still retried. Older ones are left to manual review.
+/// The maximum number of deferred card requests that the lane keeps retrying. Older requests are left to
+/// manual review.
 pub const DEFERRED_CARDS_MAX: usize = 100;
 
-/// Limits on the number and length of lines in a card slip. Real slips are well below them.
+/// The maximum number of lines in a card slip, and the maximum length of each line. Real slips stay well
+/// below these limits.
 const SLIP_LINES_MAX: usize = 60;
 const SLIP_CHARS_MAX: usize = 60;
 
@@ -37,13 +39,13 @@ pub struct CardTenderRef {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum CardOperation {
-    /// Charge a card with `amount` and the tip.
+    /// Charge `amount` plus the tip to a card.
     Pay {
         amount: Money,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         tip: Option<Money>,
     },
-    /// Refund the card of an earlier sale.
+    /// Refund the card that paid for an earlier sale.
     Refund {
         amount: Money,
         /// The tip and surcharge to refund.
@@ -59,8 +61,8 @@ pub enum CardOperation {
     Reverse {
         amount: Money,
         original: CardTransaction,
-        /// The 1-based position among the open sale's tenders. `None` for a charge that was discovered after
-        /// its request was deferred.
+        /// The charge's 1-based position among the open sale's tenders. `None` if the lane only learned of
+        /// the charge after deferring its request.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         tender: Option<u32>,
         /// The original tender, if this reversal is part of voiding a receipt.
@@ -90,8 +92,8 @@ pub struct CardRequest {
     /// The address at which other lanes can reach the terminal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub route: Option<String>,
-    /// Set if another lane made the original request. In that case the terminal is only queried for the
-    /// outcome.
+    /// Set if another lane made the original request. The terminal is then asked for the outcome instead of
+    /// repeating the operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inherited: Option<InheritedCardRequest>,
     pub operation: CardOperation,
@@ -102,7 +104,7 @@ pub struct CardRequest {
 /// The details of a transaction that the terminal approved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CardApproval {
-    /// The total charge or refund, with the tip.
+    /// The total amount charged or refunded, including the tip.
     pub amount: Money,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tip: Option<Money>,
@@ -113,12 +115,13 @@ pub struct CardApproval {
     /// The acquirer's token for the card.
     pub token: Option<String>,
     pub approval_code: Option<String>,
-    /// Whether the transaction was approved without the acquirer. The risk lies with the store if `charge_at`
-    /// is set, and with the terminal otherwise.
+    /// Whether the transaction was approved without contacting the acquirer. If `charge_at` is set, the store
+    /// bears the risk. Otherwise the terminal does.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub offline: bool,
-    /// Set if the card was read but not yet charged. This is the address of the terminal that will charge it
-    /// once the acquirer is reachable. In that case `transaction` identifies the card read.
+    /// The address of the terminal that will charge the card once the acquirer is reachable. Set only if the
+    /// card was read but not yet charged. In that case, `transaction` identifies the card read rather than a
+    /// charge.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub charge_at: Option<String>,
     /// The store's copy of the terminal's slip, line by line.
@@ -166,8 +169,8 @@ impl CardApproval {
 /// character in its ids.
 const ID_SEPARATOR: char = '~';
 
-/// Returns a transaction id in the form that is stored. An id that happens to look like a card number is
-/// split in two.
+/// Converts a transaction id to its stored form. If the id happens to look like a card number, a separator is
+/// inserted into it.
 fn escape_transaction_id(id: &str) -> String {
     let id = truncate_text(id);
     if catalog::code_contains_card_data(&id) && id.is_ascii() {
@@ -183,7 +186,7 @@ fn escape_transaction_id(id: &str) -> String {
 
 impl CardTransaction {
     /// Returns the transaction id in the terminal's original form.
-    pub fn terminal_id(&self) -> String {
+    pub fn original_id(&self) -> String {
         self.id.replace(ID_SEPARATOR, "")
     }
 }
@@ -209,7 +212,7 @@ pub struct CardPayment {
     /// See [`CardRequest::route`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub route: Option<String>,
-    /// The approved amount includes the tip, unlike the tender's amount.
+    /// The terminal's approval. Its amount includes the tip, whereas the tender's amount does not.
     pub approval: CardApproval,
     /// The tender that was refunded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -244,11 +247,11 @@ pub struct CardState {
     /// The request that the open sale is waiting for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_flight: Option<Box<PendingCardRequest>>,
-    /// Deferred requests from earlier sales whose outcome is still unknown, by request number.
+    /// Deferred requests from earlier sales, keyed by request number. Their outcome is still unknown.
     #[schemars(extend("maxProperties" = DEFERRED_CARDS_MAX))]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deferred: BTreeMap<u64, PendingCardRequest>,
-    /// Offline payments on this lane's receipts that have not been charged yet, by request number.
+    /// Offline payments that this lane accepted but that have not been charged yet, keyed by request number.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub uncharged: BTreeMap<u64, OfflineCardPayment>,
     /// The last response, for display.
@@ -262,7 +265,7 @@ impl CardState {
     }
 
     /// Returns the request with this number if its outcome is still unknown.
-    pub fn pending(&self, number: u64) -> Option<&PendingCardRequest> {
+    pub fn pending_request(&self, number: u64) -> Option<&PendingCardRequest> {
         let open = self.in_flight.as_deref();
         let open = open.filter(|open| open.request.number == number);
         open.or_else(|| self.deferred.get(&number))
@@ -270,7 +273,7 @@ impl CardState {
 }
 
 impl CardState {
-    pub fn defer(&mut self, open: PendingCardRequest) {
+    pub fn defer_request(&mut self, open: PendingCardRequest) {
         self.deferred.insert(open.request.number, open);
         while self.deferred.len() > DEFERRED_CARDS_MAX {
             self.deferred.pop_first();
@@ -298,14 +301,14 @@ impl CardState {
     }
 }
 
-/// An offline card payment on a receipt that has not been charged yet.
+/// An offline card payment that appears on a receipt but has not been charged yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OfflineCardPayment {
     pub source: CardTenderRef,
     pub card: CardPayment,
     /// The time of the sale.
     pub at: LocalTime,
-    /// Whether the delay has been reported for manual review.
+    /// Whether the delay in charging the card has been reported for manual review.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reported: bool,
 }
@@ -340,7 +343,7 @@ impl Tender {
 }
 
 impl CardState {
-    /// Records a receipt's uncharged payments.
+    /// Records a receipt's offline card payments as waiting to be charged.
     pub fn record_uncharged(&mut self, receipt: &Receipt) {
         let stored = receipt.offline_card_payments();
         self.uncharged

@@ -21,8 +21,7 @@ impl Pin {
     const BADGE_PREFIX: &str = "99";
     const BADGE_RANDOM_DIGITS: usize = 20;
 
-    /// Creates the code for a new badge.
-    pub fn badge(random: u64) -> Pin {
+    pub fn new_badge(random: u64) -> Pin {
         Pin(format!(
             "{}{random:01$}",
             Pin::BADGE_PREFIX,
@@ -60,8 +59,8 @@ by_topic! {
                 #[serde(default)]
                 reason: String,
             },
-            /// Executes a command even though the other lanes cannot confirm that the resources it spends are still
-            /// available.
+            /// Executes a command even though the other lanes cannot confirm that what it spends, such as a
+            /// gift card balance, is still available.
             AtRisk { command: Box<Command>, reason: String },
             /// Sets the store's local date and time, such as `2026-11-27` and `09:30`. Use this after a
             /// `date-uncertain` refusal.
@@ -83,8 +82,8 @@ by_topic! {
             VoidCart { reason: String },
             /// Suspends the open sale, including any payments so far, so that any lane can resume it.
             Suspend,
-            /// Saves the open sale as a quote, whose prices are valid until a given day, or as an order, which the
-            /// customer picks up on a given day. Both are resumed like a suspended sale.
+            /// Saves the open sale as a quote or an order. For a quote, `until` is the last day on which its
+            /// prices are valid. For an order, it is the pickup day. Both are resumed like a suspended sale.
             SaveDocument {
                 kind: DocumentKind,
                 #[serde(default)]
@@ -199,8 +198,8 @@ by_topic! {
                 #[serde(default)]
                 tender: Option<String>,
             },
-            /// Applies the latest prices and promotions to the open sale, even if the total goes up. If the total
-            /// would go down, this happens automatically when payment begins.
+            /// Applies the latest prices and promotions to the open sale, even if the total goes up. A lower
+            /// total is applied automatically when payment begins.
             Reprice,
         }
 
@@ -293,9 +292,9 @@ by_topic! {
             },
             /// Ends the lane's business day. The drawer must have been counted.
             CloseDay,
-            /// Closes a business day for the whole store. The date defaults to this lane's current business day.
-            /// Lanes that are unreachable or have not closed the day are listed, and any sales they replicate later
-            /// are marked as late.
+            /// Closes a business day for the whole store. The date defaults to this lane's current business
+            /// day. The result lists the lanes that are unreachable or have not closed the day. Sales that
+            /// arrive from those lanes afterward are marked as late.
             CloseStore {
                 #[serde(default)]
                 day: Option<String>,
@@ -350,7 +349,6 @@ pub struct CountedCash {
 }
 
 impl Command {
-    /// Returns the reason given with the command, if any.
     pub fn reason(&self) -> Option<&str> {
         match self {
             Command::Line(LineCommand::SetQuantity {

@@ -4,14 +4,15 @@ use catalog::CustomerId;
 
 use crate::{CustomerEvent, Event, Line, Receipt, Tender};
 
-/// A prefix that no store credit number starts with.
+/// Distinguishes account keys from store credit numbers, which never start with this prefix.
 const KEY_PREFIX: &str = "account:";
 
-/// The item id, department and code of an account payment line. No real item uses this value.
-pub const ACCOUNT_LINE: &str = "account";
+/// The value used as the item id, department and code on an account payment line. No real item uses this
+/// value.
+pub const ACCOUNT_PAYMENT_ID: &str = "account";
 
-/// Returns the key of a customer's account balance. See [`crate::StoreQueries::credit_minor`].
-pub fn account_key(customer: &CustomerId) -> String {
+/// Returns the key of a customer's account balance, for use with `sale::StoreQueries::credit_minor`.
+pub fn account_balance_key(customer: &CustomerId) -> String {
     format!("{KEY_PREFIX}{customer}")
 }
 

@@ -29,7 +29,7 @@ pub struct LineTax {
     pub name: String,
     pub rate: Rate,
     pub included: bool,
-    /// The tax of each authority, if there are several.
+    /// The part of the tax levied by each authority, if there are several authorities.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<TaxPart>,
 }
@@ -106,7 +106,7 @@ impl DerefMut for Line {
 
 impl Line {
     /// Returns the item's best-before date if it is earlier than `day`.
-    pub fn past_best_before(&self, day: &BusinessDay) -> Option<&str> {
+    pub fn past_best_before_date(&self, day: &BusinessDay) -> Option<&str> {
         let best_before = self.detail.marks.best_before.as_deref()?;
         // ISO dates can be compared as strings.
         (best_before < day.to_string().as_str()).then_some(best_before)
@@ -131,7 +131,8 @@ pub struct LineDetail {
     /// The number of the parent line. Linked lines are changed and voided together with their parent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub linked_to: Option<u32>,
-    /// For a kit, the components deducted from stock per unit instead of the item itself.
+    /// If the item is a kit, the components in one kit. They are deducted from stock instead of the kit
+    /// itself.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub kit: Vec<KitPart>,
     /// The packaging weight, which is subtracted from the gross weight.
@@ -149,7 +150,8 @@ pub struct LineDetail {
     /// Whether this line is a fee, such as for delivery or a service.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub fee: bool,
-    /// The quantity contained in a package with a price label, unless it is exactly one unit.
+    /// For a package with a price label, the quantity that it contains. `None` if the quantity is unknown or
+    /// exactly one unit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub package_quantity: Option<Quantity>,
     /// Whether stock is also tracked by lot.
@@ -262,7 +264,7 @@ impl Tender {
         (extra > 0).then(|| Money::from_minor(extra * amount.minor().signum(), amount.currency()))
     }
 
-    /// Returns the id of this tender's kind, as used in totals and reports.
+    /// Returns the name of the tender type, such as `cash` or `gift-card`, as used in totals and reports.
     pub fn kind(&self) -> &'static str {
         self.into()
     }
@@ -275,10 +277,11 @@ by_topic! {
         /// Sign-ins, approvals and date confirmations.
         Session(SessionEvent) {
             SignedIn { employee: EmployeeId, name: String, role: Role, at: LocalTime },
-            /// A wrong PIN was entered for this employee. Neither the PIN nor an unknown employee number is stored.
+            /// A wrong PIN was entered for this employee. The PIN is never stored, and neither are unknown
+            /// employee numbers.
             SignInFailed { employee: EmployeeId, at: LocalTime },
             SignedOut { at: LocalTime },
-            /// Someone approved the command whose events follow.
+            /// Someone approved a command. The command's events follow this one.
             Approved {
                 by: EmployeeId,
                 name: String,
@@ -345,11 +348,11 @@ by_topic! {
                 by: EmployeeId,
                 at: LocalTime,
             },
-            /// The lane gave up its open sale because lane number `to` took it over.
+            /// This lane gave up its open sale because another lane took it over. `to` is that lane's number.
             Surrendered { open: Box<Cart>, to: u32, at: LocalTime },
             /// A suspended sale was resumed here, or another lane's open sale was taken over.
             Resumed {
-                /// The ticket number, or the takeover id for a takeover.
+                /// The ticket number of the suspended sale, or the takeover id if the sale was taken over.
                 ticket: String,
                 open: Box<Cart>,
                 #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -412,19 +415,19 @@ by_topic! {
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 as_of: Option<LocalTime>,
             },
-            /// The sale's view of the remaining promotion limits was updated.
+            /// The sale's copy of the remaining promotion limits was updated.
             LimitsUpdated {
                 cart: CartId,
                 /// The remaining uses of each promotion with a store or daily limit. Replaces the sale's previous
                 /// values.
                 remaining_uses: BTreeMap<String, u32>,
-                /// The amount of each limit that the sale uses.
+                /// How much the sale counts toward each promotion limit.
                 #[serde(default, skip_serializing_if = "Vec::is_empty")]
                 offers: Vec<Demand>,
                 /// The number of times the sale's customer has redeemed each promotion with a per-customer limit.
                 #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
                 redemptions: BTreeMap<String, u32>,
-                /// The customer's data, if it has changed since the customer was set.
+                /// The customer's data, if it has changed since the customer was added to the sale.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 customer_snapshot: Option<Box<CustomerSnapshot>>,
             },
@@ -444,8 +447,8 @@ by_topic! {
                 cart: CartId,
                 at: LocalTime,
                 due: Money,
-                /// The time at which the sale's promotions are evaluated. Set if the active promotions have changed
-                /// since then.
+                /// The time at which the sale's promotions are evaluated. Set only if the active promotions
+                /// changed before payment began.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 as_of: Option<LocalTime>,
             },
@@ -484,8 +487,8 @@ by_topic! {
                 by: EmployeeId,
                 at: LocalTime,
             },
-            /// The outcome of charging an offline card payment. The payment was taken by this lane or by a lane that
-            /// can no longer charge it.
+            /// An attempt was made to charge an offline card payment. This lane either accepted the payment
+            /// itself or is acting for a lane that can no longer charge it.
             CardCharged {
                 payment: Box<OfflineCardPayment>,
                 response: CardResponse,
@@ -526,7 +529,7 @@ by_topic! {
             },
             /// Foreign cash, checks or vouchers were moved to the safe.
             TenderDropped {
-                /// A currency code, `check` or `voucher`.
+                /// The kind of tender: `check`, `voucher`, or the currency code for foreign cash.
                 kind: String,
                 /// Always positive.
                 amount: Money,
@@ -539,7 +542,8 @@ by_topic! {
                 pieces: Vec<(Money, u32)>,
                 counted: Money,
                 expected: Money,
-                /// The counts of everything other than local cash, keyed by currency code, `check` or `voucher`.
+                /// The counts for everything other than local cash. Each key is `check`, `voucher`, or the
+                /// currency code for foreign cash.
                 #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
                 others: BTreeMap<String, DrawerCount>,
                 by: EmployeeId,
@@ -567,7 +571,8 @@ by_topic! {
                 milli: i64,
                 /// The previous stock level as far as the lane knew. `None` if the item had no stock movements.
                 before_milli: Option<i64>,
-                /// The lot, for lot-tracked items. `before_milli` then refers to this lot.
+                /// The lot, if the item is tracked by lot. In that case, `before_milli` is the stock level
+                /// for this lot only.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 lot: Option<String>,
                 by: EmployeeId,
@@ -651,8 +656,7 @@ pub enum CashMovement {
 }
 
 impl CartEvent {
-    /// Returns the cart that this event changes.
-    pub fn cart(&self) -> CartId {
+    pub fn cart_id(&self) -> CartId {
         match self {
             CartEvent::LineAdded { cart, .. }
             | CartEvent::QuantityChanged { cart, .. }

@@ -23,10 +23,11 @@ pub struct PurchaseHistory {
     pub receipts: u64,
     /// The total spent, net of returns, in minor units of the store's currency.
     pub spent_minor: i64,
-    /// The number of redemptions of each promotion that gives a discount or has a limit across sales.
+    /// The number of times each promotion was redeemed. Includes only promotions that give a discount or have
+    /// a limit that spans several sales.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub redemptions: BTreeMap<String, u32>,
-    /// The stamps collected on each stamp card, including those of full cards.
+    /// The stamps collected on each stamp card, including the stamps on completed cards.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub stamps: BTreeMap<String, i64>,
     /// Totals by month, with keys such as `2026-05`.
@@ -68,27 +69,28 @@ impl PurchaseHistory {
 }
 
 impl Receipt {
-    /// Returns the units bought of each item, minus returns without a receipt. A weighed line counts as one
-    /// unit.
-    pub fn bought(&self) -> BTreeMap<&ItemId, i64> {
-        self.by_item(|line| match line.unreceipted() {
+    /// Returns how many units of each item were bought, minus any returned without a receipt. A weighed line
+    /// counts as one unit.
+    pub fn units_bought(&self) -> BTreeMap<&ItemId, i64> {
+        self.sum_by_item(|line| match line.unreceipted_return() {
             Some(back) if back.from != Returner::BottleReturn => {
                 -line.quantity.pieces().unwrap_or(1)
             }
-            _ => pieces_kept(line, &ReturnedQuantities::new()),
+            _ => unreturned_pieces(line, &ReturnedQuantities::new()),
         })
     }
 
-    /// How the returns between `before` and `after` change [`Receipt::bought`].
-    pub fn bought_change(
+    /// Returns the change in [`Receipt::units_bought`] when the returned quantities go from `before` to
+    /// `after`.
+    pub fn units_bought_change(
         &self,
         before: &ReturnedQuantities,
         after: &ReturnedQuantities,
     ) -> BTreeMap<&ItemId, i64> {
-        self.by_item(|line| pieces_kept(line, after) - pieces_kept(line, before))
+        self.sum_by_item(|line| unreturned_pieces(line, after) - unreturned_pieces(line, before))
     }
 
-    fn by_item(&self, pieces: impl Fn(&Line) -> i64) -> BTreeMap<&ItemId, i64> {
+    fn sum_by_item(&self, pieces: impl Fn(&Line) -> i64) -> BTreeMap<&ItemId, i64> {
         let mut sums: BTreeMap<&ItemId, i64> = BTreeMap::new();
         for line in self
             .lines
@@ -103,7 +105,7 @@ impl Receipt {
     }
 }
 
-pub fn pieces_kept(line: &Line, returned: &ReturnedQuantities) -> i64 {
+pub fn unreturned_pieces(line: &Line, returned: &ReturnedQuantities) -> i64 {
     let left = line
         .quantity
         .milli()

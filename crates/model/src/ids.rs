@@ -115,8 +115,8 @@ impl fmt::Debug for CartId {
     }
 }
 
-/// A receipt's number, such as `1-000042`. A reference to another store's receipt also has that store's
-/// mark: `1-000042-K7QF`.
+/// A receipt's number, such as `1-000042`. For another store's receipt, the number ends in four characters
+/// that identify that store: `1-000042-K7QF`.
 #[derive(
     Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]

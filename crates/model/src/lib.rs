@@ -1,7 +1,7 @@
-//! The records of a point of sale: commands, events, carts, receipts and their ids.
+//! The data types for a point of sale: commands, events, carts, receipts and their ids.
 //!
-//! This crate has no business rules; those are in `sale` and `ledger`. The window, the API and the device
-//! drivers depend only on these records, so changing a rule does not rebuild them.
+//! Business rules are in the `sale` and `ledger` crates. The UI, the API and the device drivers depend on
+//! this crate rather than on those two, so they are not rebuilt when a rule changes.
 
 mod approval;
 mod bearer_code;
@@ -46,7 +46,7 @@ pub use command::{
     ReturnCommand, SessionCommand, StockCommand, TenderCommand,
 };
 pub use command::{Command, CountedCash, Pin};
-pub use customer::{ACCOUNT_LINE, account_key};
+pub use customer::{ACCOUNT_PAYMENT_ID, account_balance_key};
 pub use event::{
     CardEvent, CartEvent, CustomerEvent, DrawerEvent, FiscalEvent, SaleEvent, SessionEvent,
     StockEvent, TrainingEvent,
@@ -55,41 +55,41 @@ pub use event::{
     CashMovement, Event, LaneAtClose, LaneDayStatus, Line, LineData, LineDetail, LineTax,
     OverrideReason, Tender,
 };
-pub use history::{PurchaseHistory, ReturnedQuantities, pieces_kept};
+pub use history::{PurchaseHistory, ReturnedQuantities, unreturned_pieces};
 pub use ids::{CartId, IdError, LaneId, ReceiptId, StoreId};
-pub use pin_attempts::{PinAttempts, WrongPins, placeholder};
-pub use points::{customer_of_points, points_key};
+pub use pin_attempts::{PinAttempts, WrongPins, placeholder_employee_id};
+pub use points::{parse_points_key, points_key};
 pub use price::{
     LineTotal, PointsTotal, PriceCheck, PromotionTotal, TaxDetail, TaxPartTotal, TaxRules,
     TaxTotal, Totals,
 };
 pub use promotions::{Hint, PriorRedemptions, PromotionVerdict, Shortfall};
 pub use receipt::{Receipt, ReceiptDetail};
-pub use receipt_code::{ALPHABET, ReceiptCode, STORE_CREDIT, is_bearer_code};
+pub use receipt_code::{BASE32_ALPHABET, ReceiptCode, STORE_CREDIT_PREFIX, is_receipt_or_ticket};
 pub use refund::{Refund, RefundMethod, RefundableTender};
 pub use refusal::{Reason, Refusal};
-pub use register::{Cart, CartPhase, Cashier, Drawer, LINES_MAX, Register, Training};
+pub use register::{CART_LINES_MAX, Cart, CartPhase, Cashier, Drawer, Register, Training};
 pub use reservation::{
     DayRisk, Demand, LimitedResource, Reservation, Risk, Share, ShareId, Shortage,
 };
 pub use returns::{
     ReturnBasis, ReturnOrigin, ReturnedQuantity, Returner, SoldReceipt, UnreceiptedReturn,
-    refund_by_returner,
+    unreceipted_refund,
 };
 pub use signing::{Signature, SignatureChain, SignatureLink, SigningEvent, SigningInput};
 pub use stock::{StockMove, StockOperation};
-pub use stored_value::{gift_card_key, gift_card_of, voucher_key, voucher_of};
+pub use stored_value::{gift_card_key, parse_gift_card_key, parse_voucher_key, voucher_key};
 pub use suspend::{
-    DocumentKind, InheritedCardRequest, OpenSale, SYSTEM_EMPLOYEE, SavedDocument, StrayCharge,
-    TICKET_PREFIX, TakeoverSource, is_ticket, split,
+    DocumentKind, InheritedCardRequest, OpenSale, SYSTEM_EMPLOYEE_ID, SavedDocument, StrayCharge,
+    TICKET_PREFIX, TakeoverSource, is_suspend_ticket, split_ticket_barcode,
 };
-pub use tender::{EBT, PaymentMethod, tender_name};
+pub use tender::{EBT_TENDER_KIND, PaymentMethod, localize_tender_kind};
 pub use terms::{
-    COUPONS_MAX, CartDiscount, CustomerSnapshot, DISCOUNTS_MAX, DiscountValue, PresentedCoupon,
-    PrintedCoupon, PromotionUses, SERIAL_MARK, SaleSite, Terms, UnavailablePromotion,
-    UnavailableReason,
+    COUPON_SERIAL_SEPARATOR, COUPONS_MAX, CartDiscount, CustomerSnapshot, DISCOUNTS_MAX,
+    DiscountValue, PresentedCoupon, PrintedCoupon, PromotionUses, SaleSite, Terms,
+    UnavailablePromotion, UnavailableReason,
 };
 pub use text::truncate_text;
 pub use time::{BusinessDay, BusinessDayError, LocalTime};
-pub use totals::{DrawerCount, DrawerCountTotals, Sum, Sums, Tally, cash_effect};
+pub use totals::{DrawerCount, DrawerCountTotals, Sum, Sums, Tally, drawer_cash_change};
 pub use void::{DuplicateReceipt, PostVoid};

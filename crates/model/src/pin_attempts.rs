@@ -14,15 +14,15 @@ const FREE_ATTEMPTS: u32 = 3;
 const WAIT_FIRST_S: u64 = 5;
 /// The longest wait, in seconds.
 const WAIT_MAX_S: u64 = 300;
-/// The number of counters shared by unknown employee numbers, so that made-up numbers never evict a real
-/// employee's counter.
+/// The number of counters shared by all unknown employee numbers. Real employees have separate counters,
+/// which therefore cannot be evicted by entering made-up numbers.
 const PLACEHOLDERS: u64 = 256;
 const PLACEHOLDER_PREFIX: &str = "unknown #";
-/// A counter is dropped after a day without a wrong PIN, long after its wait is over.
+/// How long a counter is kept after the last wrong PIN. This is much longer than the longest wait.
 const RETENTION_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// Returns the placeholder id for an unknown employee number with this hash.
-pub fn placeholder(hash: u64) -> EmployeeId {
+pub fn placeholder_employee_id(hash: u64) -> EmployeeId {
     EmployeeId(format!("{PLACEHOLDER_PREFIX}{}", hash % PLACEHOLDERS))
 }
 
@@ -38,7 +38,7 @@ impl PinAttempts {
     ///
     /// If the wall clock was set back, the next attempt is allowed immediately and the wait restarts from the
     /// new time.
-    fn wait_s(self, now: LocalTime) -> u32 {
+    fn remaining_wait_s(self, now: LocalTime) -> u32 {
         let Some(doublings) = self.count.checked_sub(FREE_ATTEMPTS) else {
             return 0;
         };
@@ -68,12 +68,13 @@ impl WrongPins {
     }
 
     /// Returns the seconds until this employee may try again, or 0 if they may try now.
-    pub fn wait_s(&self, employee: &EmployeeId, now: LocalTime) -> u32 {
-        self.0.get(employee).map_or(0, |tried| tried.wait_s(now))
+    pub fn remaining_wait_s(&self, employee: &EmployeeId, now: LocalTime) -> u32 {
+        self.0
+            .get(employee)
+            .map_or(0, |tried| tried.remaining_wait_s(now))
     }
 
-    /// Records a wrong PIN.
-    pub fn add(&mut self, employee: &EmployeeId, at: LocalTime) {
+    pub fn record_failure(&mut self, employee: &EmployeeId, at: LocalTime) {
         self.0
             .retain(|_, tried| at.unix_ms.saturating_sub(tried.last.unix_ms) < RETENTION_MS);
         let tried = self

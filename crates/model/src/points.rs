@@ -7,16 +7,16 @@ use money::Money;
 
 use crate::{Receipt, RefundableTender, Tender};
 
-/// A prefix that no store credit number starts with.
+/// Distinguishes points keys from store credit numbers, which never start with this prefix.
 const KEY_PREFIX: &str = "points:";
 
-/// Returns the key of a customer's points balance. See [`crate::StoreQueries::credit_minor`].
+/// Returns the key of a customer's points balance, for use with `sale::StoreQueries::credit_minor`.
 pub fn points_key(customer: &CustomerId) -> String {
     format!("{KEY_PREFIX}{customer}")
 }
 
 /// Returns the customer id in a key created by [`points_key`].
-pub fn customer_of_points(key: &str) -> Option<&str> {
+pub fn parse_points_key(key: &str) -> Option<&str> {
     key.strip_prefix(KEY_PREFIX)
 }
 
@@ -31,14 +31,14 @@ impl Receipt {
         })
     }
 
-    /// Returns the points to deduct for these returned quantities, given in thousandths by line. A full
-    /// return deducts all points earned.
+    /// Returns the points to deduct when items are returned. `returned_milli` maps each line number to the
+    /// returned quantity in thousandths. A full return deducts all points earned.
     pub fn points_to_deduct(&self, returned_milli: &BTreeMap<u32, i64>) -> i64 {
         let earned = self.totals.points_total();
         if earned <= 0 || returned_milli.is_empty() {
             return 0;
         }
-        let (mut cost, mut back) = (0_i128, 0_i128);
+        let (mut cost, mut refunded) = (0_i128, 0_i128);
         let sold = self.lines.iter().filter(|l| l.detail.returned.is_none());
         for line in sold {
             let total = self.totals.lines.iter().find(|t| t.line == line.number);
@@ -46,19 +46,19 @@ impl Receipt {
             let milli = i128::from(line.quantity.milli()).max(1);
             let returned = returned_milli.get(&line.number).copied().unwrap_or(0);
             cost += net;
-            back += net * i128::from(returned).clamp(0, milli) / milli;
+            refunded += net * i128::from(returned).clamp(0, milli) / milli;
         }
         if cost == 0 {
             return 0;
         }
-        let points = i128::from(earned) * back / cost;
+        let points = i128::from(earned) * refunded / cost;
         i64::try_from(points).expect("bounded by the points earned")
     }
 }
 
 impl RefundableTender {
-    /// Returns the customer who paid with points and the points to refund for `amount`. Both the amount and
-    /// the points are negative. Partial refunds add up to exactly the points spent.
+    /// Returns the customer who paid with points, and the points to refund for `amount`. `amount` and the
+    /// resulting points are both negative. Partial refunds add up to exactly the points spent.
     pub fn points_to_refund(&self, amount: Money) -> Option<(CustomerId, i64)> {
         let Tender::Points {
             customer, points, ..
@@ -72,7 +72,7 @@ impl RefundableTender {
                 i128::from(*points) * i128::from(minor) / i128::from(self.paid_minor.max(1));
             i64::try_from(share).unwrap_or(*points)
         };
-        let back = up_to(before) - up_to(before.saturating_sub(amount.minor()));
-        Some((customer.clone(), back))
+        let refunded = up_to(before) - up_to(before.saturating_sub(amount.minor()));
+        Some((customer.clone(), refunded))
     }
 }

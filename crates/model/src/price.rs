@@ -21,7 +21,7 @@ pub struct LineTotal {
     pub discount: Money,
     pub deposit: Money,
     /// The tax on `extended - discount`, and on the deposit if the store taxes deposits. The tax category
-    /// determines whether it is added or included.
+    /// determines whether the tax is added to the price or included in it.
     pub tax: Money,
     /// Each promotion's discount on this line, as positive amounts ordered by promotion id. They add up to
     /// `discount`.
@@ -29,8 +29,8 @@ pub struct LineTotal {
     pub promotions: Vec<PromotionTotal>,
     #[serde(default, skip_serializing_if = "TaxDetail::is_default")]
     pub tax_detail: TaxDetail,
-    /// The prices of the individual units before added tax and deposit, in the order in which they are
-    /// returned. Empty if all units cost the same.
+    /// The price of each unit, excluding added tax and deposit. Units are listed in the order in which a
+    /// customer would return them. Empty if all units cost the same.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub units: Vec<PricedUnits>,
 }
@@ -65,7 +65,7 @@ pub struct PointsTotal {
     pub points: i64,
 }
 
-/// The tax of one category.
+/// The total tax for one tax category.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TaxTotal {
     pub tax: TaxId,
@@ -77,7 +77,8 @@ pub struct TaxTotal {
     /// Whether the customer is exempt.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exempt: bool,
-    /// The tax of each authority, if there are several. They add up to `amount`.
+    /// The part of the tax levied by each authority, if there are several authorities. The parts add up to
+    /// `amount`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<TaxPartTotal>,
 }
@@ -94,19 +95,20 @@ pub struct Totals {
     pub discount: Money,
     /// The sum of all deposits.
     pub deposits: Money,
-    /// Tax added on top, minus included tax that exempt customers do not pay.
+    /// The tax added on top of the prices. For an exempt customer, any included tax that they do not pay is
+    /// subtracted here.
     pub tax_added: Money,
     /// Tax included in the prices.
     pub tax_included: Money,
-    /// gross − discount + deposits + tax added.
+    /// The amount to pay: `gross - discount + deposits + tax_added`.
     pub total: Money,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub points: Vec<PointsTotal>,
     /// The codes of coupons issued for a future purchase.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_coupons: Vec<String>,
-    /// The number of times each promotion with a cross-sale limit was applied, for promotions that award only
-    /// points or coupons.
+    /// The number of times each promotion was applied, for promotions that award points or coupons instead of
+    /// a discount. Only promotions with a limit that spans several sales are listed.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub gifts: BTreeMap<String, u32>,
 }
@@ -138,7 +140,7 @@ impl Totals {
 pub struct PriceCheck {
     pub item: ItemId,
     pub description: String,
-    /// One piece, one kilogram, or the quantity in the code.
+    /// The quantity that was priced: the quantity encoded in the barcode, or else one piece or one kilogram.
     pub quantity: Quantity,
     /// The price per piece or per kilogram, before promotions.
     pub unit_price: Money,
@@ -156,7 +158,8 @@ pub struct PriceCheck {
     pub lines: Vec<Line>,
     /// The totals for `lines`, including each promotion that applies.
     pub totals: Totals,
-    /// Promotions that buying more would unlock, closest first.
+    /// Promotions that would apply if the customer bought more, starting with the one that is closest to
+    /// applying.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub hints: Vec<Hint>,
 }
@@ -179,7 +182,7 @@ pub struct TaxRules {
 }
 
 impl TaxRules {
-    pub(crate) fn of(settings: &Settings) -> TaxRules {
+    pub(crate) fn from_settings(settings: &Settings) -> TaxRules {
         TaxRules {
             rounding: settings.tax_rounding,
             deposits_taxed: settings.deposits_taxed,
@@ -189,7 +192,7 @@ impl TaxRules {
     }
 }
 
-/// The tax of one authority.
+/// The tax levied by one authority.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TaxPartTotal {
     /// The authority, such as a state or a city.
@@ -204,7 +207,8 @@ pub struct TaxPartTotal {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct TaxDetail {
-    /// Whether the customer is exempt: no tax is added, and included tax is subtracted as a negative tax.
+    /// Whether the customer is tax-exempt. If so, no tax is added, and any tax included in the price is
+    /// deducted by recording a negative tax.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub exempt: bool,
     /// Whether the deposit was taxed, too.
@@ -213,7 +217,8 @@ pub struct TaxDetail {
     /// Whether the amount covered by manufacturer coupons was also taxed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub coupons_taxed: bool,
-    /// The tax of each authority, if there are several, in the tax category's order.
+    /// The part of the tax levied by each authority, if there are several authorities. The order is the same
+    /// as in the tax category.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<TaxPartTotal>,
     /// The part of the line that was paid with EBT and is therefore not taxed.
@@ -228,8 +233,8 @@ impl TaxDetail {
 }
 
 impl LineTotal {
-    /// The taxable amount, whether or not there is any tax on it.
-    pub fn taxable(&self) -> Money {
+    /// Returns the taxable amount, even if no tax is charged on it.
+    pub fn taxable_amount(&self) -> Money {
         let base = self.tax_base();
         match self.tax_detail.ebt_paid {
             None => base,

@@ -43,7 +43,7 @@ pub struct Receipt {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct ReceiptDetail {
-    /// The four-character mark that identifies the issuing store.
+    /// The store mark: four characters that identify the issuing store.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub store: String,
     /// The secret part of the barcode. `None` in training mode.
@@ -51,7 +51,7 @@ pub struct ReceiptDetail {
     pub secret: Option<String>,
     /// Notes on the sale.
     pub notes: Vec<String>,
-    /// The inputs other than the lines that affected the price.
+    /// Everything that affected the price, other than the lines.
     #[serde(skip_serializing_if = "is_default")]
     pub terms: Terms,
     /// The coupons that were redeemed. The customer keeps any others.
@@ -63,11 +63,12 @@ pub struct ReceiptDetail {
     /// The stamp cards and allowances that this receipt counts toward.
     #[serde(skip_serializing_if = "is_default")]
     pub tracked: TrackedPromotions,
-    /// Refunds to non-card tenders of earlier receipts. Card refunds are recorded in their own tenders.
+    /// Refunds made to non-card tenders on earlier receipts. A card refund is recorded in its
+    /// [`Tender::Card`] instead.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub refunds: Vec<Refund>,
-    /// The points deducted from customers for returned items that were bought in another store. For its own
-    /// sales, a store derives this from the original receipt.
+    /// The points deducted from each customer for returning items bought in another store. For items bought
+    /// in this store, the deduction is derived from the original receipt instead.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub points_lost: Vec<(CustomerId, i64)>,
     /// Set if someone allowed a refund to a tender other than the original one.

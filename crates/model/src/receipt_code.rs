@@ -1,12 +1,13 @@
 //! Receipt numbers, barcodes and store credit numbers.
 //!
-//! Every store numbers its receipts from 1, so a store mark disambiguates them: `1-000042-K7QF`. A number
-//! without a mark belongs to this store, and a `G` prefix denotes the gift receipt. Staff use these codes to
-//! look up receipts.
+//! Every store numbers its receipts from 1. To distinguish receipts from different stores, a number can end
+//! in a *store mark*, four characters that identify the store: `1-000042-K7QF`. A number without a mark
+//! belongs to this store, and a `G` prefix denotes a gift receipt. Staff use these codes to look up receipts.
 //!
 //! The barcode proves possession of the printed receipt. It contains the lane number, `R` (or `G` on a gift
 //! receipt), the sequence number in base 32, the store mark and 40 secret bits: `1R1AK7QF9XW2M4TB`. This fits
-//! on an 80 mm roll. The barcode, or a URL that ends in it, is accepted wherever a receipt number is.
+//! on an 80 mm paper roll. Wherever a receipt number is accepted, so is the barcode or a URL that ends in the
+//! barcode.
 //!
 //! A store credit number consists of `C`, the issuing receipt's number and a separate secret:
 //! `C1-000042-9XW2M4TB`. Its barcode also has the store mark at the end.
@@ -14,12 +15,11 @@
 use crate::{Receipt, StoreId};
 
 /// Crockford's base 32 alphabet, which omits letters that look like digits.
-pub const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+pub const BASE32_ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const MARK_CHARS: usize = 4;
-/// The prefix of a store credit number.
-pub const STORE_CREDIT: char = 'C';
+pub const STORE_CREDIT_PREFIX: char = 'C';
 /// The character after the lane number in a receipt's barcode.
-const RECEIPT: char = 'R';
+const RECEIPT_TAG: char = 'R';
 /// The character after the lane number in a gift receipt's barcode.
 const GIFT: char = 'G';
 
@@ -31,42 +31,41 @@ impl StoreId {
     pub fn mark(&self) -> String {
         let first = u32::from_be_bytes([self.0[0], self.0[1], self.0[2], self.0[3]]);
         let places = (0..MARK_CHARS).map(|place| (first >> (27 - 5 * place)) & 31);
-        let letters = places.filter_map(|place| ALPHABET.get(usize::try_from(place).ok()?));
+        let letters = places.filter_map(|place| BASE32_ALPHABET.get(usize::try_from(place).ok()?));
         letters.map(|letter| char::from(*letter)).collect()
     }
 }
 
 impl Receipt {
-    /// Returns the receipt number followed by the store mark.
-    pub fn code(&self) -> String {
-        self.with_mark(&self.id)
+    /// Returns the receipt number followed by the four characters that identify the store: `1-000042-K7QF`.
+    pub fn full_code(&self) -> String {
+        self.append_store_mark(&self.id)
     }
 
-    /// Returns the contents of the gift receipt's barcode.
-    pub fn gift_code(&self) -> String {
-        self.barcode_of(GIFT)
-            .unwrap_or_else(|| format!("{GIFT}{}", self.code()))
+    pub fn gift_barcode(&self) -> String {
+        self.encode_barcode(GIFT)
+            .unwrap_or_else(|| format!("{GIFT}{}", self.full_code()))
     }
 
-    /// Returns the contents of the receipt's barcode.
     pub fn barcode(&self) -> String {
-        self.barcode_of(RECEIPT).unwrap_or_else(|| self.code())
+        self.encode_barcode(RECEIPT_TAG)
+            .unwrap_or_else(|| self.full_code())
     }
 
     /// Returns `None` if the receipt has no secret, as in training mode.
-    fn barcode_of(&self, kind: char) -> Option<String> {
+    fn encode_barcode(&self, kind: char) -> Option<String> {
         let (mark, secret) = (&self.detail.store, self.detail.secret.as_ref()?);
         let (lane, number) = self.id.split_once('-')?;
         let number: usize = number.parse().ok()?;
         let places = (0..=number.checked_ilog(32)?).rev();
         let number: String = places
-            .map(|place| char::from(ALPHABET[(number >> (5 * place)) & 31]))
+            .map(|place| char::from(BASE32_ALPHABET[(number >> (5 * place)) & 31]))
             .collect();
         Some(format!("{lane}{kind}{number}{mark}{secret}"))
     }
 
-    /// Appends this receipt's store mark to another document number.
-    pub fn with_mark(&self, number: &str) -> String {
+    /// Appends this receipt's four-character store mark to `number`, which identifies another document.
+    pub fn append_store_mark(&self, number: &str) -> String {
         match self.detail.store.as_str() {
             "" => number.to_owned(),
             mark => format!("{number}-{mark}"),
@@ -79,7 +78,7 @@ impl Receipt {
 pub struct ReceiptCode<'a> {
     pub id: String,
     pub mark: Option<&'a str>,
-    /// Only present in a barcode.
+    /// The secret that proves possession of the receipt. Only a barcode has one.
     pub secret: Option<&'a str>,
     pub is_gift: bool,
 }
@@ -106,11 +105,11 @@ impl<'a> ReceiptCode<'a> {
             None => (rest, None),
         };
         let is_mark = |mark: &str| {
-            let is_letter = |b: u8| ALPHABET.contains(&b.to_ascii_uppercase());
+            let is_letter = |b: u8| BASE32_ALPHABET.contains(&b.to_ascii_uppercase());
             mark.len() == MARK_CHARS && mark.bytes().all(is_letter)
         };
-        let is_one = is_number(lane, 1) && is_number(number, 6) && mark.is_none_or(is_mark);
-        is_one.then(|| ReceiptCode {
+        let is_valid = is_number(lane, 1) && is_number(number, 6) && mark.is_none_or(is_mark);
+        is_valid.then(|| ReceiptCode {
             id: format!("{lane}-{number}"),
             mark,
             secret: None,
@@ -120,7 +119,7 @@ impl<'a> ReceiptCode<'a> {
 
     fn parse_barcode(text: &'a str) -> Option<ReceiptCode<'a>> {
         let value = |letter: u8| {
-            ALPHABET
+            BASE32_ALPHABET
                 .iter()
                 .position(|known| *known == letter.to_ascii_uppercase())
         };
@@ -138,7 +137,7 @@ impl<'a> ReceiptCode<'a> {
             Some(sum.checked_mul(32)? + value(letter)?)
         })?;
         let (mark, secret) = rest.split_at(MARK_CHARS);
-        (number > 0 && [RECEIPT, GIFT].contains(&kind)).then(|| ReceiptCode {
+        (number > 0 && [RECEIPT_TAG, GIFT].contains(&kind)).then(|| ReceiptCode {
             id: format!("{lane}-{number:06}"),
             mark: Some(mark),
             secret: Some(secret),
@@ -146,8 +145,8 @@ impl<'a> ReceiptCode<'a> {
         })
     }
 
-    /// Returns the name of the gift receipt for the receipt called `name`.
-    pub fn gift_name(name: &str) -> String {
+    /// Returns the id of the gift receipt that belongs to the given receipt.
+    pub fn gift_receipt_id(name: &str) -> String {
         format!("{GIFT}{name}")
     }
 
@@ -158,7 +157,7 @@ impl<'a> ReceiptCode<'a> {
 
     /// Returns the receipt that issued a store credit, given the credit's [`crate::BearerCode::store_credit_label`].
     pub fn from_store_credit(text: &'a str) -> Option<ReceiptCode<'a>> {
-        ReceiptCode::parse(text.trim().strip_prefix(STORE_CREDIT)?)
+        ReceiptCode::parse(text.trim().strip_prefix(STORE_CREDIT_PREFIX)?)
     }
 
     /// Returns the full code if the receipt is from another store, or `None` if it is from `store`.
@@ -167,8 +166,8 @@ impl<'a> ReceiptCode<'a> {
         (mark != store.mark()).then(|| format!("{}-{mark}", self.id))
     }
 
-    /// Converts a receipt's local name (see [`ReceiptCode::name`]) to its number with a store mark.
-    pub fn full(name: &str, store: StoreId) -> String {
+    /// Converts a receipt's local id (see [`ReceiptCode::to_local_id`]) to its number with a store mark.
+    pub fn to_full_code(name: &str, store: StoreId) -> String {
         match ReceiptCode::parse(name) {
             Some(ReceiptCode { id, mark, .. }) => {
                 let mark = mark.map_or_else(|| store.mark(), str::to_ascii_uppercase);
@@ -178,13 +177,15 @@ impl<'a> ReceiptCode<'a> {
         }
     }
 
-    /// Converts typed or scanned text to a receipt's local name: the number for this store's receipts, or the
-    /// full code for another store's. Any other text is returned as is and matches no receipt.
-    pub fn name(text: &str, store: StoreId) -> String {
+    /// Converts typed or scanned text to a local id, which is the id that `store` uses for the receipt.
+    ///
+    /// For the store's own receipts, this is the plain number. For another store's receipts, it includes the
+    /// store mark. Text that is not a receipt code is returned unchanged and matches no receipt.
+    pub fn to_local_id(text: &str, store: StoreId) -> String {
         match ReceiptCode::parse(text) {
             Some(ReceiptCode { id, mark, .. }) => match mark {
                 Some(mark) if !mark.eq_ignore_ascii_case(&store.mark()) => {
-                    ReceiptCode::full(text, store)
+                    ReceiptCode::to_full_code(text, store)
                 }
                 _ => id,
             },
@@ -192,15 +193,14 @@ impl<'a> ReceiptCode<'a> {
         }
     }
 
-    /// Whether a local name refers to another store's receipt.
+    /// Whether a local id (see [`ReceiptCode::to_local_id`]) refers to another store's receipt.
     pub fn is_from_other_store(name: &str) -> bool {
         ReceiptCode::parse(name).is_some_and(|code| code.mark.is_some())
     }
 }
 
-/// Whether `text` looks like the code of a receipt or a suspend ticket.
-pub fn is_bearer_code(text: &str) -> bool {
-    crate::is_ticket(text.trim()) || ReceiptCode::parse(text).is_some()
+pub fn is_receipt_or_ticket(text: &str) -> bool {
+    crate::is_suspend_ticket(text.trim()) || ReceiptCode::parse(text).is_some()
 }
 
 #[cfg(test)]
@@ -240,7 +240,8 @@ mod tests {
         // Gift receipts.
         check("G12-1000042-K7QF", Some(("12-1000042", Some("K7QF"))));
         check("g1-000042", Some(("1-000042", None)));
-        // A suspend ticket, a store credit, a training receipt, and malformed numbers and marks.
+        // None of these are receipt codes: a suspend ticket, a store credit, a training receipt, and several
+        // malformed numbers and marks.
         for other in [
             "S1-000042",
             "C1-000042",
@@ -287,8 +288,8 @@ mod tests {
         let mut own = StoreId([0; 16]);
         own.0[..3].copy_from_slice(&[0x99, 0xee, 0xf0]);
         let check = |text: &str, name: &str, full: &str| {
-            assert_eq!(ReceiptCode::name(text, own), name, "{text}");
-            assert_eq!(ReceiptCode::full(text, own), full, "{text}");
+            assert_eq!(ReceiptCode::to_local_id(text, own), name, "{text}");
+            assert_eq!(ReceiptCode::to_full_code(text, own), full, "{text}");
             let is_from_other_store = name.ends_with("K7QG");
             assert_eq!(
                 ReceiptCode::is_from_other_store(name),

@@ -22,7 +22,7 @@ pub enum RefundMethod {
 
 impl RefundMethod {
     /// Returns the refund method for a tender. Vouchers are refunded as store credit.
-    pub fn of(tender: &Tender) -> RefundMethod {
+    pub fn for_tender(tender: &Tender) -> RefundMethod {
         match tender {
             Tender::Card { .. } => RefundMethod::Card,
             Tender::Account { .. } => RefundMethod::Account,
@@ -38,12 +38,12 @@ impl RefundMethod {
     }
 
     /// Returns the tender kind used for this refund method. See [`Tender::kind`].
-    pub fn kind(self) -> &'static str {
+    pub fn tender_kind(self) -> &'static str {
         self.into()
     }
 
-    /// Whether this method is tied to a specific person or card, so that one refund can cover only one
-    /// original tender.
+    /// Whether this method is tied to a specific person or card. If so, each original tender needs its own
+    /// refund.
     pub fn is_personal(self) -> bool {
         matches!(
             self,
@@ -52,7 +52,7 @@ impl RefundMethod {
     }
 }
 
-/// An amount that was refunded to a tender of an earlier receipt.
+/// An amount that was refunded to one of the tenders on an earlier receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Refund {
     pub receipt: ReceiptId,
@@ -63,8 +63,8 @@ pub struct Refund {
 }
 
 impl Receipt {
-    /// Returns the refunds to tenders of earlier receipts as (receipt number, tender position, amount in
-    /// minor units).
+    /// Returns the refunds that this receipt makes to tenders on earlier receipts. Each is a tuple of
+    /// (receipt number, tender position, amount in minor units).
     pub fn refunds(&self) -> impl Iterator<Item = (&ReceiptId, u32, i64)> {
         let cards = self.tenders.iter().filter_map(|tender| match tender {
             Tender::Card { amount, card } => {
@@ -81,7 +81,7 @@ impl Receipt {
 /// One tender of a receipt, and how much of it can still be refunded. Amounts are in minor units.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RefundableTender {
-    /// The receipt's local name. See [`crate::ReceiptCode::name`].
+    /// The receipt's local id. See [`crate::ReceiptCode::to_local_id`].
     pub receipt: ReceiptId,
     /// The 1-based position among the receipt's tenders. All cash is attributed to the first cash tender.
     pub number: u32,
@@ -96,7 +96,7 @@ pub struct RefundableTender {
 
 impl RefundableTender {
     pub fn method(&self) -> RefundMethod {
-        match RefundMethod::of(&self.tender) {
+        match RefundMethod::for_tender(&self.tender) {
             RefundMethod::Account | RefundMethod::GiftCard | RefundMethod::Points
                 if self.is_from_other_store =>
             {
@@ -108,7 +108,7 @@ impl RefundableTender {
 
     /// Returns the tender kind used to refund this payment. See [`Tender::kind`].
     pub fn refund_kind(&self) -> &'static str {
-        self.method().kind()
+        self.method().tender_kind()
     }
 
     /// The customer whose account or points were used.
@@ -129,10 +129,10 @@ impl SoldReceipt {
             let cash = all
                 .iter_mut()
                 .find(|before| before.method() == RefundMethod::Cash);
-            match cash.filter(|_| RefundMethod::of(tender) == RefundMethod::Cash) {
+            match cash.filter(|_| RefundMethod::for_tender(tender) == RefundMethod::Cash) {
                 Some(cash) => cash.paid_minor = cash.paid_minor.saturating_add(paid_minor),
                 None => all.push(RefundableTender {
-                    receipt: self.name(),
+                    receipt: self.local_id(),
                     number,
                     tender: tender.clone(),
                     paid_minor,
@@ -142,17 +142,17 @@ impl SoldReceipt {
             }
         }
         // Negative tenders are refunds, not payments.
-        all.retain(|with| with.paid_minor > 0);
+        all.retain(|entry| entry.paid_minor > 0);
         all.sort_by_key(RefundableTender::method);
-        // Change is deducted from cash first. If no cash was paid, it came from overpaying with the last
-        // other tender.
+        // Deduct the change from cash first. If no cash was tendered, the change came from overpaying with
+        // the last tender.
         let mut change = self.receipt.change.minor().max(0);
-        for with in all.iter_mut().rev() {
-            let part = change.min(with.paid_minor);
-            with.paid_minor -= part;
+        for entry in all.iter_mut().rev() {
+            let part = change.min(entry.paid_minor);
+            entry.paid_minor -= part;
             change -= part;
-            let back = self.refunded_minor.get(&with.number).copied().unwrap_or(0);
-            with.refundable_minor = with.paid_minor.saturating_sub(back).max(0);
+            let refunded = self.refunded_minor.get(&entry.number).copied().unwrap_or(0);
+            entry.refundable_minor = entry.paid_minor.saturating_sub(refunded).max(0);
         }
         all
     }

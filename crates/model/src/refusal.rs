@@ -235,17 +235,17 @@ impl Refusal {
         hint.unwrap_or_default()
     }
 
-    pub fn amount(reason: impl Into<Reason>) -> Refusal {
+    pub fn bad_amount(reason: impl Into<Reason>) -> Refusal {
         let reason = Box::new(reason.into());
         Refusal::BadAmount { reason }
     }
 
-    pub fn quantity(reason: impl Into<Reason>) -> Refusal {
+    pub fn bad_quantity(reason: impl Into<Reason>) -> Refusal {
         let reason = Box::new(reason.into());
         Refusal::BadQuantity { reason }
     }
 
-    pub fn note(reason: Reason) -> Refusal {
+    pub fn bad_note(reason: Reason) -> Refusal {
         let reason = Box::new(reason);
         Refusal::BadNote { reason }
     }

@@ -14,8 +14,7 @@ use crate::{
     Reservation, SavedDocument, SignatureChain, Tally, Tender, Terms, WrongPins,
 };
 
-/// The maximum number of lines in a cart.
-pub const LINES_MAX: usize = 999;
+pub const CART_LINES_MAX: usize = 999;
 
 /// The employee who is signed in.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -48,13 +47,13 @@ pub struct Cart {
     pub reference: Option<String>,
     pub lines: Vec<Line>,
     pub customer: Option<(CustomerId, String, Tier)>,
-    /// The customer's confirmed minimum age in years, or 0 if no age was confirmed.
+    /// The age in years that the customer was confirmed to have reached, or 0 if their age was not checked.
     pub age_confirmed: u8,
     pub phase: CartPhase,
     pub tenders: Vec<Tender>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
-    /// The inputs other than the lines that affect the price.
+    /// Everything that affects the price, other than the lines.
     #[serde(default, skip_serializing_if = "is_default")]
     pub terms: Terms,
     /// Set while the cart is saved as a quote or an order.
@@ -69,7 +68,7 @@ pub struct Cart {
     /// Set if this cart voids a receipt. Such a cart starts in the payment phase and never sells anything.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub voids: Option<Box<PostVoid>>,
-    /// The amount of each promotion limit that the cart uses.
+    /// How much the cart counts toward each promotion limit.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub offers: Vec<Demand>,
     /// The limited resources reserved for this cart.
@@ -88,8 +87,8 @@ pub struct Drawer {
     pub opened_at: LocalTime,
     /// The expected cash in minor units; negative if more went out than came in. Never shown before the count.
     pub cash_minor: i64,
-    /// The other expected contents in minor units, keyed by currency code, `check` or `voucher`. Never shown
-    /// before the count.
+    /// The expected amounts of everything other than local cash, in minor units. Each key is `check`,
+    /// `voucher`, or the currency code for foreign cash. Never shown before the drawer is counted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub others: BTreeMap<String, i64>,
 }
@@ -104,9 +103,9 @@ impl Cart {
         self.lines.iter().filter(|line| !line.voided)
     }
 
-    /// Returns the time at which promotions are evaluated when the cart is priced at `at`. Before payment,
-    /// this is when the cart was opened or last repriced.
-    pub fn promotions_at(&self, at: LocalTime) -> LocalTime {
+    /// Returns the time at which promotions are evaluated when the cart is priced at `at`. Before payment
+    /// begins, that is the time when the cart was opened or last repriced.
+    pub fn promotion_time(&self, at: LocalTime) -> LocalTime {
         match self.phase {
             CartPhase::Selling => self.terms.as_of.unwrap_or(self.opened_at),
             CartPhase::Paying { .. } => self.terms.as_of.unwrap_or(at),
@@ -123,7 +122,7 @@ impl Cart {
         }
     }
 
-    pub fn paid(&self) -> Option<Money> {
+    pub fn amount_paid(&self) -> Option<Money> {
         let mut tenders = self.tenders.iter().map(Tender::amount);
         let first = tenders.next()?;
         Some(tenders.fold(first, |sum, amount| sum + amount))
@@ -135,7 +134,7 @@ impl Cart {
 pub struct Register {
     pub cashier: Option<Cashier>,
     pub cart: Option<Cart>,
-    /// Number of the last cart opened.
+    /// The sequence number of the most recently opened cart.
     pub carts: u64,
     /// Number of receipts printed.
     pub receipts: u64,
@@ -151,10 +150,10 @@ pub struct Register {
     /// Totals since the last Z report.
     #[serde(default)]
     pub period: Arc<Tally>,
-    /// Number of the last Z report.
+    /// The sequence number of the most recent Z report.
     #[serde(default)]
     pub reports_z: u64,
-    /// Number of the last suspend ticket.
+    /// The sequence number of the most recent suspend ticket.
     #[serde(default)]
     pub tickets: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -178,15 +177,15 @@ pub struct Register {
 
 impl Register {
     /// Returns the training register in training mode, and `self` otherwise.
-    pub fn active(&self) -> &Register {
+    pub fn active_register(&self) -> &Register {
         let training = self.training.as_ref();
         training.map_or(self, |training| &training.register)
     }
 
     /// Returns a copy of the active register for display. Period totals and expected drawer contents are
-    /// removed, because counts are blind.
+    /// removed, because cashiers must count the drawer without knowing them.
     pub fn redacted(&self) -> Register {
-        let mut redacted = self.active().clone();
+        let mut redacted = self.active_register().clone();
         redacted.wrong_pins.clone_from(&self.wrong_pins);
         redacted.period = Arc::default();
         if let Some(drawer) = &mut redacted.drawer {

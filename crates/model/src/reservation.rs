@@ -1,7 +1,7 @@
 //! Limited resources, which must not be spent twice, and reservations of them.
 
 use catalog::{CustomerId, ItemId, ResourceKind};
-use i18n::{Note, scarce};
+use i18n::{Note, resource};
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -9,17 +9,18 @@ use serde::{Deserialize, Serialize};
 use crate::bearer_code::last_four;
 use crate::{BearerCode, BusinessDay, LaneId, Line, OverrideReason, ReceiptId};
 
-/// The id of a share, unique within its lane.
+/// The id of a [`Share`], unique within its lane.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 pub struct ShareId {
-    /// The journal entry that started the incarnation that requested the share.
+    /// Identifies the lane process that requested the share. This is the sequence number of the journal entry
+    /// written when that process started.
     pub started: u64,
     pub number: u64,
 }
 
-/// A reservation that the store granted to one lane, or part of one.
+/// An amount of a limited resource that the store granted to one lane, or a part of that amount.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct Share {
     pub id: ShareId,
@@ -44,18 +45,20 @@ pub struct Risk {
     pub day: BusinessDay,
     /// The employee who accepted the risk. `None` if the settings accept it automatically.
     pub by: Option<OverrideReason>,
-    /// The next sequence number of each journal as seen by this lane. The store reports no conflict until it
-    /// has applied at least these entries.
+    /// The next sequence number in each lane's journal, as seen by this lane. The store does not report a
+    /// conflict until it has applied all entries before these numbers.
     pub seen: Vec<(LaneId, u64)>,
 }
 
-/// The amount a lane has risked on the most recent day that it took a risk.
+/// The value of the resources that a lane used without confirmation from the store. Covers only the most
+/// recent day on which the lane did so.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DayRisk {
     pub day: BusinessDay,
     /// The amount risked in completed or suspended sales, in minor units.
     pub minor: i64,
-    /// The risks in the open sale. Reservations that the sale releases are removed.
+    /// The unconfirmed resources that the open sale uses. An entry is removed when the sale releases its
+    /// reservation.
     pub open: Vec<Demand>,
 }
 
@@ -93,7 +96,7 @@ pub enum LimitedResource {
     /// A store credit balance, in minor units.
     StoreCredit(BearerCode),
     Points(CustomerId),
-    /// A customer's remaining credit limit, in minor units.
+    /// The credit still available on a customer's account, in minor units.
     Account(CustomerId),
     /// The refundable remainder of a receipt. Only one sale may refund a receipt at a time, because each
     /// refund depends on the previous ones.
@@ -107,13 +110,15 @@ pub enum LimitedResource {
         item: ItemId,
         serial: String,
     },
-    /// An item's stock, in thousandths. Stock is only limited while an order has reserved some of it.
+    /// An item's stock, in thousandths. Stock counts as a limited resource only while some of it is reserved
+    /// for an order.
     Stock(ItemId),
     /// The store's limit for uncharged offline card payments, in minor units.
     OfflineCards,
     /// A suspended sale.
     SuspendedSale(String),
-    /// A lane's open sale, identified by [`Cart::takeover_id`], after `steps` events.
+    /// A lane's open sale, identified by [`crate::Cart::takeover_id`]. `steps` is the number of events in the sale
+    /// so far.
     OpenSale {
         lane: LaneId,
         takeover_id: String,
@@ -145,34 +150,34 @@ impl LimitedResource {
     }
 
     /// Returns a human-readable name that does not reveal any spendable code.
-    pub fn name(&self) -> Note {
+    pub fn display_name(&self) -> Note {
         match self {
-            LimitedResource::Offer { promotion, .. } => scarce::Offer { promotion }.note(),
-            LimitedResource::Coupon(code) => scarce::Coupon {
+            LimitedResource::Offer { promotion, .. } => resource::Offer { promotion }.note(),
+            LimitedResource::Coupon(code) => resource::Coupon {
                 end: last_four(code),
             }
             .note(),
-            LimitedResource::Voucher(code) => scarce::Voucher {
+            LimitedResource::Voucher(code) => resource::Voucher {
                 end: code.last_four(),
             }
             .note(),
-            LimitedResource::GiftCard(code) => scarce::GiftCard {
+            LimitedResource::GiftCard(code) => resource::GiftCard {
                 end: code.last_four(),
             }
             .note(),
-            LimitedResource::StoreCredit(code) => scarce::CreditNote {
+            LimitedResource::StoreCredit(code) => resource::CreditNote {
                 number: code.store_credit_label(),
             }
             .note(),
-            LimitedResource::Points(customer) => scarce::Points { customer }.note(),
-            LimitedResource::Account(customer) => scarce::Account { customer }.note(),
-            LimitedResource::Refund(receipt) => scarce::Refund { receipt }.note(),
-            LimitedResource::Unreceipted { .. } => scarce::UNRECEIPTED.note(),
-            LimitedResource::Serial { serial, .. } => scarce::Serial { serial }.note(),
-            LimitedResource::Stock(item) => scarce::Stock { item }.note(),
-            LimitedResource::OfflineCards => scarce::OFFLINE_CARDS.note(),
-            LimitedResource::SuspendedSale(slip) => scarce::Slip { slip }.note(),
-            LimitedResource::OpenSale { .. } => scarce::OPEN_SALE.note(),
+            LimitedResource::Points(customer) => resource::Points { customer }.note(),
+            LimitedResource::Account(customer) => resource::Account { customer }.note(),
+            LimitedResource::Refund(receipt) => resource::Refund { receipt }.note(),
+            LimitedResource::Unreceipted { .. } => resource::UNRECEIPTED.note(),
+            LimitedResource::Serial { serial, .. } => resource::Serial { serial }.note(),
+            LimitedResource::Stock(item) => resource::Stock { item }.note(),
+            LimitedResource::OfflineCards => resource::OFFLINE_CARDS.note(),
+            LimitedResource::SuspendedSale(slip) => resource::Slip { slip }.note(),
+            LimitedResource::OpenSale { .. } => resource::OPEN_SALE.note(),
         }
     }
 
@@ -215,7 +220,7 @@ impl Demand {
 }
 
 impl Line {
-    /// Returns the serialized item that this line sells or returns, if any.
+    /// Returns the serial-numbered item that this line sells or returns, if any.
     pub fn serialized_item(&self) -> Option<LimitedResource> {
         let serial = self
             .detail

@@ -11,14 +11,14 @@ use crate::{Line, LineTotal, Receipt, ReceiptId};
 /// A quantity being returned from one line of a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReturnedQuantity {
-    /// The receipt's code. See [`ReceiptCode::full`].
+    /// The receipt's number with its store mark. See [`crate::ReceiptCode::to_full_code`].
     pub receipt: String,
     pub line: u32,
     /// The quantity in thousandths, or `i64::MAX` for everything not yet returned.
     pub milli: i64,
 }
 
-/// A receipt with its returns, as the store knows it.
+/// A receipt and the returns made against it, as recorded by the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SoldReceipt {
     pub receipt: Receipt,
@@ -42,10 +42,10 @@ impl SoldReceipt {
         }
     }
 
-    /// Returns the receipt's local name. See [`ReceiptCode::name`].
-    pub fn name(&self) -> ReceiptId {
+    /// Returns the id by which this store refers to the receipt. See [`crate::ReceiptCode::to_local_id`].
+    pub fn local_id(&self) -> ReceiptId {
         if self.is_from_other_store {
-            self.receipt.code().into()
+            self.receipt.full_code().into()
         } else {
             self.receipt.id.clone()
         }
@@ -57,7 +57,7 @@ impl SoldReceipt {
     }
 
     /// Whether a line's units have different prices and must be returned in a fixed order.
-    pub fn units_differ(&self, line: u32) -> bool {
+    pub fn has_mixed_prices(&self, line: u32) -> bool {
         let mut totals = self.receipt.totals.lines.iter();
         totals.any(|total| total.line == line && !total.units.is_empty())
     }
@@ -75,7 +75,7 @@ pub struct ReturnOrigin {
     pub basis: ReturnBasis,
     /// The quantity previously returned from the original line, in thousandths.
     pub before_milli: i64,
-    /// The refund, which is the original amounts negated.
+    /// The amounts to refund. These are the original amounts, negated.
     pub cost: LineTotal,
     pub reason: String,
     /// Whether the items go back into stock.
@@ -90,7 +90,7 @@ pub struct ReturnOrigin {
 #[serde(rename_all = "kebab-case")]
 pub enum ReturnBasis {
     Receipted {
-        /// The receipt's local name in the store that accepts the return.
+        /// The id of the original receipt, as used by the store that accepts the return.
         receipt: ReceiptId,
         line: u32,
     },
@@ -98,7 +98,7 @@ pub enum ReturnBasis {
 }
 
 impl ReturnOrigin {
-    /// Returns the original receipt's name and line number, or `None` for a return without a receipt.
+    /// Returns the original receipt's id and line number, or `None` for a return without a receipt.
     pub fn sold_line(&self) -> Option<(&ReceiptId, u32)> {
         match &self.basis {
             ReturnBasis::Receipted { receipt, line } => Some((receipt, *line)),
@@ -108,8 +108,8 @@ impl ReturnOrigin {
 }
 
 impl Line {
-    /// For a receipted return, returns the original receipt's name, the line number and the quantity in
-    /// thousandths.
+    /// If this line is a return with a receipt, returns the original receipt's id, the line number and the
+    /// quantity in thousandths.
     pub fn receipted_return(&self) -> Option<(&ReceiptId, u32, i64)> {
         let (receipt, line) = self.detail.returned.as_ref()?.sold_line()?;
         Some((receipt, line, self.quantity.milli()))
@@ -133,7 +133,7 @@ pub enum Returner {
     },
     /// A person who showed an identity document.
     Document {
-        /// The document, such as `passport C01X0006H`; never a card number.
+        /// A description of the document, such as `passport C01X0006H`. Never a card number.
         note: String,
     },
     /// Anyone returning bottles. Deposits are refunded without limits.
@@ -141,8 +141,8 @@ pub enum Returner {
 }
 
 impl Returner {
-    /// Returns the key under which the ledger totals this person's refunds. Case and punctuation in a
-    /// document are ignored.
+    /// Returns the key under which the ledger totals this person's refunds. For an identity document, the key
+    /// ignores case and punctuation.
     pub fn key(&self) -> String {
         match self {
             Returner::Customer { customer } => format!("customer/{customer}"),
@@ -157,8 +157,7 @@ impl Returner {
 }
 
 impl Line {
-    /// Returns the details of the return if this line is a return without a receipt.
-    pub fn unreceipted(&self) -> Option<&UnreceiptedReturn> {
+    pub fn unreceipted_return(&self) -> Option<&UnreceiptedReturn> {
         match &self.detail.returned.as_ref()?.basis {
             ReturnBasis::Receipted { .. } => None,
             ReturnBasis::Unreceipted(unreceipted) => Some(unreceipted),
@@ -178,14 +177,15 @@ impl Line {
 }
 
 impl Receipt {
-    /// Returns the refunds without a receipt in minor units, by returner key.
-    pub fn unreceipted(&self) -> impl Iterator<Item = (String, i64)> {
-        self.lines.iter().filter_map(refund_by_returner)
+    /// Returns the refund for each item returned without a receipt, as ([`Returner::key`], amount in minor
+    /// units).
+    pub fn unreceipted_refunds(&self) -> impl Iterator<Item = (String, i64)> {
+        self.lines.iter().filter_map(unreceipted_refund)
     }
 }
 
-pub fn refund_by_returner(line: &Line) -> Option<(String, i64)> {
-    match &line.unreceipted()?.from {
+pub fn unreceipted_refund(line: &Line) -> Option<(String, i64)> {
+    match &line.unreceipted_return()?.from {
         Returner::BottleReturn => None,
         from => Some((from.key(), line.refund_minor())),
     }

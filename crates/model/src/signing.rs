@@ -32,7 +32,7 @@ pub struct SignatureLink {
 
 impl SignatureLink {
     /// Returns the contents of the receipt's QR code. The next link includes this string.
-    pub fn code(&self) -> String {
+    pub fn qr_code_text(&self) -> String {
         format!("{}_{}", self.text, self.signature)
     }
 }
@@ -65,7 +65,7 @@ pub struct SignatureChain {
     pub key: Option<String>,
     /// The last link of the chain.
     pub last: Option<Box<SignatureLink>>,
-    /// The journal entry up to which everything is signed.
+    /// The sequence number of the journal entry up to which signing is complete.
     pub signed_through: u64,
     /// The number of entries waiting to be signed.
     pub pending: u64,
@@ -76,8 +76,7 @@ impl SignatureChain {
         *self == SignatureChain::default()
     }
 
-    /// The number of the next link.
-    pub fn next(&self) -> u64 {
+    pub fn next_link_number(&self) -> u64 {
         self.last.as_ref().map_or(1, |last| last.number + 1)
     }
 
@@ -90,7 +89,7 @@ impl SignatureChain {
 /// The part of an event that is signed.
 #[derive(Clone, Copy, Debug)]
 pub struct SigningInput<'a> {
-    /// `receipt`, `training`, `void`, or `begun` for the start of signing.
+    /// The kind of event: `receipt`, `training`, `void` or `begun`. `begun` marks the start of signing.
     pub kind: &'static str,
     pub at: LocalTime,
     /// The number of the sale, if there is no receipt.

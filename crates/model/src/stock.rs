@@ -55,8 +55,8 @@ pub struct StockMove<'a> {
 }
 
 impl Line {
-    /// Returns this line's stock movements. A kit moves its components. Fees, account payments and returns
-    /// that are not restocked move nothing.
+    /// Returns this line's stock movements. For a kit, these are movements of its components. Fees, account
+    /// payments and returns that are not restocked have no stock movements.
     pub fn stock_moves(&self) -> Vec<StockMove<'_>> {
         let detail = &self.detail;
         let sign = match &detail.returned {
@@ -86,14 +86,12 @@ impl Line {
 }
 
 impl Receipt {
-    /// Returns the stock movements of all lines.
     pub fn stock_moves(&self) -> impl Iterator<Item = StockMove<'_>> {
         self.lines.iter().flat_map(Line::stock_moves)
     }
 }
 
 impl Event {
-    /// Returns the stock movements caused by this event.
     pub fn stock_moves(&self) -> Vec<StockMove<'_>> {
         match self {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => receipt.stock_moves().collect(),

@@ -4,16 +4,16 @@ use money::Money;
 
 use crate::{BearerCode, PresentedCoupon, Receipt, Tender};
 
-/// A prefix that no store credit number starts with.
+/// Distinguishes gift card keys from store credit numbers, which never start with this prefix.
 const GIFT_CARD_PREFIX: &str = "gift:";
 
-/// Returns the key of a gift card's balance. See [`crate::StoreQueries::credit_minor`].
+/// Returns the key of a gift card's balance, for use with `sale::StoreQueries::credit_minor`.
 pub fn gift_card_key(number: &BearerCode) -> String {
     format!("{GIFT_CARD_PREFIX}{}", number.expose())
 }
 
 /// Returns the card number in a key created by [`gift_card_key`], or `None` for any other key.
-pub fn gift_card_of(key: &str) -> Option<&str> {
+pub fn parse_gift_card_key(key: &str) -> Option<&str> {
     key.strip_prefix(GIFT_CARD_PREFIX)
 }
 
@@ -40,17 +40,17 @@ impl Receipt {
     }
 }
 
-/// A prefix that no coupon id starts with, because each has a code before its serial number.
+/// Distinguishes voucher keys from coupon ids. A coupon id starts with a code, never with a colon.
 const VOUCHER_PREFIX: &str = ":voucher:";
 
-/// Returns the key under which a used voucher is recorded among single-use coupons. See
-/// [`crate::StoreQueries::coupon_used`].
+/// Returns the key that records a voucher as used. Vouchers are stored alongside single-use coupons. See
+/// `sale::StoreQueries::coupon_redeemed_on`.
 pub fn voucher_key(number: &BearerCode) -> String {
     format!("{VOUCHER_PREFIX}{}", number.expose())
 }
 
 /// Returns the voucher number in a key created by [`voucher_key`], or `None` for a coupon's key.
-pub fn voucher_of(key: &str) -> Option<&str> {
+pub fn parse_voucher_key(key: &str) -> Option<&str> {
     key.strip_prefix(VOUCHER_PREFIX)
 }
 

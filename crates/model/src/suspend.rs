@@ -45,7 +45,7 @@ impl Cart {
 }
 
 /// Splits a ticket barcode into the ticket number and the secret.
-pub fn split(text: &str) -> (&str, Option<&str>) {
+pub fn split_ticket_barcode(text: &str) -> (&str, Option<&str>) {
     match text.rsplit_once('-') {
         Some((ticket, secret)) if ticket.contains('-') && secret.len() == SECRET_CHARS => {
             (ticket, Some(secret))
@@ -55,11 +55,11 @@ pub fn split(text: &str) -> (&str, Option<&str>) {
 }
 
 /// Whether `text` is a ticket number, such as `S3-17`, or a ticket barcode.
-pub fn is_ticket(text: &str) -> bool {
+pub fn is_suspend_ticket(text: &str) -> bool {
     let digits = |part: &str| {
         !part.is_empty() && part.len() <= 18 && part.bytes().all(|b| b.is_ascii_digit())
     };
-    split(text)
+    split_ticket_barcode(text)
         .0
         .strip_prefix(TICKET_PREFIX)
         .and_then(|rest| rest.split_once('-'))
@@ -67,7 +67,7 @@ pub fn is_ticket(text: &str) -> bool {
 }
 
 /// The employee id recorded for actions that the system takes automatically.
-pub const SYSTEM_EMPLOYEE: &str = "rule";
+pub const SYSTEM_EMPLOYEE_ID: &str = "rule";
 
 /// A lane's open sale, as seen from another lane.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,7 +83,7 @@ pub struct OpenSale {
 pub struct TakeoverSource {
     pub lane: LaneId,
     pub number: u32,
-    /// The number of the sale's events that were known at the takeover.
+    /// The number of events that the sale was known to have when it was taken over.
     pub steps: u64,
     /// Whether a card request was in flight.
     pub has_card: bool,
@@ -92,7 +92,7 @@ pub struct TakeoverSource {
 /// The origin of a card request that was inherited in a takeover.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct InheritedCardRequest {
-    /// The original request number, which the terminal knows.
+    /// The original request number, by which the terminal identifies the request.
     pub number: u64,
     /// See [`Cart::takeover_id`].
     pub takeover_id: String,
@@ -106,7 +106,7 @@ pub struct StrayCharge {
 }
 
 impl CartId {
-    /// Returns the id of the takeover that follows `takeovers` earlier ones.
+    /// Returns the id of this cart's next takeover, given how many takeovers it has already had.
     pub fn takeover_id(self, takeovers: u32) -> String {
         format!("{self}/{takeovers}")
     }

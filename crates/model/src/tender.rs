@@ -4,7 +4,7 @@ use catalog::Language;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub const EBT: &str = "ebt";
+pub const EBT_TENDER_KIND: &str = "ebt";
 
 /// A payment method other than cash in the store's currency.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::IntoStaticStr)]
@@ -21,11 +21,11 @@ pub enum PaymentMethod {
     Check {
         number: String,
     },
-    /// Store credit. The amount defaults to as much of the amount due as the balance covers.
+    /// Store credit. The amount defaults to the amount due or the balance, whichever is less.
     StoreCredit {
         number: String,
     },
-    /// A gift card. The amount defaults to as much of the amount due as the balance covers.
+    /// A gift card. The amount defaults to the amount due or the balance, whichever is less.
     GiftCard {
         number: String,
     },
@@ -44,7 +44,7 @@ pub enum PaymentMethod {
 }
 
 impl PaymentMethod {
-    /// The kind of the resulting tender, see [`Tender::kind`].
+    /// Returns the name of the resulting tender type. See [`crate::Tender::kind`].
     pub fn kind(&self) -> &'static str {
         self.into()
     }
@@ -52,6 +52,6 @@ impl PaymentMethod {
 
 /// Returns the localized name of a tender kind (see [`crate::Tender::kind`]), or `None` if this release does
 /// not know the kind.
-pub fn tender_name(kind: &str, language: Language) -> Option<&'static str> {
+pub fn localize_tender_kind(kind: &str, language: Language) -> Option<&'static str> {
     i18n::TEXTS.find(language, &format!("tender-{kind}"))
 }

@@ -1,4 +1,4 @@
-//! Everything besides its lines that affects the price of a cart.
+//! Everything that affects a cart's price, other than its lines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,8 +18,7 @@ impl Line {
         filter.matches(&self.item, &self.department, &self.detail.attributes)
     }
 
-    /// Returns the component items if this line is a kit.
-    pub fn parts(&self, reference: &dyn Reference) -> impl Iterator<Item = Item> {
+    pub fn kit_components(&self, reference: &dyn Reference) -> impl Iterator<Item = Item> {
         self.detail
             .kit
             .iter()
@@ -30,15 +29,16 @@ impl Line {
 /// The number of times a promotion was redeemed, net of returns, as far as a lane knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PromotionUses {
-    /// Redemptions in the store, on the business day, and by the customer on that day.
+    /// Three redemption counts: the store's total, the store's count for the business day, and the customer's
+    /// count for that day.
     pub before: PriorRedemptions,
     /// Redemptions by the customer across all days.
     pub customer: u32,
 }
 
 impl PromotionUses {
-    /// Adds the redemptions on one receipt.
-    pub fn add(&mut self, times: u32, on_day: bool, to_customer: bool) {
+    /// Adds the redemptions from one receipt to the counts.
+    pub fn add_redemptions(&mut self, times: u32, on_day: bool, to_customer: bool) {
         let counted = |counts: bool| if counts { u64::from(times) } else { 0 };
         let before = &mut self.before;
         before.store = before.store.saturating_add(u64::from(times));
@@ -87,7 +87,8 @@ pub struct PrintedCoupon {
     pub serial: String,
     /// The last day on which the coupon is valid, such as `2026-05-15`.
     pub until: Option<BusinessDay>,
-    /// The lines that earned the coupon. It becomes invalid once their refunds exceed `margin_minor`.
+    /// The lines that earned the coupon. The coupon becomes invalid once the refunds for these lines exceed
+    /// `margin_minor`.
     pub lines: Vec<u32>,
     pub margin_minor: i64,
 }
@@ -106,12 +107,12 @@ impl PrintedCoupon {
 pub const COUPONS_MAX: usize = 50;
 pub const DISCOUNTS_MAX: usize = 50;
 /// Separates the code of a coupon from its serial number, if it has one: `SPRING:1-000123`.
-pub const SERIAL_MARK: char = ':';
+pub const COUPON_SERIAL_SEPARATOR: char = ':';
 
-/// The channel of sales at a register.
+/// The sales channel that promotions see for a sale at a register.
 const CHANNEL: &str = "store";
 
-/// The inputs other than lines that affect a sale's price.
+/// Everything that affects a sale's price, other than its lines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Terms {
@@ -129,12 +130,12 @@ pub struct Terms {
     /// The tender that the sale was quoted for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tender: Option<String>,
-    /// The remaining uses of promotions with store or daily limits, as far as the lane knew. Such a promotion
-    /// is not applied unless it is listed here.
+    /// The remaining uses of each promotion that has a store or daily limit, as far as the lane knew. A
+    /// promotion with such a limit applies only if it is listed here.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub remaining_uses: BTreeMap<String, u32>,
-    /// The time at which promotions are evaluated, if it differs from when the sale was opened or payment
-    /// began.
+    /// The time at which promotions are evaluated. If `None`, they are evaluated at the time the sale was
+    /// opened or payment began.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub as_of: Option<LocalTime>,
     /// The amount of each line paid with EBT, by line number.
@@ -166,18 +167,18 @@ pub struct SaleSite {
 }
 
 impl SaleSite {
-    pub fn of(settings: &Settings, lane: u32) -> SaleSite {
+    pub fn from_settings(settings: &Settings, lane: u32) -> SaleSite {
         SaleSite {
             store: settings.store_number.clone(),
             store_groups: settings.store_groups.clone(),
             lane,
             self_checkout: settings.self_checkout_lanes.contains(&lane),
-            tax: TaxRules::of(settings),
+            tax: TaxRules::from_settings(settings),
             part_returns: settings.partial_returns,
         }
     }
 
-    pub fn place(&self) -> SaleLocation {
+    pub fn to_location(&self) -> SaleLocation {
         SaleLocation {
             store: Some(self.store.clone()).filter(|store| !store.is_empty()),
             store_groups: self.store_groups.clone(),
@@ -203,7 +204,8 @@ pub struct CustomerSnapshot {
     pub birthday: Option<(u8, u8)>,
     #[serde(skip_serializing_if = "is_default")]
     pub history: PurchaseHistory,
-    /// Units previously bought, for the items that the cart's promotions refer to.
+    /// How many units of each item the customer has bought before. Includes only items that the cart's
+    /// promotions refer to.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub bought: BTreeMap<ItemId, u32>,
     /// The tax exemption certificate.
@@ -212,7 +214,7 @@ pub struct CustomerSnapshot {
 }
 
 impl CustomerSnapshot {
-    pub fn of(
+    pub fn from_customer(
         customer: &Customer,
         history: PurchaseHistory,
         bought: BTreeMap<ItemId, u32>,
@@ -227,7 +229,7 @@ impl CustomerSnapshot {
             history,
             bought,
             exemption: detail
-                .exemption_on(&now.business_day().to_string())
+                .exemption_valid_on(&now.business_day().to_string())
                 .cloned(),
         }
     }
@@ -249,7 +251,7 @@ impl PresentedCoupon {
     /// Returns the unique id of a single-use coupon, or `None` for a reusable one.
     pub fn single_use_id(&self) -> Option<String> {
         let serial = self.serial.as_ref()?;
-        Some(format!("{}{SERIAL_MARK}{serial}", self.code))
+        Some(format!("{}{COUPON_SERIAL_SEPARATOR}{serial}", self.code))
     }
 }
 

@@ -9,7 +9,7 @@ use jiff::tz::Offset;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// The maximum plausible age.
+/// The maximum plausible age of a person, in years.
 const YEARS_MAX: u8 = 130;
 
 /// A point in time with the store's UTC offset, so that a receipt can be displayed and repriced without a
@@ -28,7 +28,7 @@ impl LocalTime {
     /// 2025-01-01. No lane ran before then, so a clock that shows an earlier time is wrong.
     pub const EARLIEST_MS: u64 = 1_735_689_600_000;
 
-    pub fn civil(self) -> jiff::civil::DateTime {
+    pub fn to_civil(self) -> jiff::civil::DateTime {
         let timestamp = i64::try_from(self.unix_ms)
             .ok()
             .and_then(|ms| Timestamp::from_millisecond(ms).ok())
@@ -39,12 +39,12 @@ impl LocalTime {
 
     /// The calendar day in the store.
     pub fn business_day(self) -> BusinessDay {
-        BusinessDay(self.civil().date())
+        BusinessDay(self.to_civil().date())
     }
 
     /// Returns the business day for a store whose days start at `hour`. Earlier times belong to the previous
     /// day.
-    pub fn business_day_from(self, hour: u8) -> BusinessDay {
+    pub fn business_day_starting_at(self, hour: u8) -> BusinessDay {
         let earlier = LocalTime {
             unix_ms: self
                 .unix_ms
@@ -55,43 +55,43 @@ impl LocalTime {
     }
 
     /// Formats the time as ISO 8601 with the UTC offset, to the second: `2026-11-27T09:47:05-05:00`.
-    pub fn iso(self) -> String {
+    pub fn to_iso_string(self) -> String {
         let sign = if self.offset_minutes < 0 { '-' } else { '+' };
         let minutes = self.offset_minutes.unsigned_abs();
-        let local = self.civil().strftime("%Y-%m-%dT%H:%M:%S");
+        let local = self.to_civil().strftime("%Y-%m-%dT%H:%M:%S");
         format!("{local}{sign}{:02}:{:02}", minutes / 60, minutes % 60)
     }
 
     /// Returns the hour as `00` to `23`.
-    pub fn hour(self) -> String {
-        format!("{:02}", self.civil().hour())
+    pub fn format_hour(self) -> String {
+        format!("{:02}", self.to_civil().hour())
     }
 
     pub fn year(self) -> i32 {
-        i32::from(self.civil().year())
+        i32::from(self.to_civil().year())
     }
 
     /// Returns the whole years since an ISO 8601 date. Returns `None` if the date is invalid, in the future,
-    /// or more than [`YEARS_MAX`] years ago. A person born on February 29 turns a year older on March 1 in
+    /// or more than 130 years ago. A person born on February 29 turns a year older on March 1 in
     /// non-leap years.
     pub fn years_since(self, day: &str) -> Option<u8> {
         let BusinessDay(born) = day.parse().ok()?;
-        let today = self.civil().date();
+        let today = self.to_civil().date();
         let birthday_to_come = (today.month(), today.day()) < (born.month(), born.day());
         let years = today.year() - born.year() - i16::from(birthday_to_come);
         u8::try_from(years).ok().filter(|years| *years <= YEARS_MAX)
     }
 
     /// Formats the time as `hh:mm`.
-    pub fn hour_minute(self) -> String {
-        self.civil().strftime("%H:%M").to_string()
+    pub fn format_time(self) -> String {
+        self.to_civil().strftime("%H:%M").to_string()
     }
 }
 
 impl fmt::Display for LocalTime {
     /// Formats the time as `2026-11-27 09:47`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.civil().strftime("%Y-%m-%d %H:%M"))
+        write!(f, "{}", self.to_civil().strftime("%Y-%m-%d %H:%M"))
     }
 }
 
@@ -185,7 +185,7 @@ mod tests {
             unix_ms: 7_200_000,
             offset_minutes: 0,
         };
-        assert_eq!(at_two.business_day_from(2).to_string(), "1970-01-01");
+        assert_eq!(at_two.business_day_starting_at(2).to_string(), "1970-01-01");
         let day = |text: &str| text.parse::<BusinessDay>();
         assert!(day("2026-02-28").is_ok());
         assert!(day("2026-02-29").is_err());

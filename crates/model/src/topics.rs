@@ -1,10 +1,10 @@
 //! Declares enums that are nested by topic in Rust but flat when serialized.
 
-/// Declares an enum with one variant for each topic, and an enum for each topic.
+/// Declares an enum with one variant per topic. Each variant wraps a separate enum for that topic.
 ///
 /// Nesting lets each rule match exhaustively on its own topic. Topics do not appear in the journal or the
-/// API, so moving a variant to another topic changes no format. To keep serde's error messages and the JSON
-/// schema precise, decoding goes through a private flat enum.
+/// API, so moving a variant to another topic changes no format. Decoding goes through a private flat enum,
+/// which keeps serde's error messages and the JSON schema precise.
 macro_rules! by_topic {
     (
         $(#[doc = $doc:literal])*

@@ -12,7 +12,7 @@ use crate::{
     TaxPartTotal, Tender,
 };
 
-/// The result of a count for one kind of money.
+/// The result of counting one kind of money in a drawer: cash in one currency, checks, or vouchers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DrawerCount {
     /// Each denomination and its count, highest denomination first.
@@ -50,15 +50,16 @@ impl Sum {
     }
 }
 
-/// The results of drawer counts for one kind of money, in minor units of its currency.
+/// Totals over all drawer counts for one kind of money: cash in one currency, checks, or vouchers. Amounts
+/// are in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct DrawerCountTotals {
-    /// The number of drawer counts in which this kind of money was counted or expected.
+    /// The number of drawer counts in which this kind of money was found or expected.
     pub counts: u64,
     pub expected: i64,
     pub counted: i64,
-    /// The amount moved to the safe before counting. Local cash is tracked in `drops` instead.
+    /// The amount moved to the safe before counting. Local cash is tracked in [`Tally::drops`] instead.
     #[serde(skip_serializing_if = "is_zero")]
     pub dropped: i64,
 }
@@ -110,11 +111,11 @@ pub struct Tally {
     pub tenders: Sums,
     /// Sales after discounts, by department.
     pub departments: Sums,
-    /// Tax by its name and rate.
+    /// Tax amounts, keyed by tax name and rate.
     pub taxes: Sums,
     /// Taxable amounts, with the same keys as `taxes`.
     pub taxable: Sums,
-    /// Tax by authority and rate, if there are several.
+    /// Tax amounts keyed by authority and rate, for taxes that are split among several authorities.
     #[serde(skip_serializing_if = "Sums::is_empty")]
     pub tax_parts: Sums,
     /// Taxable amounts, with the same keys as `tax_parts`.
@@ -137,13 +138,16 @@ pub struct Tally {
     pub drops: Sum,
     pub paid_in: Sum,
     pub paid_out: Sum,
-    /// Cash paid on sales suspended here, minus cash previously paid on sales resumed here. This corrects the
-    /// expected drawer contents, because a receipt attributes all of its cash to the lane that completes it.
+    /// Cash paid toward sales that were suspended here, minus cash already paid toward sales that were
+    /// resumed here.
+    ///
+    /// A receipt attributes all of its cash to the lane that completes the sale, even if another lane took
+    /// some of it. This value corrects the expected drawer contents accordingly.
     #[serde(skip_serializing_if = "is_zero")]
     pub suspended_cash: i64,
     /// The amount over (positive) or short (negative) in drawer counts.
     pub over_short: Sum,
-    /// Drawer count results, keyed by currency code, `check` or `voucher`.
+    /// Drawer count results. Each key is a currency code or one of the strings `check` and `voucher`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub counts: BTreeMap<String, DrawerCountTotals>,
     /// Tips charged to cards.
@@ -152,7 +156,7 @@ pub struct Tally {
     /// Surcharges that terminals added to card payments.
     #[serde(skip_serializing_if = "is_default")]
     pub surcharges: Sum,
-    /// The parts of the totals above that are returns, voids or otherwise not sales.
+    /// How much of the totals above comes from returns, voids and other transactions that are not sales.
     #[serde(skip_serializing_if = "is_default")]
     pub breakdown: Breakdown,
 }
@@ -190,11 +194,15 @@ impl Tally {
             Event::Sale(SaleEvent::Surrendered { .. })
             | Event::Sale(SaleEvent::Suspended { .. }) => {
                 self.suspended += 1;
-                self.suspended_cash = self.suspended_cash.saturating_add(cash_effect(event));
+                self.suspended_cash = self
+                    .suspended_cash
+                    .saturating_add(drawer_cash_change(event));
             }
             Event::Sale(SaleEvent::Resumed { .. }) => {
                 self.resumed += 1;
-                self.suspended_cash = self.suspended_cash.saturating_add(cash_effect(event));
+                self.suspended_cash = self
+                    .suspended_cash
+                    .saturating_add(drawer_cash_change(event));
             }
             Event::Session(SessionEvent::Approved { .. }) => self.approvals += 1,
             Event::Drawer(DrawerEvent::NoSale { .. }) => self.no_sales += 1,
@@ -223,9 +231,9 @@ impl Tally {
             }) => {
                 let over = counted.minor().saturating_sub(expected.minor());
                 self.over_short.add(over);
-                self.count(expected.currency().code(), *counted, *expected);
+                self.add_drawer_count(expected.currency().code(), *counted, *expected);
                 for (kind, pile) in others {
-                    self.count(kind, pile.counted, pile.expected);
+                    self.add_drawer_count(kind, pile.counted, pile.expected);
                 }
             }
             _ => {}
@@ -241,9 +249,9 @@ impl Tally {
             // Cash paid before the takeover stays in its original drawer.
             self.suspended_cash = self
                 .suspended_cash
-                .saturating_sub(cash_of(&receipt.tenders));
+                .saturating_sub(cash_total_minor(&receipt.tenders));
         }
-        add_to(&mut self.hours, &receipt.priced_at.hour(), total);
+        add_to(&mut self.hours, &receipt.priced_at.format_hour(), total);
         add_to(&mut self.cashiers, &receipt.cashier.0, total);
         self.gross.add(totals.gross.minor());
         self.discount.add(totals.discount.minor());
@@ -252,7 +260,7 @@ impl Tally {
         self.tax_included = self
             .tax_included
             .saturating_add(totals.tax_included.minor());
-        for (kind, amount) in tendered(receipt) {
+        for (kind, amount) in net_tender_amounts(receipt) {
             add_to(&mut self.tenders, kind, amount);
         }
         for tender in &receipt.tenders {
@@ -275,7 +283,7 @@ impl Tally {
             let exempt = if tax.exempt { " exempt" } else { "" };
             let name = format!("{} {}{exempt}", tax.name, tax.rate);
             for part in &tax.parts {
-                self.add_part(part);
+                self.add_tax_part(part);
             }
             add_to(&mut self.taxable, &name, tax.taxable.minor());
             add_to(&mut self.taxes, &name, tax.amount.minor());
@@ -286,7 +294,7 @@ impl Tally {
         }
     }
 
-    fn count(&mut self, of: &str, counted: Money, expected: Money) {
+    fn add_drawer_count(&mut self, of: &str, counted: Money, expected: Money) {
         self.counts
             .entry(of.to_owned())
             .or_default()
@@ -298,13 +306,12 @@ impl Tally {
             });
     }
 
-    fn add_part(&mut self, part: &TaxPartTotal) {
+    fn add_tax_part(&mut self, part: &TaxPartTotal) {
         let name = format!("{} {}", part.name, part.rate);
         add_to(&mut self.taxable_parts, &name, part.taxable.minor());
         add_to(&mut self.tax_parts, &name, part.amount.minor());
     }
 
-    /// Adds another tally.
     pub fn merge(&mut self, other: &Tally) {
         let pairs = [
             (&mut self.receipts, &other.receipts),
@@ -360,7 +367,7 @@ impl Tally {
 
     /// Returns the expected cash in the drawer: floats, cash tenders, pay-ins and cash paid on suspended
     /// sales, minus drops and payouts.
-    pub fn cash(&self) -> i64 {
+    pub fn expected_cash_minor(&self) -> i64 {
         let taken = self.tenders.get("cash").map_or(0, |sum| sum.amount);
         [
             self.floats.amount,
@@ -375,10 +382,10 @@ impl Tally {
 }
 
 /// Returns the change that an event makes to the cash in an open drawer, in minor units.
-pub fn cash_effect(event: &Event) -> i64 {
+pub fn drawer_cash_change(event: &Event) -> i64 {
     match event {
         Event::Sale(SaleEvent::Completed { receipt, .. }) if receipt.voids_duplicate() => 0,
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => tendered(receipt)
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => net_tender_amounts(receipt)
             .into_iter()
             .filter(|(kind, _)| *kind == "cash")
             .fold(0, |sum, (_, amount)| sum.saturating_add(amount)),
@@ -391,13 +398,13 @@ pub fn cash_effect(event: &Event) -> i64 {
         // Payments made so far stay in this drawer, no matter which lane completes the sale.
         Event::Sale(SaleEvent::Suspended { .. }) if failpoints::is("suspended-cash-forgotten") => 0,
         Event::Sale(SaleEvent::Surrendered { open, .. })
-        | Event::Sale(SaleEvent::Suspended { open, .. }) => cash_of(&open.tenders),
-        Event::Sale(SaleEvent::Resumed { open, .. }) => -cash_of(&open.tenders),
+        | Event::Sale(SaleEvent::Suspended { open, .. }) => cash_total_minor(&open.tenders),
+        Event::Sale(SaleEvent::Resumed { open, .. }) => -cash_total_minor(&open.tenders),
         _ => 0,
     }
 }
 
-fn cash_of(tenders: &[Tender]) -> i64 {
+fn cash_total_minor(tenders: &[Tender]) -> i64 {
     let cash = tenders.iter().filter(|tender| tender.kind() == "cash");
     cash.fold(0, |sum, tender| sum.saturating_add(tender.amount().minor()))
 }
@@ -407,7 +414,7 @@ fn is_zero(amount: &i64) -> bool {
 }
 
 /// Returns the net amount of each tender on a receipt. Change is always deducted from cash.
-fn tendered(receipt: &Receipt) -> Vec<(&'static str, i64)> {
+fn net_tender_amounts(receipt: &Receipt) -> Vec<(&'static str, i64)> {
     let mut net: Vec<(&'static str, i64)> = receipt
         .tenders
         .iter()

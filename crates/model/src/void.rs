@@ -30,14 +30,15 @@ pub struct PostVoid {
     /// The number of the original receipt.
     pub receipt: ReceiptId,
     pub reason: OverrideReason,
-    /// Single-use coupons and vouchers that the original receipt redeemed and that become usable again.
+    /// The single-use coupons and vouchers redeemed on the original receipt. The void makes them usable
+    /// again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub released: Vec<String>,
-    /// Coupons that the original receipt issued and that are now revoked.
+    /// The coupons issued on the original receipt. The void revokes them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub coupons: Vec<PresentedCoupon>,
     /// If the voided receipt was a duplicate, the receipt that it duplicated. Such a void moves no money. See
-    /// [`crate::void_duplicate`].
+    /// `sale::void_duplicate`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub duplicate_of: Option<ReceiptId>,
 }

@@ -105,7 +105,6 @@ impl Money {
         }
     }
 
-    /// Multiplies the amount by a whole number.
     pub fn times(self, count: i64) -> Money {
         let minor = self
             .minor
@@ -116,11 +115,11 @@ impl Money {
 
     /// Multiplies a unit price by a quantity, rounding once.
     pub fn for_quantity(self, quantity: Quantity, rounding: Rounding) -> Money {
-        self.ratio(quantity.milli(), 1000, rounding)
+        self.mul_ratio(quantity.milli(), 1000, rounding)
     }
 
-    /// `self × numerator ÷ denominator`, rounded once. `denominator` is positive.
-    pub fn ratio(self, numerator: i64, denominator: i64, rounding: Rounding) -> Money {
+    /// Returns `self × numerator ÷ denominator`, rounded once. `denominator` must be positive.
+    pub fn mul_ratio(self, numerator: i64, denominator: i64, rounding: Rounding) -> Money {
         assert!(denominator > 0, "the denominator must be positive");
         let product = i128::from(self.minor) * i128::from(numerator);
         let minor = divide(product, i128::from(denominator), rounding);
@@ -129,12 +128,12 @@ impl Money {
 
     /// Returns the given percentage of this amount, rounding once.
     pub fn share(self, rate: Rate, rounding: Rounding) -> Money {
-        self.ratio(rate.0, Rate::WHOLE, rounding)
+        self.mul_ratio(rate.0, Rate::SCALE, rounding)
     }
 
-    /// The tax contained in this amount when it already includes tax at `rate`.
-    pub fn share_included(self, rate: Rate, rounding: Rounding) -> Money {
-        self.ratio(rate.0, Rate::WHOLE + rate.0, rounding)
+    /// Returns the tax contained in this amount, given that the amount already includes tax at `rate`.
+    pub fn included_tax(self, rate: Rate, rounding: Rounding) -> Money {
+        self.mul_ratio(rate.0, Rate::SCALE + rate.0, rounding)
     }
 
     fn with_checked_result(self, other: Money, minor: Option<i64>) -> Money {
@@ -244,7 +243,7 @@ pub struct Rate(i64);
 
 impl Rate {
     /// 100%, in millionths.
-    pub const WHOLE: i64 = 1_000_000;
+    pub const SCALE: i64 = 1_000_000;
     pub const ZERO: Rate = Rate(0);
 
     pub fn from_percent(percent: u32) -> Rate {
@@ -265,7 +264,7 @@ impl Rate {
             return Err(bad());
         }
         match scaled.to_i64() {
-            Some(millionths) if (0..=Self::WHOLE).contains(&millionths) => Ok(Rate(millionths)),
+            Some(millionths) if (0..=Self::SCALE).contains(&millionths) => Ok(Rate(millionths)),
             _ => Err(bad()),
         }
     }
@@ -324,7 +323,9 @@ mod tests {
         use Rounding::*;
         let check = |minor, numerator, denominator, rounding, expected| {
             assert_eq!(
-                usd(minor).ratio(numerator, denominator, rounding).minor(),
+                usd(minor)
+                    .mul_ratio(numerator, denominator, rounding)
+                    .minor(),
                 expected,
                 "{minor} × {numerator}/{denominator} {rounding:?}"
             );
@@ -346,7 +347,7 @@ mod tests {
         assert_eq!(rate.to_string(), "8.25%");
         assert_eq!(usd(1000).share(rate, Rounding::HalfUp).minor(), 83);
         let vat = Rate::from_percent(20);
-        assert_eq!(usd(1200).share_included(vat, Rounding::HalfUp).minor(), 200);
+        assert_eq!(usd(1200).included_tax(vat, Rounding::HalfUp).minor(), 200);
         for bad in ["-1", "101", "x", "1.23456"] {
             assert!(Rate::parse_percent(bad).is_err(), "{bad}");
         }

@@ -2,12 +2,13 @@
 
 use crate::Money;
 
-/// Splits `total` in proportion to `weights` by the largest remainder (Hamilton) method. Each part is its
-/// exact share rounded down, and the leftover minor units go to the parts with the largest remainders, with
-/// ties going to earlier parts. If every weight is zero, the total is split evenly. The parts always sum to
-/// `total`.
+/// Splits `total` in proportion to `weights` by the largest remainder (Hamilton) method. The parts always sum
+/// to `total`.
 ///
-/// Weights must not be negative. If `weights` is empty, the result is empty and nothing is distributed.
+/// Each part is its exact share rounded down. The leftover minor units go to the parts with the largest
+/// remainders, and earlier parts win ties. If every weight is zero, the total is split evenly.
+///
+/// Weights must not be negative. If `weights` is empty, the result is empty.
 pub fn apportion(total: Money, weights: &[i64]) -> Vec<Money> {
     assert!(
         weights.iter().all(|w| *w >= 0),

@@ -14,7 +14,7 @@ use crate::MoneyError;
 #[schemars(extend("pattern" = "^[A-Z]{3}$"))]
 pub struct Currency([u8; 3]);
 
-/// Currencies that do not have two decimal places. Source: ISO 4217, list one.
+/// Currencies that do not have two decimal places. Source: ISO 4217, List One.
 const UNUSUAL_MINOR_DIGITS: &[(&[u8; 3], u32)] = &[
     (b"BHD", 3),
     (b"BIF", 0),
@@ -44,7 +44,7 @@ const UNUSUAL_MINOR_DIGITS: &[(&[u8; 3], u32)] = &[
     (b"XPF", 0),
 ];
 
-/// Numeric currency codes, as used by barcodes and payment terminals. Source: ISO 4217, list one.
+/// Numeric currency codes, as used by barcodes and payment terminals. Source: ISO 4217, List One.
 #[rustfmt::skip]
 const NUMERIC_CODES: &[(&[u8; 3], &[u8; 3])] = &[
     (b"AED", b"784"), (b"AFN", b"971"), (b"ALL", b"008"), (b"AMD", b"051"), (b"AOA", b"973"), (b"ARS", b"032"),
@@ -115,7 +115,7 @@ impl Currency {
 
     /// Returns a round amount, in minor units, of the same order of magnitude as `dollars` US dollars. This
     /// is for scaling limits and defaults, and is not a currency conversion.
-    pub fn roughly_dollars(self, dollars: i64) -> i64 {
+    pub fn approx_minor_for_usd(self, dollars: i64) -> i64 {
         let found = MAGNITUDES
             .iter()
             .find(|(_, codes)| codes.contains(self.code()));

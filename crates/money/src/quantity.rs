@@ -7,10 +7,9 @@ use rust_decimal::prelude::ToPrimitive;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The largest quantity of one line: 100,000 units, in thousandths.
+/// The largest quantity allowed on one line, in thousandths. This equals 100,000 units.
 pub const MILLI_MAX: i64 = 100_000_000;
 
-/// The unit of measure of a quantity.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
@@ -86,7 +85,7 @@ impl Quantity {
         }
     }
 
-    pub const fn grams(grams: i64) -> Quantity {
+    pub const fn from_grams(grams: i64) -> Quantity {
         Quantity {
             milli: grams,
             unit: Unit::Kilogram,
@@ -94,12 +93,12 @@ impl Quantity {
     }
 
     /// Creates a quantity from thousandths of a unit.
-    pub const fn thousandths(milli: i64, unit: Unit) -> Quantity {
+    pub const fn from_milli(milli: i64, unit: Unit) -> Quantity {
         Quantity { milli, unit }
     }
 
-    /// Creates a quantity from `number`, whose last `decimals` digits are decimal places, rounded to the
-    /// nearest thousandth. Returns `None` if the result is zero or exceeds `MILLI_MAX`.
+    /// Creates a quantity from `number`, treating its last `decimals` digits as decimal places. The result is
+    /// rounded to the nearest thousandth. Returns `None` if it is zero or exceeds `MILLI_MAX`.
     pub fn from_digits(number: i64, decimals: u32, unit: Unit) -> Option<Quantity> {
         let one = 10_i128.checked_pow(decimals)?;
         Quantity::if_in_range((i128::from(number) * 1000 + one / 2) / one, unit)
@@ -116,7 +115,7 @@ impl Quantity {
     }
 
     /// Returns the weight to the nearest gram, or 0 if the quantity is not a weight.
-    pub fn in_grams(self) -> i64 {
+    pub fn to_grams(self) -> i64 {
         self.convert_to(Unit::Kilogram).map_or(0, Quantity::milli)
     }
 
@@ -136,7 +135,7 @@ impl Quantity {
     }
 
     /// Multiplies the quantity by `count`. Returns `None` if the result is zero or exceeds `MILLI_MAX`.
-    pub fn times(self, count: i64) -> Option<Quantity> {
+    pub fn checked_mul(self, count: i64) -> Option<Quantity> {
         Quantity::if_in_range(self.milli.checked_mul(count)?.into(), self.unit)
     }
 
@@ -145,8 +144,8 @@ impl Quantity {
         (self.unit == Unit::Each).then_some(self.milli / 1000)
     }
 
-    /// Like `parse`, but a weight may include its own unit, such as `1.25 lb`, and is then converted to
-    /// `unit`.
+    /// Like `parse`, but also accepts a weight with an explicit unit, such as `1.25 lb`. The weight is
+    /// converted to `unit`.
     pub fn parse_with_unit(text: &str, unit: Unit) -> Result<Quantity, QuantityError> {
         let mut units = [Unit::Kilogram, Unit::Pound].into_iter();
         let stated_unit = units.find_map(|stated_unit| {
@@ -228,17 +227,17 @@ mod tests {
             let got = from.convert_to(to).map(|quantity| quantity.to_string());
             assert_eq!(got.as_deref(), expected, "{from}");
         };
-        let pounds = |milli| Quantity::thousandths(milli, Unit::Pound);
+        let pounds = |milli| Quantity::from_milli(milli, Unit::Pound);
         check(pounds(1000), Unit::Kilogram, Some("0.454 kg"));
         check(pounds(100_000), Unit::Kilogram, Some("45.359 kg"));
         check(pounds(1230), Unit::Pound, Some("1.230 lb"));
-        check(Quantity::grams(1000), Unit::Pound, Some("2.205 lb"));
-        check(Quantity::grams(MILLI_MAX), Unit::Pound, None);
+        check(Quantity::from_grams(1000), Unit::Pound, Some("2.205 lb"));
+        check(Quantity::from_grams(MILLI_MAX), Unit::Pound, None);
         check(pounds(1), Unit::Kilogram, None);
         check(Quantity::ONE, Unit::Pound, None);
         check(pounds(1000), Unit::Each, None);
         assert_eq!(
-            (pounds(1000).in_grams(), Quantity::ONE.in_grams()),
+            (pounds(1000).to_grams(), Quantity::ONE.to_grams()),
             (454, 0)
         );
     }
@@ -268,7 +267,7 @@ mod tests {
         check("-1", Unit::Each, Err("out of range"));
         check("100001", Unit::Each, Err("out of range"));
         check("two", Unit::Each, Err("not a quantity"));
-        assert_eq!(Quantity::grams(455).to_string(), "0.455 kg");
+        assert_eq!(Quantity::from_grams(455).to_string(), "0.455 kg");
         assert_eq!(Quantity::each(3).to_string(), "3");
     }
 }

@@ -4,7 +4,7 @@ use smallvec::SmallVec;
 
 use crate::RemainderRule;
 
-/// The discounts allocated to a share, as (discount per unit, number of units).
+/// The discounts allocated to a group of identical units, as (discount per unit, number of units) pairs.
 pub(crate) type Allocation = SmallVec<[(i64, i64); 2]>;
 
 /// A group of identical units that receives part of a discount.
@@ -15,19 +15,21 @@ pub(crate) struct Share {
     /// The largest discount that one unit can take.
     pub headroom: i64,
     pub count: i64,
-    /// Whether these units received the reward. Rewarded units win ties between equal remainders.
+    /// Whether these are the units that the offer rewards, such as the free unit in a "3 for 2" offer. They
+    /// win ties when leftover cents are distributed.
     pub rewarded: bool,
 }
 
-/// Splits `total` over the shares and returns each share's allocation, larger discounts first. The discounts
-/// sum to `total`, or to the combined headroom of all units if that is less.
+/// Splits `total` among the shares and returns each share's allocation, with larger discounts listed first.
+/// The discounts sum to `total`, unless that exceeds what the units can absorb.
 pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Vec<Allocation> {
     let mut parts: Vec<Allocation> = vec![Allocation::new(); shares.len()];
     let mut open: Vec<usize> = (0..shares.len())
         .filter(|at| shares[*at].count > 0 && shares[*at].headroom > 0 && shares[*at].weight > 0)
         .collect();
     let mut left = i128::from(total);
-    // Units that cannot take their full share take as much as they can, and the others split the rest.
+    // If a unit's proportional discount exceeds its maximum discount, cap it at the maximum. The remaining
+    // amount is split among the other units.
     loop {
         let sum = total_weight(shares, &open);
         let over = |at: &usize| {
@@ -51,8 +53,8 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
             bases[at] = (share / sum, share % sum);
             rest -= bases[at].0 * i128::from(shares[at].count);
         }
-        let order = order(shares, &open, rule, |at| bases[at].1);
-        for (place, &at) in order.iter().enumerate() {
+        let ordered = order(shares, &open, rule, |at| bases[at].1);
+        for (place, &at) in ordered.iter().enumerate() {
             let (share, own) = (&shares[at], bases[at].0 as i64);
             let all_to_one = rule != RemainderRule::LargestRemainder && place == 0;
             parts[at] = if all_to_one {
@@ -61,8 +63,8 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
                 spread_remainder(share, own, &mut rest)
             };
         }
-        // Give any remainder to units that still have headroom.
-        for at in order {
+        // Give any remainder to units that are still below their maximum discount.
+        for at in ordered {
             absorb_remainder(&shares[at], &mut parts[at], &mut rest);
         }
     }
@@ -95,7 +97,8 @@ fn order(
     order
 }
 
-/// Adds one minor unit to each unit's discount, while both the remainder and headroom last.
+/// Adds one minor unit to each unit's discount until the remainder runs out. Units at their maximum discount
+/// are skipped.
 fn spread_remainder(share: &Share, own: i64, rest: &mut i128) -> Allocation {
     let more = if own < share.headroom {
         i128::from(share.count).min(*rest).max(0) as i64
@@ -106,7 +109,7 @@ fn spread_remainder(share: &Share, own: i64, rest: &mut i128) -> Allocation {
     pieces([(own + 1, more), (own, share.count - more)])
 }
 
-/// Gives the whole remainder to one unit, up to its headroom.
+/// Gives the whole remainder to one unit, up to that unit's maximum discount.
 fn give_remainder_to_one(share: &Share, own: i64, rest: &mut i128) -> Allocation {
     let more = i128::from(share.headroom - own).min(*rest).max(0);
     *rest -= more;

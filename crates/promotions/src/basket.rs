@@ -94,8 +94,8 @@ pub struct Basket {
     pub coupon_requirements: BTreeMap<String, Vec<Purchases>>,
     /// The tenders known so far, such as `store-card`.
     pub tenders: BTreeSet<String>,
-    /// This lane's reservations: how many more times it may apply each promotion that has a store-wide or
-    /// daily limit. A promotion that is not listed has none left.
+    /// How many more times this lane may apply each promotion that has a store-wide or daily limit. If such a
+    /// promotion is not listed, the lane may not apply it.
     pub reservations: BTreeMap<PromotionId, u32>,
     /// Manual discounts, which are applied after all promotions.
     pub manual: Vec<ManualDiscount>,
@@ -117,7 +117,7 @@ impl Basket {
     }
 }
 
-/// The location of a sale.
+/// Where a sale takes place: its store, channel and lane.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SaleLocation {
     pub store: Option<String>,
@@ -134,7 +134,8 @@ pub struct ManualDiscount {
     /// The line to discount, or `None` for the whole basket.
     pub line: Option<u32>,
     pub off: ManualDiscountValue,
-    /// The role of the employee who gives the discount. The book sets a limit for each role.
+    /// The role of the employee who gives the discount. The promotion book limits how large a discount each
+    /// role may give.
     pub role: Role,
     pub reason: String,
 }
@@ -179,7 +180,7 @@ pub struct Instant {
     pub offset_minutes: i32,
 }
 
-/// The discount of one promotion on a basket.
+/// The discount that one promotion gives on a basket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppliedPromotion {
     pub promotion: PromotionId,
@@ -189,14 +190,14 @@ pub struct AppliedPromotion {
     pub amount: Money,
     /// The (line number, positive discount) pairs, sorted by line number.
     pub per_line: Vec<(u32, Money)>,
-    /// How many times the promotion was applied: the number of complete sets, or of units for a per-unit
-    /// promotion.
+    /// How many times the promotion was applied. This is the number of complete sets or, for a per-unit
+    /// promotion, the number of discounted units.
     pub times: u32,
     /// Whether a cap or an item's floor price reduced the discount.
     pub capped: bool,
 }
 
-/// Units of a line that cost the same after all discounts.
+/// A group of units on one line that all cost the same after discounts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PricedUnits {
     pub line: u32,
@@ -224,12 +225,12 @@ pub struct NextCoupon {
     pub promotion: PromotionId,
     pub code: String,
     pub count: u32,
-    /// The number of days after the sale for which the coupon is valid.
+    /// How many days the coupon remains valid after the sale.
     pub valid_days: Option<u32>,
     /// The lines that earned the coupon.
     pub lines: Vec<u32>,
-    /// For each coupon, the value that can be returned from those lines before the coupon is forfeited, in
-    /// minor units.
+    /// For each coupon, the value of the items in `lines` that the customer can return without losing the
+    /// coupon, in minor units.
     pub margins_minor: Vec<i64>,
 }
 
@@ -251,7 +252,7 @@ pub struct Pricing {
 
 impl Pricing {
     /// Returns a pricing with no discounts.
-    pub fn none(currency: Currency) -> Pricing {
+    pub fn no_discounts(currency: Currency) -> Pricing {
         Pricing {
             currency,
             applied: Vec::new(),
@@ -278,8 +279,8 @@ impl Pricing {
             .fold(Money::zero(self.currency), |sum, a| sum + a.amount)
     }
 
-    /// Returns how many times each promotion counts against its limits. The count comes from the promotion's
-    /// discounts or, if it has none, from its points and coupons.
+    /// Returns how many redemptions of each promotion count against its limits. For a promotion that gave no
+    /// discount, this is the number of times it awarded points or issued a coupon.
     pub fn redemption_counts(&self) -> BTreeMap<&PromotionId, u32> {
         let coupons = self.next_coupons.iter().map(|c| (&c.promotion, c.count));
         let points = self.points.iter().map(|p| (&p.promotion, p.times));
@@ -287,8 +288,7 @@ impl Pricing {
         coupons.chain(points).chain(applied).collect()
     }
 
-    /// Returns the total loyalty points awarded.
-    pub fn points_total(&self) -> i64 {
+    pub fn total_points(&self) -> i64 {
         let points = self.points.iter().map(|points| points.points);
         points.fold(0, i64::saturating_add)
     }

@@ -35,21 +35,22 @@ pub struct CompiledBook {
     pub(crate) choose: SelectionPolicy,
     pub(crate) manual_max: BTreeMap<Role, Rate>,
     pub(crate) names: NameTable,
-    /// An index of all promotions. `undominated` omits those that an earlier promotion dominates.
+    /// An index of all promotions. `undominated` is the same index without the promotions that can never beat
+    /// an earlier one.
     all: Index,
     undominated: Index,
-    /// An index of promotions by the items that they require in the basket.
+    /// An index that maps items to the promotions that require those items to be in the basket.
     by_requirement: Index,
-    /// The stacking rule of each layer after the first. Each such layer is a group that combines with other
-    /// promotions.
+    /// The stacking rule for each group whose discounts are applied on top of other promotions. Entry `i`
+    /// describes layer `i + 1`.
     pub(crate) layers: Vec<GroupStacking>,
-    /// The stacking rule of each competing group.
+    /// The stacking rule for each group that competes with other promotions for units.
     pub(crate) competing: Vec<GroupStacking>,
-    /// The stacking rule of each mixed group: a group that applies only one promotion and contains both unit
-    /// discounts and total discounts.
+    /// The stacking rule for each mixed group. A mixed group contains both per-unit discounts and discounts
+    /// on a total, and only one of its promotions may apply.
     pub(crate) mixed: Vec<GroupStacking>,
-    /// The coupon codes that promotions require, each with whether presenting several copies increases the
-    /// discount.
+    /// The coupon codes that promotions require. The value is `true` if presenting several copies of the
+    /// coupon increases the discount.
     coupons: BTreeMap<String, bool>,
     depends_on_tenders: bool,
     has_cross_basket_limits: bool,
@@ -59,12 +60,12 @@ pub struct CompiledBook {
     /// The codes of coupons that are valid only if a register printed them.
     printed: BTreeSet<String>,
     gifts: Vec<(PromotionId, ItemId)>,
-    /// The distinct schedules of the promotions. Collection stops at `SCHEDULES_MAX + 1`.
+    /// The distinct schedules of the promotions. Holds at most `SCHEDULES_MAX + 1` entries.
     schedules: Vec<Schedule>,
 }
 
-/// The maximum number of schedules to check for changes. Beyond that, checking a basket's own promotions is
-/// faster.
+/// The maximum number of schedules that `may_change_between` checks. With more schedules, it is faster to
+/// check only the promotions that match the basket.
 pub(crate) const SCHEDULES_MAX: usize = 50;
 
 #[derive(Clone, Debug)]
@@ -77,7 +78,8 @@ pub(crate) struct CompiledPromotion {
     pub coupon: Option<String>,
     pub tender: Option<String>,
     pub priority: i32,
-    /// The promotion's layer. Layer 0 is the shared pool in which promotions compete.
+    /// The pass in which the promotion is applied. Promotions in layer 0 compete for units, and higher layers
+    /// are applied on top.
     pub layer: usize,
     /// The index of the promotion's competing group, if any.
     pub competing: Option<usize>,
@@ -100,7 +102,8 @@ pub(crate) struct CompiledPromotion {
 pub(crate) enum PromotionScope {
     /// Every promotion. Used for explanations.
     All,
-    /// Only promotions that can affect a price, because no earlier promotion dominates them.
+    /// Omits promotions that can never affect a price because an earlier promotion is always at least as
+    /// good.
     Undominated,
 }
 
@@ -114,24 +117,25 @@ pub(crate) struct PromotionSummary {
     /// Whether the promotion or one of its actions requires other items in the basket.
     pub has_requirements: bool,
     pub capped: bool,
-    /// Whether a discount per unit depends on the number of units.
+    /// Whether the per-unit discount depends on the number of units bought.
     pub stepped: bool,
     /// Whether the units of a set must match each other.
     pub matched: bool,
-    /// Whether the promotion has a single selector that matches every non-fee line the index finds for it.
+    /// Whether the promotion matches every non-fee line that the index returns it for. If so, its selector
+    /// does not need to be checked.
     pub matches_all_indexed_lines: bool,
     /// Whether the set of matching units depends on their prices.
     pub depends_on_price: bool,
     /// Whether the promotion has exactly one action.
     pub has_one_action: bool,
-    /// Whether the promotion is just one per-unit discount on the running price that does not stack with any
-    /// other.
+    /// Whether the promotion is a single per-unit discount that is based on the current price and does not
+    /// stack with other discounts.
     pub is_simple: bool,
-    /// Whether an earlier promotion always gives at least as much, so that this one never affects a price.
+    /// Whether an earlier promotion always gives at least as large a discount. If so, this promotion never
+    /// affects a price.
     pub dominated: bool,
     /// See [`CompiledPromotion::layer`].
     pub layer: u32,
-    /// The phases in which the promotion has an action.
     phases: Phases,
 }
 
@@ -140,7 +144,7 @@ pub(crate) struct PromotionSummary {
 pub(crate) struct Phases(u16);
 
 impl Phases {
-    pub fn of(phases: impl Iterator<Item = PricingPhase>) -> Phases {
+    pub fn from_phases(phases: impl Iterator<Item = PricingPhase>) -> Phases {
         Phases(phases.fold(0, |all, phase| all | 1 << phase as u16))
     }
 }
@@ -178,7 +182,7 @@ pub(crate) enum ActionKind {
         steps: Vec<(u32, Reward)>,
     },
     Set {
-        /// The set offer, without its limits.
+        /// The offer. Its limits are left unset and are filled in for each basket.
         offer: SetOffer,
         /// The selector for each part of the set.
         parts: Vec<CompiledSelector>,
@@ -193,7 +197,7 @@ pub(crate) enum ActionKind {
         /// Whether the amounts include tax.
         tax: TaxBasis,
     },
-    /// Quantity price breaks, keyed by interned item id.
+    /// Maps each interned item id to its (minimum quantity, unit price) steps.
     Prices(BTreeMap<u32, Vec<(u32, i64)>>),
     Points(i64),
     PointsPer {
@@ -214,7 +218,8 @@ pub(crate) enum ActionKind {
     },
 }
 
-/// The spend (in minor units) or number of units that earns points.
+/// The amount that a customer must buy to earn points, either as a spend in minor units or as a number of
+/// units.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CompiledPointsBasis {
     Spend(i64),
@@ -244,7 +249,7 @@ pub(crate) enum CompiledMeasure {
 }
 
 impl PromotionSummary {
-    fn of(promotion: &CompiledPromotion, book: &CompiledBook) -> PromotionSummary {
+    fn new(promotion: &CompiledPromotion, book: &CompiledBook) -> PromotionSummary {
         let unconditional = promotion.schedule.when == Validity::default()
             && promotion.audience == CompiledAudience::default()
             && promotion.place == LocationFilter::default()
@@ -298,7 +303,7 @@ impl PromotionSummary {
                 && book.stacking_group(promotion).is_none(),
             dominated: false,
             layer: promotion.layer as u32,
-            phases: Phases::of(promotion.actions.iter().map(|action| action.phase)),
+            phases: Phases::from_phases(promotion.actions.iter().map(|action| action.phase)),
         }
     }
 
@@ -332,7 +337,8 @@ impl CompiledPromotion {
         let mut actions = self.actions.iter();
         any_requirement(&self.needs, &predicate)
             || actions.any(|action| {
-                // The index only finds a price list through its own items, so it always matches.
+                // A price list has no selector, but it counts as a match because the index only returns it
+                // for items on the list.
                 matches!(action.kind, ActionKind::Prices(_))
                     || action_selectors(&action.kind).any(&predicate)
                     || any_requirement(&action.needs, &predicate)
@@ -341,12 +347,10 @@ impl CompiledPromotion {
 }
 
 impl CompiledBook {
-    /// Returns a book with no promotions.
     pub fn empty() -> CompiledBook {
         CompiledBook::default()
     }
 
-    /// Returns the number of promotions.
     pub fn len(&self) -> usize {
         self.promotions.len()
     }
@@ -373,7 +377,7 @@ impl CompiledBook {
     /// Looks up a typed coupon code, ignoring case.
     pub fn find_coupon(&self, typed: &str) -> Option<&str> {
         let exact = self.coupons.get_key_value(typed).map(|(code, _)| code);
-        // Nearly every scan is all digits.
+        // Nearly every scanned code consists only of digits. Skip the case-insensitive search for those.
         let has_letters = typed.bytes().any(|b| b.is_ascii_alphabetic());
         let mut others = self.coupons.keys().take_while(|_| has_letters);
         exact
@@ -391,8 +395,8 @@ impl CompiledBook {
         self.printed.contains(code)
     }
 
-    /// Returns the number of coupons needed to apply a promotion `times` times, or `None` if every coupon
-    /// presented counts.
+    /// Returns the number of coupons needed to apply a promotion `times` times. Returns `None` if the
+    /// promotion uses up all of the coupons presented.
     pub fn coupons_needed(&self, promotion: &PromotionId, times: u32) -> Option<u32> {
         let promotion = self.find_promotion(promotion)?;
         let counted = |action: &Action| {
@@ -410,7 +414,7 @@ impl CompiledBook {
     }
 
     /// Returns the party that reimburses the store for a promotion's discount.
-    pub fn funded_by(&self, promotion: &PromotionId) -> Option<&str> {
+    pub fn funder_of(&self, promotion: &PromotionId) -> Option<&str> {
         self.find_promotion(promotion)?.funded_by.as_deref()
     }
 
@@ -430,7 +434,7 @@ impl CompiledBook {
     }
 
     /// Returns the coupon code that a promotion requires.
-    pub fn coupon_of(&self, promotion: &PromotionId) -> Option<&str> {
+    pub fn required_coupon(&self, promotion: &PromotionId) -> Option<&str> {
         self.find_promotion(promotion)?.coupon.as_deref()
     }
 
@@ -444,13 +448,13 @@ impl CompiledBook {
         Some(&self.promotions[found.ok()?])
     }
 
-    /// Returns the items for which some promotion needs to know how many the customer bought before.
+    /// Returns the items for which a promotion depends on the customer's past purchases.
     pub fn purchase_history_items(&self) -> BTreeSet<ItemId> {
-        let asking = self
+        let conditions = self
             .promotions
             .iter()
             .filter_map(|p| p.audience.bought.as_ref());
-        asking
+        conditions
             .flat_map(|(_, items)| items.iter().cloned())
             .collect()
     }
@@ -465,8 +469,8 @@ impl CompiledBook {
         self.has_cross_basket_limits
     }
 
-    /// Whether any promotion might be active at one of these times but not the other. This is a cheap check
-    /// to run before `changes_between`.
+    /// Whether any promotion might start or stop applying between `then` and `now`. This is a cheap check to
+    /// run before `changes_between`.
     pub fn may_change_between(&self, then: Instant, now: Instant) -> bool {
         let changes = |schedule: &Schedule| schedule.is_active(then) != schedule.is_active(now);
         then != now
@@ -503,19 +507,19 @@ impl CompiledBook {
 
     /// Returns the indexes of the promotions whose requirements this line may help to meet, in ascending
     /// order.
-    pub(crate) fn by_requirement(&self, line: &LineKeys) -> Vec<u32> {
+    pub(crate) fn candidates_by_requirement(&self, line: &LineKeys) -> Vec<u32> {
         self.by_requirement.candidates_for_line(line)
     }
 
-    /// Merges the promotions found for individual lines with those that need no line. The result is sorted
-    /// and has no duplicates.
+    /// Merges the candidate promotions of the individual lines with the promotions that are candidates for
+    /// every basket. The result is sorted and has no duplicates.
     pub(crate) fn merge_candidates<'m>(
         &'m self,
         by_lines: impl Iterator<Item = &'m u32>,
         scope: PromotionScope,
     ) -> Vec<usize> {
         let mut met = vec![0_u64; self.promotions.len().div_ceil(64)];
-        let anywhere = self.index(scope).anywhere();
+        let anywhere = self.index(scope).global_candidates();
         for &place in by_lines.chain(anywhere) {
             met[place as usize / 64] |= 1 << (place % 64);
         }

@@ -1,8 +1,8 @@
 //! Offers that reward the cheapest units in the whole basket, such as "for every three, the cheapest overall
 //! is free".
 //!
-//! The basket alone determines which units are rewarded, so they are identified before sets are chosen. Each
-//! set then takes its rewarded units from that group and its other units from the rest.
+//! The rewarded units depend only on the basket, so they are identified first. Each set is then formed from
+//! some of these cheapest units plus enough other units to complete it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,27 +12,29 @@ use crate::pool::Entrant;
 use crate::solver::Shape;
 use crate::state::{Cell, State};
 
-/// For each cheapest-of-all entrant, whether it rewards the units of each cell.
+/// Records which units are the cheapest in the basket, for each offer that rewards such units. Maps the
+/// offer's index to one flag per `Cell` (a group of identical units).
 #[derive(Default)]
 pub(crate) struct CheapestUnits(BTreeMap<usize, Vec<bool>>);
 
 impl CheapestUnits {
-    /// Identifies the rewarded units, splitting any cell in which only some units are rewarded.
-    pub fn split(state: &mut State<'_>, entrants: &[Entrant<'_>]) -> CheapestUnits {
+    /// Identifies the rewarded units. A group of identical units (`Cell`) is split if only some of them are
+    /// rewarded.
+    pub fn identify(state: &mut State<'_>, entrants: &[Entrant<'_>]) -> CheapestUnits {
         let of_all = entrants.iter().enumerate();
         // Check the summary flag first, because it is cheaper.
         let of_all = of_all.filter(|(_, entrant)| {
             entrant.summary.depends_on_price && rewards_cheapest_of_all(&entrant.action.kind)
         });
         let counts: Vec<(usize, Vec<i64>)> = of_all
-            .map(|(at, entrant)| (at, rewarded(state, entrant)))
+            .map(|(at, entrant)| (at, rewarded_counts(state, entrant)))
             .collect();
         let mut cheapest = CheapestUnits::default();
         if counts.is_empty() {
             return cheapest;
         }
         for (number, cell) in std::mem::take(&mut state.cells).into_iter().enumerate() {
-            // Split the cell wherever an entrant's rewarded units end.
+            // Split the cell so that each offer rewards either all or none of the units in each piece.
             let mut ends: Vec<i64> = counts.iter().map(|(_, counts)| counts[number]).collect();
             ends.push(cell.count);
             ends.sort_unstable();
@@ -54,16 +56,17 @@ impl CheapestUnits {
         cheapest
     }
 
-    /// Whether the cheapest-of-all rule allows this part of an entrant's set to take units from the cell.
+    /// Whether the given part of an offer's set may take units from `cell`. If the offer rewards the basket's
+    /// cheapest units, those units are reserved for part 0, and part 0 may not take any others.
     pub fn allows(&self, entrant: usize, part: usize, cell: usize) -> bool {
-        let rewarded = self.0.get(&entrant);
-        rewarded.is_none_or(|cells| cells[cell] == (part == 0))
+        let flags = self.0.get(&entrant);
+        flags.is_none_or(|cells| cells[cell] == (part == 0))
     }
 }
 
-/// Returns how many units of each cell an entrant rewards. It rewards the cheapest units, and ties go to
-/// later cells.
-fn rewarded(state: &State<'_>, entrant: &Entrant<'_>) -> Vec<i64> {
+/// Returns how many units the offer rewards in each of `state.cells`. The cheapest units are rewarded, and
+/// later cells win ties.
+fn rewarded_counts(state: &State<'_>, entrant: &Entrant<'_>) -> Vec<i64> {
     let mut counts = vec![0; state.cells.len()];
     let ActionKind::Set { offer, parts, .. } = &entrant.action.kind else {
         return counts;
@@ -74,7 +77,7 @@ fn rewarded(state: &State<'_>, entrant: &Entrant<'_>) -> Vec<i64> {
     let units = i64::from(sizes[0].units);
     let of: i64 = sizes.iter().map(|part| i64::from(part.units)).sum();
     let takes = |cell: &Cell| {
-        let open = !cell.closed && cell.headroom() > 0;
+        let open = !cell.closed && cell.max_discount() > 0;
         open && cell.is_piece && state.matches(&parts[0], cell)
     };
     let cells = state.cells.iter().enumerate();

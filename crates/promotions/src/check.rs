@@ -1,5 +1,5 @@
-//! Checks promotions before they go live. Finds promotions that can never apply, that another promotion
-//! always beats, or that give items away or sell them below cost.
+//! Checks promotions before they go live. Finds promotions that can never apply, are always beaten by another
+//! promotion, give items away, or sell items below cost.
 //!
 //! All findings are warnings: they do not stop a file from being imported.
 
@@ -15,7 +15,7 @@ use money::{Currency, Money, Rate};
 use serde::{Deserialize, Serialize};
 
 use crate::solver::{Reward, percent_of};
-use crate::{BenefitKind, FileAmount, FileReward, Promotion, PromotionFile, PromotionId, Selector};
+use crate::{BenefitKind, FileAmount, Promotion, PromotionFile, PromotionId, RewardSpec, Selector};
 pub use mistakes::likely_mistakes;
 pub use names::UnknownNames;
 use shadow::Rivals;
@@ -76,7 +76,7 @@ pub enum FindingKind {
 }
 
 impl Finding {
-    fn of(promotion: &Promotion, kind: FindingKind, message: String) -> Finding {
+    fn new(promotion: &Promotion, kind: FindingKind, message: String) -> Finding {
         Finding {
             line: promotion.line,
             promotion: promotion.id.clone(),
@@ -103,14 +103,10 @@ const GIVEAWAY_PERCENT: u32 = 90;
 /// it is empty, the checks that need it are skipped.
 pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> Vec<Finding> {
     let mut findings = likely_mistakes(file, currency);
-    if !items.is_empty() {
-        let mut names = UnknownNames::new(file);
-        items.iter().for_each(|item| names.mark_known(item));
-        findings.extend(names.findings());
-    }
-    let rivals = Rivals::of(file, currency);
+    findings.extend(unknown_name_findings(file, items));
+    let rivals = Rivals::new(file, currency);
     for promotion in &file.promotions {
-        let mut found = |kind, message| findings.push(Finding::of(promotion, kind, message));
+        let mut found = |kind, message| findings.push(Finding::new(promotion, kind, message));
         for benefit in &promotion.benefits {
             if !items.is_empty() {
                 check_against_catalog(&benefit.kind, currency, items, &mut found);
@@ -118,7 +114,8 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
             let format_amounts = |paid: i64, bound: i64| {
                 [paid, bound].map(|minor| Money::from_minor(minor, currency).to_string())
             };
-            // No item is sold below its floor.
+            // An item never sells below its floor price, so raise the discounted price to the floor before
+            // comparing it with the cost.
             let cost = |item: &CheckItem, paid: i64| {
                 let paid = item.floor.map_or(paid, |floor| paid.max(floor.minor()));
                 Some((paid, item.cost?.minor()))
@@ -172,14 +169,24 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
     findings
 }
 
+/// Reports names in the file that match no catalog item. Reports nothing if `items` is empty.
+fn unknown_name_findings(file: &PromotionFile, items: &[CheckItem]) -> Vec<Finding> {
+    if items.is_empty() {
+        return Vec::new();
+    }
+    let mut names = UnknownNames::new(file);
+    items.iter().for_each(|item| names.mark_known(item));
+    names.findings()
+}
+
 /// Uses catalog prices to find benefits that can never apply or that make items free.
 fn check_against_catalog(
-    gives: &BenefitKind,
+    kind: &BenefitKind,
     currency: Currency,
     items: &[CheckItem],
     found: &mut impl FnMut(FindingKind, String),
 ) {
-    for selector in selectors(gives) {
+    for selector in selectors(kind) {
         if prices(selector, items).is_empty() && !selector.everything {
             let message = "it matches no item in the catalog".to_owned();
             found(FindingKind::Impossible, message);
@@ -188,33 +195,37 @@ fn check_against_catalog(
     }
     let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
     let most_expensive = |selector| prices(selector, items).into_iter().max().unwrap_or(0);
-    let mut price_for = |price: &FileAmount, goods: i64, message: &str| {
-        if minor(price).is_ok_and(|price| price >= goods) {
+    let mut price_for = |price: &FileAmount, regular_price: i64, message: &str| {
+        if minor(price).is_ok_and(|price| price >= regular_price) {
             found(FindingKind::Impossible, message.to_owned());
         }
     };
-    match gives {
+    match kind {
         BenefitKind::NFor {
             selector,
             units,
             price,
         } => {
-            let goods = most_expensive(selector).saturating_mul(i64::from(*units));
-            price_for(price, goods, SET_NEVER_CHEAPER);
+            let regular_price = most_expensive(selector).saturating_mul(i64::from(*units));
+            price_for(price, regular_price, SET_NEVER_CHEAPER);
         }
         BenefitKind::OfEvery {
             selector,
-            reward: FileReward::Price(price),
+            reward: RewardSpec::Price(price),
             ..
         } => price_for(price, most_expensive(selector), ALREADY_AS_CHEAP),
         BenefitKind::Set {
             parts,
-            reward: Some(FileReward::Price(price)),
+            reward: Some(RewardSpec::Price(price)),
         } => {
-            let goods = parts.iter();
-            let goods = goods
+            let regular_price = parts.iter();
+            let regular_price = regular_price
                 .map(|part| most_expensive(&part.selector).saturating_mul(i64::from(part.units)));
-            price_for(price, goods.fold(0, i64::saturating_add), SET_NEVER_CHEAPER);
+            price_for(
+                price,
+                regular_price.fold(0, i64::saturating_add),
+                SET_NEVER_CHEAPER,
+            );
         }
         BenefitKind::Unit { selector, steps } => {
             check_steps(steps, &prices(selector, items), currency, found);
@@ -231,7 +242,7 @@ const ALREADY_AS_CHEAP: &str = "all of its items already cost that price or less
 
 /// Checks per-unit discounts against the items' prices.
 fn check_steps(
-    steps: &[(u32, FileReward)],
+    steps: &[(u32, RewardSpec)],
     prices: &[i64],
     currency: Currency,
     found: &mut impl FnMut(FindingKind, String),
@@ -240,11 +251,11 @@ fn check_steps(
     let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
     for (_, reward) in steps {
         match reward {
-            FileReward::Amount(off) if minor(off).is_ok_and(|off| least <= Some(&off)) => {
+            RewardSpec::Amount(off) if minor(off).is_ok_and(|off| least <= Some(&off)) => {
                 let message = "it makes the cheapest of its items free".to_owned();
                 found(FindingKind::LossMaking, message);
             }
-            FileReward::Price(price) if minor(price).is_ok_and(|price| most <= Some(&price)) => {
+            RewardSpec::Price(price) if minor(price).is_ok_and(|price| most <= Some(&price)) => {
                 found(FindingKind::Impossible, ALREADY_AS_CHEAP.to_owned());
             }
             _ => {}
@@ -252,9 +263,9 @@ fn check_steps(
     }
 }
 
-/// Checks the tiers of a distinct-item set against the number of matching items and their prices.
+/// Checks the tiers of a "buy N different items" offer against the number of matching items and their prices.
 fn check_tiers(
-    tiers: &[(u32, FileReward)],
+    tiers: &[(u32, RewardSpec)],
     mut prices: Vec<i64>,
     currency: Currency,
     found: &mut impl FnMut(FindingKind, String),
@@ -266,7 +277,7 @@ fn check_tiers(
         if prices.len() < *titles as usize {
             let message = format!("it matches fewer than {titles} different items");
             found(FindingKind::Impossible, message);
-        } else if let FileReward::Price(price) = reward
+        } else if let RewardSpec::Price(price) = reward
             && minor(price).is_ok_and(|price| price >= most_expensive.sum::<i64>())
         {
             found(FindingKind::Impossible, SET_NEVER_CHEAPER.to_owned());
@@ -274,8 +285,8 @@ fn check_tiers(
     }
 }
 
-fn selectors(gives: &BenefitKind) -> Vec<&Selector> {
-    match gives {
+fn selectors(kind: &BenefitKind) -> Vec<&Selector> {
+    match kind {
         BenefitKind::Unit { selector, .. }
         | BenefitKind::NFor { selector, .. }
         | BenefitKind::OfEvery { selector, .. }
@@ -305,7 +316,7 @@ fn matching_items<'i>(
 
 /// Whether a department name, as written in a file, refers to the department `id`.
 fn is_department(name: &DepartmentId, id: &DepartmentId) -> bool {
-    // Most names are ruled out by their first letter.
+    // Comparing only the first letter is enough to rule out most names.
     let initial = |id: &DepartmentId| {
         id.0.chars()
             .find(|c| c.is_alphanumeric())
@@ -361,8 +372,8 @@ fn matches_item(selector: &Selector, item: &CheckItem) -> bool {
         && !excepted.is_some_and(|except| matches_item(except, item))
 }
 
-/// Given an item and its discounted price, returns the effective selling price and the minimum that it should
-/// not fall below, in minor units. Returns `None` if the minimum is unknown.
+/// A function that takes an item and its discounted price, and returns (actual selling price, lowest
+/// acceptable price) in minor units. It returns `None` if the lowest acceptable price is unknown.
 type MinimumPrice<'b> = dyn Fn(&CheckItem, i64) -> Option<(i64, i64)> + 'b;
 
 fn minor(amount: &FileAmount, currency: Currency) -> i64 {
@@ -370,29 +381,31 @@ fn minor(amount: &FileAmount, currency: Currency) -> i64 {
 }
 
 /// Returns the discount that a reward gives on `price`, in minor units.
-fn off(reward: &FileReward, price: i64, currency: Currency) -> i64 {
+fn off(reward: &RewardSpec, price: i64, currency: Currency) -> i64 {
     let reward = match reward {
-        FileReward::Percent(rate) => Reward::Percent(*rate),
-        FileReward::Amount(off) => Reward::Amount(minor(off, currency)),
-        FileReward::Price(fixed) => Reward::Price(minor(fixed, currency)),
+        RewardSpec::Percent(rate) => Reward::Percent(*rate),
+        RewardSpec::Amount(off) => Reward::Amount(minor(off, currency)),
+        RewardSpec::Price(fixed) => Reward::Price(minor(fixed, currency)),
     };
     reward.discount_on(price)
 }
 
-/// Finds the item that a benefit pushes furthest below its minimum, and returns the item, its selling price
-/// and the minimum. Each set is assumed to consist of a single item, and discounts that depend on the rest of
-/// the basket are ignored.
+/// Finds the item whose discounted price is furthest below its minimum. Returns (item, selling price,
+/// minimum).
+///
+/// Assumes that each set consists of units of one item. Discounts that depend on the rest of the basket are
+/// ignored.
 fn worst_loss(
-    gives: &BenefitKind,
+    kind: &BenefitKind,
     currency: Currency,
     items: &[CheckItem],
     bound: &MinimumPrice<'_>,
 ) -> Option<(ItemId, i64, i64)> {
-    let after = |reward: &FileReward, price: i64| price - off(reward, price, currency);
+    let after = |reward: &RewardSpec, price: i64| price - off(reward, price, currency);
     let worst = |selector: &Selector, paid: &dyn Fn(i64) -> i64| {
         worst_loss_among(selector, items, bound, paid)
     };
-    match gives {
+    match kind {
         BenefitKind::Unit { selector, steps } => {
             let paid = |price| {
                 let after = steps.iter().map(|(_, reward)| after(reward, price));
@@ -421,7 +434,7 @@ fn worst_loss(
             let paid = |price: i64| {
                 let paid = tiers.iter().map(|(_, reward)| match reward {
                     // A fixed price applies to the whole set, so `worst_set` checks it.
-                    FileReward::Price(_) => price,
+                    RewardSpec::Price(_) => price,
                     reward => after(reward, price),
                 });
                 paid.min().unwrap_or(price)
@@ -430,7 +443,7 @@ fn worst_loss(
         }
         BenefitKind::Set {
             parts,
-            reward: Some(FileReward::Percent(rate)),
+            reward: Some(RewardSpec::Percent(rate)),
         } => {
             let parts = parts.iter();
             let worst =
@@ -439,10 +452,8 @@ fn worst_loss(
         }
         BenefitKind::Prices(prices) => {
             let known = items.iter().filter_map(|item| {
-                let least = prices
-                    .get(&item.item)?
-                    .iter()
-                    .map(|(_, price)| minor(price, currency));
+                let prices = prices.get(&item.item)?.iter();
+                let least = prices.map(|(_, price)| minor(price, currency));
                 loss(item, least.min()?, bound)
             });
             known.max_by_key(|(_, paid, least)| least - paid)
@@ -451,8 +462,8 @@ fn worst_loss(
     }
 }
 
-/// Finds the matching item that falls furthest below its minimum when `paid` maps its regular price to its
-/// discounted price.
+/// Finds the matching item whose discounted price is furthest below its minimum. `paid` computes the
+/// discounted price from the regular price.
 fn worst_loss_among(
     selector: &Selector,
     items: &[CheckItem],
@@ -469,16 +480,16 @@ fn loss(item: &CheckItem, paid: i64, bound: &MinimumPrice<'_>) -> Option<(ItemId
     (paid < least).then(|| (item.item.clone(), paid, least))
 }
 
-/// Whether the benefit takes most of the price off, with no coupon, cap or limit to restrict it.
-fn gives_away(promotion: &Promotion, gives: &BenefitKind) -> bool {
-    let much = |reward: &FileReward| match reward {
-        FileReward::Percent(rate) => *rate >= Rate::from_percent(GIVEAWAY_PERCENT),
+/// Whether the benefit discounts most of the price and is not restricted by a coupon, cap or limit.
+fn gives_away(promotion: &Promotion, kind: &BenefitKind) -> bool {
+    let much = |reward: &RewardSpec| match reward {
+        RewardSpec::Percent(rate) => *rate >= Rate::from_percent(GIVEAWAY_PERCENT),
         _ => false,
     };
     let limits = &promotion.limits;
     let limited = limits.basket.is_some() || limits.spans_baskets();
     let bound = promotion.coupon.is_some() || promotion.cap.is_some() || limited;
-    match gives {
+    match kind {
         BenefitKind::Unit { steps, selector } => {
             !selector.fees && !bound && steps.iter().any(|(_, reward)| much(reward))
         }
@@ -486,7 +497,7 @@ fn gives_away(promotion: &Promotion, gives: &BenefitKind) -> bool {
         BenefitKind::OfEvery {
             of,
             units,
-            reward: FileReward::Percent(rate),
+            reward: RewardSpec::Percent(rate),
             ..
         } => {
             let share = percent_of(i64::from(*units) * 10_000, *rate) / i64::from(*of);

@@ -15,7 +15,8 @@ pub(crate) enum UnmetCondition {
     NotForCustomer,
     WrongLocation,
     NoCoupon,
-    /// The coupon was presented, but its purchase requirements are not met.
+    /// The amount by which a basket falls short of a requirement. A shortfall in units sorts before a
+    /// shortfall in spending.
     CouponRequirementUnmet(Deficit),
     OtherTender,
     LimitReached,
@@ -34,7 +35,7 @@ pub(crate) enum Deficit {
     Spend(i64),
 }
 
-/// Returns the first condition that prevents a promotion from applying, or `None` if all are met.
+/// Returns the first condition that the sale does not meet, or `None` if the promotion can apply.
 pub(crate) fn unmet_condition(
     promotion: &CompiledPromotion,
     basket: &Basket,
@@ -44,7 +45,7 @@ pub(crate) fn unmet_condition(
     let coupon = promotion.coupon.as_ref();
     let no_coupon = |code| basket.coupons.get(code).is_none_or(|count| *count == 0);
     let tender = promotion.tender.as_ref();
-    // Checked one after the other, because most promotions have none of these conditions.
+    // Each check is cheap if the promotion does not have that condition, which is the usual case.
     if !promotion.schedule.is_active(at) {
         Some(UnmetCondition::Inactive)
     } else if !matches_audience(&promotion.audience, customer, at)
@@ -59,7 +60,7 @@ pub(crate) fn unmet_condition(
         Some(UnmetCondition::CouponRequirementUnmet(deficit))
     } else if tender.is_some_and(|tender| !basket.tenders.contains(tender)) {
         Some(UnmetCondition::OtherTender)
-    } else if times_max(promotion, basket, customer) == Some(0)
+    } else if max_applications(promotion, basket, customer) == Some(0)
         || promotion.allowance_left(customer, at) == 0
     {
         Some(UnmetCondition::LimitReached)
@@ -69,7 +70,7 @@ pub(crate) fn unmet_condition(
 }
 
 /// Returns how many times the promotion may be applied, or `None` if it is unlimited.
-pub(crate) fn times_max(
+pub(crate) fn max_applications(
     promotion: &CompiledPromotion,
     basket: &Basket,
     customer: &Shopper,
@@ -137,8 +138,8 @@ fn is_birthday(customer: &Shopper, days: u16, at: Instant) -> bool {
     let Some((month, day)) = customer.birthday else {
         return false;
     };
-    let today = at.day();
-    let year = today.date().year();
+    let today = at.local_day();
+    let year = today.to_date().year();
     let near = (year - 1..=year + 1).filter_map(|year| {
         let on = |day: u8| Date::new(year, month.cast_signed(), day.cast_signed()).ok();
         on(day)
@@ -166,7 +167,7 @@ fn matches_location(place: &LocationFilter, basket: &Basket) -> bool {
         && (!place.self_checkout || at.self_checkout)
 }
 
-/// Returns the deficit of the first unmet requirement.
+/// Finds the first requirement that the basket does not meet, and returns the shortfall.
 pub(crate) fn first_deficit(needs: &[CompiledRequirement], state: &State<'_>) -> Option<Deficit> {
     needs.iter().find_map(|need| smallest_deficit(need, state))
 }
@@ -186,16 +187,20 @@ pub(crate) fn requirement_deficit(
 ) -> Option<Deficit> {
     let select = &need.select;
     let (actual, wanted, deficit): (i64, i64, fn(i64) -> Deficit) = match need.amount {
-        CompiledMeasure::Units(units) => (state.units(select), i64::from(units), Deficit::Units),
-        CompiledMeasure::Distinct(items) => {
-            (state.distinct(select), i64::from(items), Deficit::Distinct)
+        CompiledMeasure::Units(units) => {
+            (state.unit_count(select), i64::from(units), Deficit::Units)
         }
+        CompiledMeasure::Distinct(items) => (
+            state.distinct_item_count(select),
+            i64::from(items),
+            Deficit::Distinct,
+        ),
         CompiledMeasure::Weight(weight) => {
             let deficit = match weight.unit() {
                 Unit::Pound => Deficit::Pounds,
                 _ => Deficit::Grams,
             };
-            let actual = state.weight(select, weight.unit());
+            let actual = state.weight_milli(select, weight.unit());
             (actual, weight.milli(), deficit)
         }
         CompiledMeasure::Spend {
@@ -205,7 +210,7 @@ pub(crate) fn requirement_deficit(
             tax,
         } => {
             let wanted = minor + i64::from(over);
-            (state.spend(select, of, tax), wanted, Deficit::Spend)
+            (state.total_spend(select, of, tax), wanted, Deficit::Spend)
         }
     };
     (actual < wanted).then(|| deficit(wanted - actual))

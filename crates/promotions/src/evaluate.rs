@@ -16,7 +16,7 @@ use money::Money;
 use crate::book::{
     ActionKind, CompiledBook, CompiledPromotion, Phases, PromotionScope, action_selectors,
 };
-use crate::conditions::{first_deficit, times_max, unmet_condition};
+use crate::conditions::{first_deficit, max_applications, unmet_condition};
 use crate::manual_discounts::{self, RefusedManualDiscount};
 use crate::mixed_groups::{self, GroupChoice};
 use crate::pool::{self, Entrant, Variant};
@@ -48,10 +48,11 @@ pub(crate) fn stage_of(phase: PricingPhase) -> usize {
     stage.unwrap_or(STAGES.len())
 }
 
-/// The maximum search work of one evaluation: twice the budget, because a step that starts within the budget
-/// runs to completion.
+/// The maximum amount of search work in one evaluation. This is twice the budget, because a step that starts
+/// within the budget always runs to completion.
 pub const EVALUATION_WORK_MAX: u64 = 2 * WORK_MAX;
-/// The maximum number of exclusive promotions to compare with the combination of all others.
+/// The maximum number of exclusive promotions to try. Each is priced alone and compared with the result of
+/// the non-exclusive promotions.
 const EXCLUSIVES_MAX: usize = 64;
 
 /// Computes the discounts for a basket. The result is optimal for the customer if `Pricing::proven` is set.
@@ -72,8 +73,10 @@ pub fn evaluate_with_work(
     run_evaluation(book, (basket, customer, at), SearchStrategy::Best)
 }
 
-/// A greedy baseline for `evaluate`, which repeatedly applies the promotion with the largest discount on the
-/// remaining units. The result is never better than that of `evaluate`, and is not `proven` if sets are
+/// A greedy baseline to compare `evaluate` with. Repeatedly applies the promotion that gives the largest
+/// discount on the remaining units.
+///
+/// The result is never better than that of `evaluate`. It is not marked `proven` if multi-buy offers are
 /// involved.
 pub fn evaluate_greedily(
     book: &CompiledBook,
@@ -90,7 +93,7 @@ fn run_evaluation(
     search: SearchStrategy,
 ) -> (Pricing, u64) {
     if book.currency() != Some(basket.currency) {
-        return (Pricing::none(basket.currency), 0);
+        return (Pricing::no_discounts(basket.currency), 0);
     }
     let mut state = State::new(book, basket, PromotionScope::Undominated);
     state.search = search;
@@ -98,7 +101,7 @@ fn run_evaluation(
     let candidates = filter_by_conditions(book, met, (basket, customer, at));
     let outcome = price_from_state(state, book, (basket, customer, at), &candidates);
     let work = outcome.state.work.spent();
-    (outcome.pricing(), work)
+    (outcome.into_pricing(), work)
 }
 
 /// Keeps only the candidates whose conditions are met.
@@ -114,7 +117,7 @@ pub(crate) fn filter_by_conditions(
     met
 }
 
-/// Whether the set of promotions that apply to a basket differs between two times.
+/// Whether different promotions apply to the basket at `then` than at `now`.
 pub fn changes_between(
     book: &CompiledBook,
     (basket, customer): (&Basket, &Shopper),
@@ -132,7 +135,7 @@ pub fn changes_between(
     })
 }
 
-/// A basket after all phases.
+/// The result of running all pricing phases on a basket.
 pub(crate) struct Outcome<'b> {
     pub state: State<'b>,
     book: &'b CompiledBook,
@@ -145,8 +148,9 @@ pub(crate) struct Outcome<'b> {
     pub exclusive: Option<usize>,
 }
 
-/// Prices a basket with the given promotions, including any that are dominated.
-pub(crate) fn price_with<'b>(
+/// Prices a basket with the given promotions. Unlike `evaluate`, this does not skip promotions that an
+/// earlier promotion always beats.
+pub(crate) fn price_with_candidates<'b>(
     book: &'b CompiledBook,
     (basket, customer, at): (&'b Basket, &Shopper, Instant),
     candidates: &[usize],
@@ -165,7 +169,7 @@ fn price_from_state<'b>(
     (basket, customer, at): (&'b Basket, &Shopper, Instant),
     candidates: &[usize],
 ) -> Outcome<'b> {
-    // All attempts share one budget.
+    // The basket may be priced several times below, and all passes share one work budget.
     let mut work = start.work;
     let mut pass = |mut state: State<'b>, candidates: &[usize], choice: &GroupChoice| {
         state.work = work;
@@ -180,8 +184,7 @@ fn price_from_state<'b>(
         state
     };
     let is_exclusive = |index: &usize| book.summary(*index).exclusive;
-    let (alone, together): (Vec<usize>, Vec<usize>) =
-        candidates.iter().copied().partition(is_exclusive);
+    let (alone, together): (Vec<_>, Vec<_>) = candidates.iter().copied().partition(is_exclusive);
     // Most baskets have no exclusive promotion, so avoid cloning the initial state for them.
     let again = (!alone.is_empty()).then(|| start.clone());
     let mut state = match mixed_groups::find(book, &together) {
@@ -192,24 +195,21 @@ fn price_from_state<'b>(
     };
     let mut winner = None;
     if let Some(start) = again {
-        let mut always: Vec<usize> = Vec::new();
-        for index in alone.into_iter().take(EXCLUSIVES_MAX) {
-            if book.promotion(index).exclusive == Some(Exclusivity::Always) {
-                always.push(index);
-                continue;
-            }
+        let is_always =
+            |index: &usize| book.promotion(*index).exclusive == Some(Exclusivity::Always);
+        let alone = alone.into_iter().take(EXCLUSIVES_MAX);
+        let (mut always, if_better): (Vec<usize>, Vec<usize>) = alone.partition(is_always);
+        for index in if_better {
             let tried = pass(start.clone(), &[index], &GroupChoice::default());
             if tried.total_discount() > state.total_discount() {
-                state = tried;
-                winner = Some(index);
+                (state, winner) = (tried, Some(index));
             }
         }
         always.sort_by_key(|index| (-book.promotion(*index).priority, *index));
         for index in always {
             let tried = pass(start.clone(), &[index], &GroupChoice::default());
             if tried.total_discount() > 0 {
-                state = tried;
-                winner = Some(index);
+                (state, winner) = (tried, Some(index));
                 break;
             }
         }
@@ -237,7 +237,7 @@ fn run_stage(
     candidates: &[usize],
     stage: &[PricingPhase],
 ) {
-    let phases = Phases::of(stage.iter().copied());
+    let phases = Phases::from_phases(stage.iter().copied());
     let giving = |promotion: &&usize| book.summary(**promotion).has_action_in(phases);
     let most = candidates.iter().filter(giving).count();
     if most == 0 {
@@ -313,10 +313,10 @@ fn times(
         _ => 1,
     };
     let cards = compiled
-        .stamps(state, customer)
+        .stamp_progress(state, customer)
         .map(|(stamps, full)| u32::try_from(stamps.max(0) / full).unwrap_or(u32::MAX));
     (
-        times_max(compiled, basket, customer)
+        max_applications(compiled, basket, customer)
             .into_iter()
             .chain(cards)
             .min(),
@@ -324,8 +324,8 @@ fn times(
     )
 }
 
-/// Applies the per-unit promotions of a layer. Layer 0 is the shared pool, and each later layer is a group
-/// that combines with it.
+/// Applies the per-unit promotions of one layer. Promotions in layer 0 compete for units. Each later layer is
+/// a promotion group that is applied on top.
 fn run_layer(book: &CompiledBook, state: &mut State<'_>, entrants: Vec<Entrant<'_>>, layer: usize) {
     state.begin_round();
     match layer {
@@ -370,12 +370,12 @@ fn run_group(
             for entrant in &limited {
                 all &= pool::apply_on_top(state, entrant);
             }
-            // With several limited promotions, the units that one takes can change which are best for the
-            // next.
+            // The result may not be optimal with several limited promotions, because the units chosen for one
+            // affect the best choice for the next.
             state.proven &= all || limited.len() == 1;
         }
         GroupStacking::Chain | GroupStacking::First => {
-            // Each promotion is a level of its own.
+            // Apply the promotions one at a time, in order of priority.
             let mut levels: BTreeMap<(i32, usize), Vec<Entrant<'_>>> = BTreeMap::new();
             for entrant in entrants {
                 let key = (-entrant.compiled.priority, entrant.promotion);
@@ -396,10 +396,10 @@ fn run_level(book: &CompiledBook, state: &mut State<'_>, mut entrants: Vec<Entra
     if entrants.iter().any(|entrant| entrant.summary.matched) {
         entrants = entrants
             .into_iter()
-            .flat_map(|entrant| entrant.variants(state))
+            .flat_map(|entrant| entrant.into_variants(state))
             .collect();
     }
-    // Offers on full-priced items get only the units that the other offers leave.
+    // Offers restricted to full-priced items run last, on the units that no other offer discounted.
     let waits = |entrant: &mut Entrant<'_>| {
         entrant.summary.depends_on_price
             && action_selectors(&entrant.action.kind).any(|select| select.full_price)
@@ -411,8 +411,11 @@ fn run_level(book: &CompiledBook, state: &mut State<'_>, mut entrants: Vec<Entra
     }
 }
 
-/// Finds a competing group that stacks several promotions, one of which is limited. The units for the limited
-/// promotion must then be chosen given the discounts from the rest of the group.
+/// Finds a group that competes with other promotions, stacks its own promotions, and includes a promotion
+/// with a limit.
+///
+/// Such a group needs special handling, because the best units for the limited promotion depend on the
+/// group's other discounts.
 fn group_with_limited_member(book: &CompiledBook, entrants: &[Entrant<'_>]) -> Option<usize> {
     if book
         .competing
@@ -430,7 +433,7 @@ fn group_with_limited_member(book: &CompiledBook, entrants: &[Entrant<'_>]) -> O
         let combines = book.competing[group] != GroupStacking::Best;
         (combines && entrants.iter().any(is_other)).then_some(group)
     });
-    // If promotions are selected by priority, that takes precedence over any group's rule.
+    // Selection by priority takes precedence over a group's stacking rule.
     let decides = |group: &usize| {
         let is_own = |entrant: &Entrant<'_>| entrant.compiled.competing == Some(*group);
         book.choose == SelectionPolicy::Best || entrants.iter().all(is_own)
@@ -438,9 +441,11 @@ fn group_with_limited_member(book: &CompiledBook, entrants: &[Entrant<'_>]) -> O
     groups.find(decides)
 }
 
-/// Applies a group found by `group_with_limited_member`. If no other promotion matches its items, the group
-/// is applied separately. Otherwise this takes the better of applying the group first and letting it compete
-/// for each unit, which may not be optimal.
+/// Applies a group found by `group_with_limited_member`.
+///
+/// If no outside promotion matches the group's items, the group is applied separately. Otherwise, two
+/// strategies are tried: applying the group first, and letting it compete for each unit. The better result is
+/// kept, but it may not be optimal.
 fn run_group_with_limited_member(
     book: &CompiledBook,
     state: &mut State<'_>,
@@ -476,7 +481,7 @@ fn run_group_with_limited_member(
     state.proven = false;
 }
 
-/// Removes entrants whose requirements are unmet or whose cap is used up.
+/// Removes the promotions whose requirements are unmet or whose discount cap is used up.
 fn retain_eligible(state: &State<'_>, entrants: &mut Vec<Entrant<'_>>) {
     entrants.retain(|entrant| {
         let met = !entrant.summary.has_requirements
@@ -488,8 +493,9 @@ fn retain_eligible(state: &State<'_>, entrants: &mut Vec<Entrant<'_>>) {
 }
 
 impl Outcome<'_> {
-    /// Returns the points that a promotion awards, or 0 if it issues a coupon instead.
-    pub fn points_of(&self, promotion: &PromotionId) -> Option<i64> {
+    /// Returns the points that a promotion awarded. Returns `Some(0)` if it only issued a coupon, and `None`
+    /// if it did neither.
+    pub fn points_awarded(&self, promotion: &PromotionId) -> Option<i64> {
         let points = self
             .points
             .iter()
@@ -520,7 +526,8 @@ impl Outcome<'_> {
         offs
     }
 
-    /// Returns the lines that a promotion discounted, each with its number of units and discount.
+    /// Returns the lines that a promotion discounted, with the number of discounted units and the discount on
+    /// each line.
     pub fn discounted_lines(&self, promotion: usize) -> Vec<DiscountedLine> {
         let mut lines: BTreeMap<u32, (i64, i64)> = BTreeMap::new();
         for cell in &self.state.cells {
@@ -542,7 +549,7 @@ impl Outcome<'_> {
     }
 
     /// Returns the discounts, keyed by promotion index and then by line number.
-    pub fn by_promotion(&self) -> BTreeMap<usize, BTreeMap<u32, i64>> {
+    pub fn discounts_by_promotion(&self) -> BTreeMap<usize, BTreeMap<u32, i64>> {
         let mut sums: BTreeMap<usize, BTreeMap<u32, i64>> = BTreeMap::new();
         for (promotion, line, off) in self.line_discounts() {
             sums.entry(promotion).or_default().insert(line, off);
@@ -550,7 +557,7 @@ impl Outcome<'_> {
         sums
     }
 
-    pub fn pricing(self) -> Pricing {
+    pub fn into_pricing(self) -> Pricing {
         let offs = self.line_discounts();
         let applied = offs.chunk_by(|a, b| a.0 == b.0);
         Pricing {
@@ -567,7 +574,7 @@ impl Outcome<'_> {
     fn applied(&self, lines: &[(usize, u32, i64)]) -> AppliedPromotion {
         let index = lines[0].0;
         let money = |minor: i64| Money::from_minor(minor, self.basket.currency);
-        let note = self.state.usage.get(&index).copied().unwrap_or_default();
+        let usage = self.state.usage.get(&index).copied().unwrap_or_default();
         let (promotion, name, phase) = match index.checked_sub(self.book.len()) {
             None => {
                 let compiled = self.book.promotion(index);
@@ -593,8 +600,8 @@ impl Outcome<'_> {
                 .iter()
                 .map(|(_, line, off)| (*line, money(*off)))
                 .collect(),
-            times: note.times,
-            capped: note.capped,
+            times: usage.times,
+            capped: usage.capped,
         }
     }
 

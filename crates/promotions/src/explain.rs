@@ -12,18 +12,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::book::{ActionKind, CompiledBook, CompiledSelector, PromotionScope};
 use crate::conditions::{Deficit, UnmetCondition, first_deficit, unmet_condition};
-use crate::evaluate::{Outcome, filter_by_conditions, price_with};
+use crate::evaluate::{Outcome, filter_by_conditions, price_with_candidates};
 use crate::manual_discounts::RefusedManualDiscount;
 use crate::solver::{SetOffer, Shape};
 use crate::state::State;
 use crate::{Basket, Instant, Pricing, PromotionId, Shopper};
 
-/// The maximum number of losing promotions to price individually in order to show by how much they lost.
+/// The maximum number of rejected promotions to reprice individually, to show how much less each would have
+/// saved.
 const REPRICED_MAX: usize = 1_000;
-/// The maximum number of lines that an explanation lists.
 const LISTED_LINES_MAX: usize = 3;
 
-/// The maximum number of hints for a basket.
 const HINTS_MAX: usize = 3;
 /// A hint is shown only if at most this many units are missing.
 const HINT_UNITS_MAX: i64 = 3;
@@ -72,23 +71,24 @@ pub fn hints(
     let state = State::new(book, basket, PromotionScope::All);
     let whole: i64 = state.cells.iter().map(|cell| cell.now * cell.count).sum();
     let mut near: Vec<((i64, i64), Hint)> = Vec::new();
-    // Include promotions whose required items differ from their rewarded items.
+    // Also consider a promotion if the basket has the items that it requires but not the items that it
+    // discounts.
     let needing = state.classes.iter();
     let needing: Vec<u32> = needing
-        .flat_map(|class| book.by_requirement(&class.keys))
+        .flat_map(|class| book.candidates_by_requirement(&class.keys))
         .collect();
     let met = book.merge_candidates(state.candidates().chain(&needing), PromotionScope::All);
     for index in filter_by_conditions(book, met, (basket, customer, at)) {
         let compiled = book.promotion(index);
-        let wanting = deficit(book, index, &state, customer).filter(|_| !is_applied(&compiled.id));
-        let (rank, shortfall) = match wanting {
+        let missing = deficit(book, index, &state, customer).filter(|_| !is_applied(&compiled.id));
+        let (rank, shortfall) = match missing {
             Some(Deficit::Units(units)) if units <= HINT_UNITS_MAX => {
                 ((units, 0), Shortfall::Units { units })
             }
             Some(Deficit::Distinct(items)) if items <= HINT_UNITS_MAX => {
                 ((items, 0), Shortfall::Different { items })
             }
-            // Never suggest more than doubling the basket's value.
+            // Never suggest spending more than the basket is already worth.
             Some(Deficit::Spend(minor)) if minor <= whole => {
                 let amount = Money::from_minor(minor, basket.currency);
                 ((HINT_UNITS_MAX + 1, minor), Shortfall::Amount { amount })
@@ -96,7 +96,7 @@ pub fn hints(
             _ => continue,
         };
         // A basket with none of the promotion's items is not close to qualifying.
-        if !compiled.any_selector(|select| state.units(select) > 0) {
+        if !compiled.any_selector(|select| state.unit_count(select) > 0) {
             continue;
         }
         let hint = Hint {
@@ -150,8 +150,8 @@ pub enum Explanation {
         /// The part of the discount lost to a cap or a floor price.
         withheld: Option<Money>,
     },
-    /// The promotion is not active now. `until` is its next start in store time, if that is within about two
-    /// years.
+    /// The promotion is not active now. `until` is the store-local time at which it next starts, or `None` if
+    /// it does not start within about two years.
     Inactive {
         until: Option<String>,
     },
@@ -185,7 +185,7 @@ pub enum Explanation {
     ShortOfAmount {
         amount: Money,
     },
-    /// The promotion is blocked by an exclusive promotion, or by one that comes first in its group.
+    /// The promotion is blocked by an exclusive promotion, or by one that comes earlier in the same group.
     Blocked {
         by: PromotionId,
     },
@@ -196,7 +196,8 @@ pub enum Explanation {
     },
     /// The promotion would give no discount.
     NothingToGain,
-    /// The promotion was not chosen, and too many others lost for its discount to be computed.
+    /// The promotion was not chosen. Its discount was not computed, because there were too many rejected
+    /// promotions to reprice.
     NotChosen,
 }
 
@@ -253,7 +254,7 @@ impl std::fmt::Display for Explanation {
             }
             Explanation::ShortOfGrams { grams } => write!(f, "add {grams} g more to get it"),
             Explanation::ShortOfPounds { thousandths } => {
-                let weight = Quantity::thousandths(*thousandths, Unit::Pound);
+                let weight = Quantity::from_milli(*thousandths, Unit::Pound);
                 write!(f, "add {weight} more to get it")
             }
             Explanation::ShortOfAmount { amount } => write!(f, "spend {amount} more to get it"),
@@ -277,14 +278,14 @@ pub fn explain(
 ) -> ExplainedPricing {
     if book.currency() != Some(basket.currency) {
         return ExplainedPricing {
-            pricing: Pricing::none(basket.currency),
+            pricing: Pricing::no_discounts(basket.currency),
             verdicts: Vec::new(),
             refused_manual_discounts: Vec::new(),
         };
     }
     let state = State::new(book, basket, PromotionScope::All);
     let met = book.merge_candidates(state.candidates(), PromotionScope::All);
-    let barriers: BTreeMap<usize, Option<UnmetCondition>> = met
+    let unmet_conditions: BTreeMap<usize, Option<UnmetCondition>> = met
         .iter()
         .map(|index| {
             (
@@ -293,12 +294,12 @@ pub fn explain(
             )
         })
         .collect();
-    let candidates: Vec<usize> = barriers
+    let candidates: Vec<usize> = unmet_conditions
         .iter()
-        .filter(|(index, barrier)| barrier.is_none() && !book.summary(**index).dominated)
+        .filter(|(index, unmet)| unmet.is_none() && !book.summary(**index).dominated)
         .map(|(index, _)| *index)
         .collect();
-    let outcome = price_with(book, (basket, customer, at), &candidates);
+    let outcome = price_with_candidates(book, (basket, customer, at), &candidates);
     let explainer = Explainer {
         book,
         basket,
@@ -306,27 +307,27 @@ pub fn explain(
         at,
         state: &state,
         candidates: &candidates,
-        by_promotion: outcome.by_promotion(),
+        by_promotion: outcome.discounts_by_promotion(),
         exclusive: outcome.exclusive,
     };
     let mut tries = 0;
     let mut verdicts = Vec::with_capacity(met.len());
-    for (index, barrier) in &barriers {
-        let why = match barrier {
-            Some(barrier) => explainer.explain_unmet_condition(*index, barrier),
+    for (index, unmet) in &unmet_conditions {
+        let explanation = match unmet {
+            Some(unmet) => explainer.explain_unmet_condition(*index, unmet),
             None => explainer.explain_candidate(*index, &outcome, &mut tries),
         };
         let compiled = book.promotion(*index);
         verdicts.push(PromotionVerdict {
             promotion: compiled.id.clone(),
             name: compiled.name.clone(),
-            why,
+            why: explanation,
         });
     }
     ExplainedPricing {
         verdicts,
         refused_manual_discounts: outcome.refused.clone(),
-        pricing: outcome.pricing(),
+        pricing: outcome.into_pricing(),
     }
 }
 
@@ -349,7 +350,7 @@ pub fn refused_manual_discounts(
         PromotionScope::Undominated,
     );
     let candidates = filter_by_conditions(book, met, (basket, customer, at));
-    price_with(book, (basket, customer, at), &candidates).refused
+    price_with_candidates(book, (basket, customer, at), &candidates).refused
 }
 
 struct Explainer<'a> {
@@ -370,9 +371,9 @@ impl Explainer<'_> {
         Money::from_minor(minor, self.basket.currency)
     }
 
-    fn explain_unmet_condition(&self, index: usize, barrier: &UnmetCondition) -> Explanation {
+    fn explain_unmet_condition(&self, index: usize, unmet: &UnmetCondition) -> Explanation {
         let compiled = self.book.promotion(index);
-        match barrier {
+        match unmet {
             UnmetCondition::Inactive => Explanation::Inactive {
                 until: compiled.schedule.next_start(self.at).map(|m| m.to_string()),
             },
@@ -399,10 +400,10 @@ impl Explainer<'_> {
             .by_promotion
             .get(&index)
             .map_or(0, |lines| lines.values().sum());
-        let points = outcome.points_of(&self.book.promotion(index).id);
+        let points = outcome.points_awarded(&self.book.promotion(index).id);
         if amount > 0 || points.is_some() {
-            let note = outcome.state.usage.get(&index);
-            let withheld = note.map(|note| note.withheld).filter(|minor| *minor > 0);
+            let usage = outcome.state.usage.get(&index);
+            let withheld = usage.map(|usage| usage.withheld).filter(|minor| *minor > 0);
             return Explanation::Applied {
                 amount: self.money(amount),
                 points: points.unwrap_or(0),
@@ -437,17 +438,21 @@ impl Explainer<'_> {
         }
     }
 
-    /// Compares the discount that the promotion would give by itself with the discounts that its lines
-    /// actually got.
+    /// Explains why a promotion was not chosen. Compares the discount that it would give on its own with the
+    /// discounts that the same lines actually got.
     fn explain_loss(&self, index: usize) -> Explanation {
-        let alone = price_with(self.book, (self.basket, self.customer, self.at), &[index]);
-        let lines = alone.by_promotion().remove(&index).unwrap_or_default();
+        let alone =
+            price_with_candidates(self.book, (self.basket, self.customer, self.at), &[index]);
+        let lines = alone
+            .discounts_by_promotion()
+            .remove(&index)
+            .unwrap_or_default();
         let worth: i64 = lines.values().sum();
         if worth == 0 {
             return Explanation::NothingToGain;
         }
-        if let Some(why) = self.explain_loss_in_group(index, &lines) {
-            return why;
+        if let Some(explanation) = self.explain_loss_in_group(index, &lines) {
+            return explanation;
         }
         let mut by = BTreeSet::new();
         let mut got = 0;
@@ -470,8 +475,11 @@ impl Explainer<'_> {
         }
     }
 
-    /// Explains a promotion that lost within a mixed group: finds the promotions applied instead, and
-    /// reprices the basket with this one in their place. `lines` holds the lines that it would discount.
+    /// Explains why a promotion lost to another one in its group. Only handles groups that have both per-unit
+    /// discounts and discounts on a total.
+    ///
+    /// Reprices the basket with the promotion at `index` in place of the winner. `lines` holds the lines that
+    /// this promotion would discount.
     fn explain_loss_in_group(
         &self,
         index: usize,
@@ -500,12 +508,13 @@ impl Explainer<'_> {
         if let Err(place) = instead.binary_search(&index) {
             instead.insert(place, index);
         }
-        let instead = price_with(self.book, (self.basket, self.customer, self.at), &instead);
+        let instead =
+            price_with_candidates(self.book, (self.basket, self.customer, self.at), &instead);
         let off = |lines: &BTreeMap<usize, BTreeMap<u32, i64>>| -> i64 {
             let of_book = lines.range(..self.book.len());
             of_book.flat_map(|(_, lines)| lines.values()).sum()
         };
-        let gain = off(&self.by_promotion) - off(&instead.by_promotion());
+        let gain = off(&self.by_promotion) - off(&instead.discounts_by_promotion());
         Some(if gain < 0 {
             // This promotion would save more, but another comes first in the group.
             Explanation::Blocked { by: first }
@@ -518,7 +527,7 @@ impl Explainer<'_> {
     }
 }
 
-/// Returns the amount by which the basket misses a promotion's requirement, first step or set size.
+/// Returns how much more the customer must buy to qualify for a promotion, or `None` if nothing is missing.
 fn deficit(
     book: &CompiledBook,
     index: usize,
@@ -533,7 +542,7 @@ fn deficit(
         })
     };
     let stamps = compiled
-        .stamps(state, customer)
+        .stamp_progress(state, customer)
         .filter(|(stamps, full)| stamps < full);
     of_needs
         .or(stamps.map(|(stamps, full)| Deficit::Units(full - stamps)))
@@ -544,7 +553,7 @@ fn action_deficit(kind: &ActionKind, state: &State<'_>) -> Option<Deficit> {
     match kind {
         ActionKind::Unit { select, steps } => {
             let first = steps.first().map_or(1, |(units, _)| *units);
-            let deficit = i64::from(first) - state.units(select);
+            let deficit = i64::from(first) - state.unit_count(select);
             (deficit > 0).then_some(Deficit::Units(deficit))
         }
         ActionKind::Set { offer, parts, .. } => set_deficit(offer, parts, state),
@@ -556,7 +565,7 @@ fn action_deficit(kind: &ActionKind, state: &State<'_>) -> Option<Deficit> {
         } => {
             let first = steps.first().map_or(0, |(from, _)| *from);
             let first = first.max(per.unwrap_or(0));
-            let spend = state.spend(select, crate::PriceBasis::List, *tax);
+            let spend = state.total_spend(select, crate::PriceBasis::List, *tax);
             (spend < first).then_some(Deficit::Spend(first - spend))
         }
         _ => None,
@@ -566,8 +575,8 @@ fn action_deficit(kind: &ActionKind, state: &State<'_>) -> Option<Deficit> {
 fn set_deficit(offer: &SetOffer, parts: &[CompiledSelector], state: &State<'_>) -> Option<Deficit> {
     match &*offer.shape {
         Shape::Parts { parts: sizes, .. } => {
-            // Parts with the same selector need the sum of their units. Parts whose selectors only overlap
-            // are left to the search.
+            // If several parts have the same selector, add up the units that they require. Selectors that
+            // only partly overlap are ignored here; only the solver accounts for them.
             let mut needed: Vec<(&CompiledSelector, i64)> = Vec::with_capacity(parts.len());
             for (part, select) in sizes.iter().zip(parts) {
                 let units = i64::from(part.units);
@@ -577,17 +586,17 @@ fn set_deficit(offer: &SetOffer, parts: &[CompiledSelector], state: &State<'_>) 
                 }
             }
             let needed = needed.into_iter();
-            let deficit = needed.map(|(select, units)| (units - state.units(select)).max(0));
+            let deficit = needed.map(|(select, units)| (units - state.unit_count(select)).max(0));
             let deficit: i64 = deficit.sum();
             (deficit > 0).then_some(Deficit::Units(deficit))
         }
         Shape::Cheapest { of, .. } => {
-            let deficit = i64::from(*of) - state.units(&parts[0]);
+            let deficit = i64::from(*of) - state.unit_count(&parts[0]);
             (deficit > 0).then_some(Deficit::Units(deficit))
         }
         Shape::Different { tiers } => {
             let first = tiers.first().map_or(0, |(titles, _)| i64::from(*titles));
-            let deficit = first - state.distinct(&parts[0]);
+            let deficit = first - state.distinct_item_count(&parts[0]);
             (deficit > 0).then_some(Deficit::Distinct(deficit))
         }
     }

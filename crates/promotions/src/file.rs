@@ -26,7 +26,6 @@ pub use schema::json_schema;
 
 /// The supported value of the `schema` key.
 const SCHEMA: &str = "1";
-/// The maximum number of promotions in a file.
 const PROMOTIONS_MAX: usize = 20_000;
 
 /// An error in a promotion file, with a hint for fixing it.
@@ -52,19 +51,19 @@ impl PromotionFile {
         let mut reader = Reader::new(text);
         if text.trim_start().starts_with('{') {
             let hint = "convert the file to TOML";
-            reader.problem(0, "JSON promotion files are not supported", hint);
+            reader.report_problem(0, "JSON promotion files are not supported", hint);
             return reader.finish(PromotionFile::default());
         }
-        let file = match tree::read(text) {
-            Ok(root) => document(&mut reader, &root),
+        let file = match tree::parse_toml(text) {
+            Ok(root) => parse_document(&mut reader, &root),
             Err(problems) => {
                 let mut quoted = None;
                 for (at, message) in problems {
-                    let line = reader.line(at);
+                    let line = reader.line_number_at(at);
                     if !reader.has_typographic_quotes(line) {
-                        reader.problem(at, message, "this is not valid TOML");
+                        reader.report_problem(at, message, "this is not valid TOML");
                     } else if quoted.replace(line) != Some(line) {
-                        reader.problem(
+                        reader.report_problem(
                             at,
                             "this line has typographic quotes",
                             "replace them with straight quotes (\")",
@@ -78,38 +77,38 @@ impl PromotionFile {
     }
 }
 
-fn document(reader: &mut Reader<'_>, root: &Node) -> PromotionFile {
+fn parse_document(reader: &mut Reader<'_>, root: &Node) -> PromotionFile {
     let mut file = PromotionFile::default();
-    let Some(mut keys) = Keys::of(root) else {
-        reader.problem(0, "this is not a promotion file", "begin with schema = 1");
+    let Some(mut keys) = Keys::from_node(root) else {
+        reader.report_problem(0, "this is not a promotion file", "begin with schema = 1");
         return file;
     };
     check_schema(reader, &mut keys);
     let hint = "start each promotion with a [[promotion]] line";
     if let Some(node) = keys.take("promotion") {
-        let entries = reader.array(node, hint).unwrap_or_default();
+        let entries = reader.expect_array(node, hint).unwrap_or_default();
         if entries.len() > PROMOTIONS_MAX {
             let hint = format!("keep a file to {PROMOTIONS_MAX} promotions");
-            reader.problem(node.at, "there are too many promotions", hint);
+            reader.report_problem(node.at, "there are too many promotions", hint);
         }
         for entry in entries.iter().take(PROMOTIONS_MAX) {
-            match Keys::of(entry) {
-                Some(keys) => file.promotions.extend(reader.promotion(keys)),
-                None => reader.problem(entry.at, "this is not a promotion", hint),
+            match Keys::from_node(entry) {
+                Some(keys) => file.promotions.extend(reader.parse_promotion(keys)),
+                None => reader.report_problem(entry.at, "this is not a promotion", hint),
             }
         }
         reader.check_unique_ids(entries);
     }
-    reader.file_settings(&mut keys, &mut file);
+    reader.parse_file_settings(&mut keys, &mut file);
     keys.finish(reader);
     file
 }
 
 fn check_schema(reader: &mut Reader<'_>, keys: &mut Keys<'_>) {
     match keys.take("schema") {
-        None => reader.problem(0, "the schema version is missing", "begin with schema = 1"),
+        None => reader.report_problem(0, "the schema version is missing", "begin with schema = 1"),
         Some(node) if reader::number_text(node) != Some(SCHEMA) => {
-            reader.problem(node.at, "unknown schema version", "write schema = 1");
+            reader.report_problem(node.at, "unknown schema version", "write schema = 1");
         }
         Some(_) => {}
     }

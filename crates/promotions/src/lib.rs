@@ -51,10 +51,10 @@ pub use limits::{PriorRedemptions, exhausted_promotions, limited_promotions};
 pub use loyalty::{MonthlyTotals, Period, TrackedPromotions, month_of, tracked_promotions};
 pub use manual_discounts::RefusedManualDiscount;
 pub use model::{
-    Audience, Benefit, BenefitKind, CrossGroupStacking, Exclusivity, FileAmount, FileReward, Group,
+    Audience, Benefit, BenefitKind, CrossGroupStacking, Exclusivity, FileAmount, Group,
     GroupStacking, LocationFilter, MANUFACTURER, Matching, Measure, PointsBasis, PriceBasis,
     PricingPhase, Promotion, PromotionFile, PromotionLimits, RemainderRule, Requirement,
-    RewardedUnits, SelectionPolicy, Selector, SetPart, SpreadOver, TaxBasis,
+    RewardSpec, RewardedUnits, SelectionPolicy, Selector, SetPart, SpreadOver, TaxBasis,
 };
 pub use refund::{ReturnPolicy, reprice};
 pub use time::{DailyHours, Day, Validity, WallTime, Window};

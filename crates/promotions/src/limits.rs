@@ -1,4 +1,5 @@
-//! Redemption limits: finds the limited promotions for a basket, and those that are used up.
+//! Redemption limits. Finds the limited promotions that match a basket, and those that have reached their
+//! limits.
 
 use crate::book::{CompiledPromotion, PromotionScope};
 use crate::conditions::{UnmetCondition, unmet_condition};
@@ -27,8 +28,9 @@ impl PromotionLimits {
         self.store.or(self.day).is_some()
     }
 
-    /// Returns how many redemptions remain under the limits that need a reservation.
-    pub fn remaining(&self, prior: &PriorRedemptions) -> u32 {
+    /// Returns how many redemptions remain under the store-wide, daily and per-customer daily limits. Returns
+    /// 0 if the promotion has none of these limits.
+    pub fn remaining_redemptions(&self, prior: &PriorRedemptions) -> u32 {
         let left = [
             (self.store, prior.store),
             (self.day, prior.day),
@@ -52,8 +54,8 @@ impl PromotionLimits {
     }
 }
 
-/// Returns the promotions that match a basket's lines and have limits spanning several baskets, sorted by id.
-/// Includes promotions that are not currently active.
+/// Returns the promotions that match a basket's lines and whose limits apply across baskets. The result is
+/// sorted by id, and includes promotions that are not currently active.
 pub fn limited_promotions<'b>(
     book: &'b CompiledBook,
     basket: &Basket,
@@ -66,8 +68,8 @@ pub fn limited_promotions<'b>(
     limited.map(|p| (&p.id, &p.limits)).collect()
 }
 
-/// Returns the undominated promotions that may apply to a basket. This includes every limited one, because a
-/// limited promotion is never dominated.
+/// Returns the promotions that may apply to a basket. A promotion is omitted if it has no limits and another
+/// promotion always beats it.
 fn candidates<'b>(
     book: &'b CompiledBook,
     basket: &Basket,

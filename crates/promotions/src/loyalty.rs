@@ -1,4 +1,5 @@
-//! Promotions that count across a customer's visits: stamp cards, allowances, and spending within a period.
+//! Promotions that depend on a customer's earlier visits: stamp cards, allowances (caps on savings per
+//! period), and minimum spending within a period.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,24 +38,25 @@ impl Period {
     }
 }
 
-/// A customer's purchases of one month, less returns, in minor units.
+/// A customer's totals for one month, net of returns, in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct MonthlyTotals {
     pub spent_minor: i64,
-    /// The discount of each promotion that has an allowance.
+    /// The amount saved with each promotion, keyed by promotion id. Includes only promotions that cap a
+    /// customer's savings per period.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub saved_minor: BTreeMap<String, i64>,
 }
 
-/// The stamp cards and allowances that a sale counts toward. Recorded so that the sale can be applied to the
-/// ledger without the promotion file.
+/// The stamp cards and savings allowances that a sale counts toward. This is stored with the sale, so that
+/// the ledger can update customer balances without the promotion file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct TrackedPromotions {
     /// For each stamp card, the lines that earn one stamp per piece.
     pub stamps: BTreeMap<String, BTreeSet<u32>>,
-    /// The promotions whose discounts come out of an allowance.
+    /// The ids of the promotions whose discounts count against the customer's savings allowance.
     pub allowances: BTreeSet<String>,
 }
 
@@ -99,7 +101,7 @@ pub fn month_of(at: Instant) -> String {
 }
 
 fn month_number(at: Instant) -> i64 {
-    let date = at.day().date();
+    let date = at.local_day().to_date();
     i64::from(date.year()) * 12 + i64::from(date.month()) - 1
 }
 
@@ -126,9 +128,9 @@ impl CompiledPromotion {
         (amount - period.sum(customer, at, saved)).max(0)
     }
 
-    /// For a stamp card, returns the number of unredeemed stamps (including this basket's) and the number
-    /// that completes a card.
-    pub fn stamps(&self, state: &State<'_>, customer: &Shopper) -> Option<(i64, i64)> {
+    /// Returns the number of unredeemed stamps, including those earned by this basket, and the number of
+    /// stamps on a full card. Returns `None` if the promotion is not a stamp card.
+    pub fn stamp_progress(&self, state: &State<'_>, customer: &Shopper) -> Option<(i64, i64)> {
         let full = i64::from(self.limits.stamp_card?);
         let before = customer.stamps.get(&self.id.0).copied().unwrap_or(0);
         let redeemed = i64::from(customer.redemptions.get(&self.id).copied().unwrap_or(0)) * full;
@@ -138,6 +140,6 @@ impl CompiledPromotion {
 
     fn stamp_earning_cells<'s>(&'s self, state: &'s State<'_>) -> impl Iterator<Item = &'s Cell> {
         let selects = action_selectors(&self.actions[0].kind);
-        selects.flat_map(|select| state.selected(select))
+        selects.flat_map(|select| state.matching_cells(select))
     }
 }

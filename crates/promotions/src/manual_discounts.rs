@@ -1,8 +1,7 @@
-//! Applies manual discounts, up to the limit for the employee's role. Earlier manual discounts on the same
-//! items count toward the limit.
+//! Applies manual discounts, up to the limit for the employee's role.
 //!
-//! The limit applies both to the total that a discount covers and to each of its lines, so several discounts
-//! together cannot exceed the limit for one.
+//! The limit is checked for each line, and for the total of the lines that a discount covers. Earlier manual
+//! discounts on the same items count toward the limit.
 
 use money::{Money, Rate, Rounding};
 use serde::{Deserialize, Serialize};
@@ -12,8 +11,8 @@ use crate::{Basket, CompiledBook, ManualDiscountValue, RemainderRule, totals};
 
 /// Shares of a discount are tracked in thousandths of a minor unit.
 const MILLI: i128 = 1000;
-/// How far a line may exceed its limit because the total discount was rounded, in thousandths of a minor
-/// unit.
+/// The amount by which a line may exceed its limit, to allow for rounding of the total discount. In
+/// thousandths of a minor unit.
 const ROUNDING_TOLERANCE_MILLI: i128 = MILLI / 2;
 
 /// A manual discount that was refused because it exceeds the role's limit.
@@ -25,9 +24,10 @@ pub struct RefusedManualDiscount {
     pub left: Money,
 }
 
-/// A line's price before manual discounts and its share of them, in thousandths of a minor unit. The share is
-/// exactly proportional. It does not follow the actual allocation, which may move one line's remainder to
-/// another.
+/// A line's price before manual discounts, and its share of those discounts, in thousandths of a minor unit.
+///
+/// The share is exactly proportional to the price. It can differ from the amount on the receipt, where
+/// rounding moves cents between lines.
 #[derive(Clone, Copy, Default)]
 struct Line {
     before: i128,
@@ -88,13 +88,8 @@ pub(crate) fn apply(
             .iter()
             .map(|cell| is_selected[cell.at])
             .collect();
-        totals::apportion_over(
-            state,
-            &selected,
-            promotion,
-            off,
-            RemainderRule::LargestRemainder,
-        );
+        let rule = RemainderRule::LargestRemainder;
+        totals::apportion_over(state, &selected, promotion, off, rule);
         state.record_applied(promotion, 1);
         // A floor price may have reduced the discount.
         let taken = MILLI * i128::from(now - cost(state, &is_selected));
@@ -116,10 +111,11 @@ fn cost(state: &State<'_>, is_selected: &[bool]) -> i64 {
     cells.map(|cell| cell.now * cell.count).sum()
 }
 
-/// Returns the largest further discount allowed on these lines for a role limited to `rate`, in minor units.
-/// Each line may exceed its own limit by `tolerance` thousandths of a minor unit.
+/// Returns the largest additional discount that may be given on these lines, in minor units. `rate` is the
+/// limit for the employee's role. Each line may exceed its own limit by `tolerance` thousandths of a minor
+/// unit.
 fn left(lines: &[Line], rate: Rate, tolerance: i128) -> i64 {
-    let most = |before: i128| before * i128::from(rate.millionths()) / i128::from(Rate::WHOLE);
+    let most = |before: i128| before * i128::from(rate.millionths()) / i128::from(Rate::SCALE);
     let sum = |part: fn(&Line) -> i128| -> i128 { lines.iter().map(part).sum() };
     let (before, now) = (sum(|line| line.before), sum(Line::now));
     // Round the same way as a percentage discount at this rate.
@@ -129,7 +125,7 @@ fn left(lines: &[Line], rate: Rate, tolerance: i128) -> i64 {
         // Saturation can only understate the result, and only for unrealistically large amounts.
         room.max(0).saturating_mul(now) / line.now()
     };
-    // For a single line, the limit on the total is sufficient.
+    // If there is only one line, checking the limit on the total is enough.
     let several = lines
         .iter()
         .filter(|line| lines.len() > 1 && line.now() > 0);

@@ -1,9 +1,10 @@
-//! Mixed groups: groups that apply only one of their promotions and contain both total discounts and unit
-//! discounts.
+//! Mixed groups. A mixed group contains both per-unit discounts and discounts on a total, and only one of its
+//! promotions may apply to an item.
 //!
-//! A total discount covers all of its items, so no other promotion in the group applies to them. The choice
-//! affects every phase, so the basket is fully priced for each option. A `best` group keeps the option with
-//! the largest discount. A `first` group keeps the highest-priority promotion that gives any discount.
+//! Choosing a discount on a total excludes the group's other promotions from all of the items in that total.
+//! The choice affects every pricing phase, so the basket is fully priced for each option. A `best` group
+//! keeps the option with the largest discount. A `first` group keeps the highest-priority promotion that
+//! gives any discount.
 
 use crate::GroupStacking;
 use crate::book::{Action, ActionKind, CompiledBook, CompiledPromotion};
@@ -13,7 +14,7 @@ use crate::state::{Cell, State};
 /// The maximum number of options to price. If there are more, the result is not proven optimal.
 const TRIES_MAX: usize = 64;
 
-/// One combination of choices for the mixed groups.
+/// The discounts on totals that were chosen from the mixed groups. At most one is chosen from each group.
 #[derive(Debug, Default)]
 pub(crate) struct GroupChoice {
     /// The chosen total discounts.
@@ -38,7 +39,7 @@ fn priority_key(book: &CompiledBook, promotion: usize) -> (i32, usize) {
     (-book.promotion(promotion).priority, promotion)
 }
 
-/// Whether `other` is barred from the items of `picked`, the promotion chosen in its group.
+/// Whether choosing the promotion `picked` prevents the promotion `other` from applying to the same items.
 fn is_displaced(book: &CompiledBook, picked: usize, other: usize) -> bool {
     let group = book.promotion(picked).mixed;
     let is_of_group = other != picked && book.promotion(other).mixed == group;
@@ -46,7 +47,7 @@ fn is_displaced(book: &CompiledBook, picked: usize, other: usize) -> bool {
     is_of_group && (is_best() || priority_key(book, other) > priority_key(book, picked))
 }
 
-/// Returns the groups in which the candidates include both unit discounts and total discounts.
+/// Returns the groups for which `candidates` includes both a per-unit discount and a discount on a total.
 pub(crate) fn find(book: &CompiledBook, candidates: &[usize]) -> Vec<MixedGroup> {
     let of_group = |(group, within): (usize, &GroupStacking)| {
         let members = candidates.iter().copied();
@@ -129,7 +130,8 @@ impl<'b> OptionSearch<'_, 'b> {
         better.unwrap_or(without)
     }
 
-    /// Returns the best result with the given total discount from this group, or with none.
+    /// Chooses the discount `total` from this group and returns the best result. If `total` is `None`, none
+    /// of the group's discounts on totals is chosen.
     fn try_option(
         &mut self,
         group: &MixedGroup,

@@ -11,7 +11,6 @@ use crate::{Period, PromotionId, Validity};
 /// The value of `funded_by` for a manufacturer's coupon.
 pub const MANUFACTURER: &str = "manufacturer";
 
-/// A parsed promotion file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PromotionFile {
     /// The promotions in file order. Their ids are unique.
@@ -48,8 +47,8 @@ pub struct Promotion {
     pub priority: i32,
     pub group: Option<String>,
     pub exclusive: Option<Exclusivity>,
-    /// The price that percentages are computed from (running price by default), and that counts toward a
-    /// total's thresholds (list price by default).
+    /// The price to use for percentages and for spending thresholds. By default, percentages use the running
+    /// price and thresholds use the list price.
     pub price_basis: Option<PriceBasis>,
     pub limits: PromotionLimits,
     /// The maximum discount per basket.
@@ -72,7 +71,8 @@ pub enum PricingPhase {
     Base,
     /// Discounts on single units.
     Line,
-    /// Sets of units. By default a unit gets the better of its line and multi-buy promotions.
+    /// Discounts on sets of units. By default, a unit gets either a line promotion or a multi-buy promotion,
+    /// whichever is better.
     #[serde(rename = "multi-buy")]
     MultiBuy,
     /// Discounts on the basket.
@@ -106,7 +106,8 @@ pub struct Group {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum GroupStacking {
-    /// The best promotion for each unit, or the best discount on a total for everything that the total covers.
+    /// Apply only the best promotion to each unit. A discount on a total is chosen or rejected for all of its
+    /// items together.
     #[default]
     Best,
     /// Apply the promotions in priority order, each to the price left by the previous one.
@@ -156,7 +157,8 @@ pub enum TaxBasis {
 /// The rule for allocating the remainder when a discount does not divide evenly.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RemainderRule {
-    /// The units with the largest remainders get it. Ties go to rewarded units, and then to the first line.
+    /// The remainder goes to the units whose exact shares have the largest fractions. Ties go to rewarded
+    /// units, and then to the first line.
     #[default]
     LargestRemainder,
     /// Shares are rounded down (so prices are rounded up), and the last unit gets the remainder.
@@ -165,8 +167,8 @@ pub enum RemainderRule {
     First,
 }
 
-/// The units of a set that its discount is spread over. This determines the refund when only some of them are
-/// returned.
+/// Determines which units in a set share its discount. This affects the refund when only some of the units
+/// are returned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SpreadOver {
     /// Both the qualifying units and the rewarded units.
@@ -176,16 +178,16 @@ pub enum SpreadOver {
     Reward,
 }
 
-/// Limits on how many times a promotion is applied, counted in complete sets, or in units for a per-unit
-/// promotion.
+/// Limits on how many times a promotion is applied. Each complete set counts as one application. For a
+/// per-unit promotion, each unit counts as one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PromotionLimits {
     pub basket: Option<u32>,
     pub customer: Option<u32>,
-    /// The limit per customer and business day. Needs a reservation; see [`crate::Basket::reservations`].
+    /// The limit for each customer per business day. Needs a reservation; see
+    /// [`crate::Basket::reservations`].
     pub customer_day: Option<u32>,
-    /// The limit for the whole store. Each lane applies the promotion only as often as it holds reservations
-    /// for.
+    /// The limit for the whole store. A lane needs one reservation for each time it applies the promotion.
     pub store: Option<u32>,
     /// The limit for the whole store per business day. Also needs a reservation.
     pub day: Option<u32>,
@@ -210,9 +212,10 @@ pub struct Audience {
     pub birthday_days: Option<u16>,
     /// The minimum past spending.
     pub spent: Option<FileAmount>,
-    /// The period that `spent` refers to; all time if left out.
+    /// The period that `spent` refers to, or `None` for all time.
     pub spent_in: Option<Period>,
-    /// The minimum number of pieces previously bought, and the items that count toward it.
+    /// The minimum number of pieces that the customer must have bought before, and the items that count
+    /// toward this minimum.
     pub bought: Option<(u32, BTreeSet<ItemId>)>,
 }
 
@@ -237,9 +240,12 @@ pub struct FileAmount {
 
 /// Selects the units that a promotion applies to.
 ///
-/// A unit matches if it is in any of `items`, `departments` and `brands` (or in all of them, if `all` is
-/// set), has all of the `attributes`, is priced from `price_from` to `price_to` inclusive, and does not match
-/// `except`.
+/// A unit matches if all of the following are true:
+///
+/// - It is in `items`, `departments` or `brands`. If `all` is set, it must be in all of them.
+/// - It has all of the `attributes`.
+/// - Its price is between `price_from` and `price_to`, inclusive.
+/// - It does not match `except`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selector {
     pub items: BTreeSet<ItemId>,
@@ -250,7 +256,7 @@ pub struct Selector {
     pub price_from: Option<FileAmount>,
     pub price_to: Option<FileAmount>,
     pub everything: bool,
-    /// Whether to match fees and delivery charges, which other selectors never match.
+    /// Whether to match fees and delivery charges. They never match unless this is set.
     pub fees: bool,
     /// Whether to match only units that earlier promotions have not discounted.
     pub full_price: bool,
@@ -266,7 +272,7 @@ impl Selector {
 
 /// The discount on a unit, a set or a basket.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum FileReward {
+pub enum RewardSpec {
     Percent(Rate),
     /// An amount off each piece or kilogram.
     Amount(FileAmount),
@@ -295,11 +301,11 @@ pub enum Matching {
 /// The kinds of discount and reward that a promotion can give.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BenefitKind {
-    /// A discount on each unit. If there are several steps, the highest step that the number of units reaches
-    /// applies.
+    /// A discount on each unit. `steps` lists (minimum quantity, reward) pairs, and the highest step that the
+    /// basket reaches applies.
     Unit {
         selector: Selector,
-        steps: Vec<(u32, FileReward)>,
+        steps: Vec<(u32, RewardSpec)>,
     },
     /// Any `units` qualifying pieces for `price`. Repeats while there are enough pieces.
     NFor {
@@ -312,25 +318,25 @@ pub enum BenefitKind {
         selector: Selector,
         of: u32,
         units: u32,
-        reward: FileReward,
+        reward: RewardSpec,
         rewarded: RewardedUnits,
     },
     /// A bundle that needs a number of units from each part.
     Set {
         parts: Vec<SetPart>,
-        reward: Option<FileReward>,
+        reward: Option<RewardSpec>,
     },
     /// A set of distinct items. Each tier gives either a percentage off for at least that many items, or a
     /// fixed price for exactly that many.
     Different {
         selector: Selector,
-        tiers: Vec<(u32, FileReward)>,
+        tiers: Vec<(u32, RewardSpec)>,
     },
-    /// A discount on the total of the selected items. The highest step reached applies. If `per` is set, the
-    /// discount repeats for each multiple of that spend.
+    /// A discount on the total of the selected items, using the highest step that the basket reaches. If
+    /// `per` is set, the discount repeats for every `per` spent.
     Total {
         selector: Selector,
-        steps: Vec<(Option<FileAmount>, FileReward)>,
+        steps: Vec<(Option<FileAmount>, RewardSpec)>,
         per: Option<FileAmount>,
         /// Whether the amounts and the promotion's cap include tax.
         tax: TaxBasis,
@@ -338,7 +344,7 @@ pub enum BenefitKind {
     /// A price list with quantity breaks for each item.
     Prices(BTreeMap<ItemId, Vec<(u32, FileAmount)>>),
     Points(i64),
-    /// Points for each multiple of a spend or of a number of units.
+    /// Awards points each time the customer spends a given amount or buys a given number of units.
     PointsPer {
         selector: Selector,
         points: i64,
@@ -349,7 +355,7 @@ pub enum BenefitKind {
         factor: u32,
         selector: Selector,
     },
-    /// Issues one coupon, or one for each multiple of `per` spent on the selected items.
+    /// Issues a coupon. If `per` is set, issues one coupon for every `per` spent on the selected items.
     NextCoupon {
         code: String,
         selector: Selector,
@@ -378,12 +384,12 @@ pub enum PointsBasis {
     Units(u32),
 }
 
-/// A part of a set.
+/// One component of a bundle, such as the drink in a meal deal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetPart {
     pub selector: Selector,
     pub units: u32,
-    pub reward: Option<FileReward>,
+    pub reward: Option<RewardSpec>,
 }
 
 /// Items that must be in the basket for a promotion to apply.
@@ -395,14 +401,14 @@ pub struct Requirement {
     pub or: Vec<Requirement>,
 }
 
-/// The minimum quantity or spend of a requirement.
+/// The minimum quantity or spend needed to meet a requirement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Measure {
     Units(u32),
     Distinct(u32),
     /// A weight in kilograms or pounds.
     Weight(Quantity),
-    /// A spend of at least `amount`, or of strictly more if `over` is set.
+    /// A spend of at least `amount`. If `over` is set, the spend must exceed `amount`.
     Spend {
         amount: FileAmount,
         over: bool,

@@ -1,9 +1,12 @@
-//! Promotions that compete for units. Every unit either gets its best single discount or takes part in a set,
-//! so that the total discount is as large as possible.
+//! Chooses between promotions that compete for the same units. Each unit either gets its best standalone
+//! discount or becomes part of a set, so that the total discount is as large as possible.
 //!
-//! A unit is a piece, or a whole weighed line, which takes part in no set. The single discount of a unit
-//! is rounded half up per unit. Ties go to the promotion whose id comes first, and
-//! to the line with the lower number.
+//! A unit is one piece or one whole weighed line. Weighed lines are never part of a set. Standalone discounts
+//! are rounded half up for each unit. Ties go to the promotion whose id comes first, and then to the line
+//! with the lower number.
+//!
+//! In this module, an *entrant* is a promotion action that competes for units, and a *cell* is a group of
+//! identical units on one line.
 
 mod plan;
 mod variants;
@@ -32,7 +35,7 @@ use plan::Plan;
 pub(crate) use variants::Variant;
 use volume::Pool;
 
-/// A promotion's action that competes for units, with its remaining limits.
+/// A promotion action that competes for units, along with what remains of its limits.
 #[derive(Clone, Copy)]
 pub(crate) struct Entrant<'k> {
     pub promotion: usize,
@@ -40,7 +43,8 @@ pub(crate) struct Entrant<'k> {
     pub compiled: &'k CompiledPromotion,
     pub action: &'k Action,
     pub times_max: Option<u32>,
-    /// How many times a total discount is applied: once per coupon if it has a per-coupon limit.
+    /// How many times a discount on a total is applied. This is the number of coupons presented if the limit
+    /// is per coupon, and 1 otherwise.
     pub coupons: i64,
     /// The customer's remaining allowance, in minor units.
     pub allowance: i64,
@@ -48,14 +52,14 @@ pub(crate) struct Entrant<'k> {
 }
 
 impl Entrant<'_> {
-    /// Returns the remaining discount under the promotion's cap, in minor units, or `None` if it has no cap.
+    /// Returns how much more discount the promotion's cap allows, in minor units, or `None` if it has no cap.
     pub fn cap_left(&self, state: &State<'_>) -> Option<i64> {
         if !self.summary.capped {
             return None;
         }
         let cap = match &self.action.kind {
             ActionKind::Total { select, tax, .. } => {
-                state.as_priced(self.compiled.cap?, select, *tax)
+                state.to_priced_basis(self.compiled.cap?, select, *tax)
             }
             _ => self.compiled.cap?,
         };
@@ -68,7 +72,8 @@ impl Entrant<'_> {
         Some((cap.min(self.allowance) - taken).max(0))
     }
 
-    /// Whether this is a per-unit discount with a limit or cap, so that the solver must choose its units.
+    /// Whether this is a per-unit discount with a limit or cap. If so, the solver must choose which units get
+    /// the discount.
     pub fn is_limited(&self) -> bool {
         let limited = self.times_max.is_some() || self.summary.capped;
         limited && matches!(self.action.kind, ActionKind::Unit { .. })
@@ -103,7 +108,8 @@ impl StandaloneDiscount {
     }
 }
 
-/// Applies the entrants to the open cells.
+/// Applies the best combination of the competing promotions to the units that are still available in this
+/// round.
 pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entrant<'_>]) {
     let split: Vec<Entrant<'_>>;
     let mut entrants = entrants;
@@ -120,7 +126,7 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
             .iter()
             .any(|entrant| entrant.is_mispriced_by_solver(state));
     }
-    let cheapest = CheapestUnits::split(state, entrants);
+    let cheapest = CheapestUnits::identify(state, entrants);
     let rewards = entrants.iter().map(|entrant| reward(state, entrant));
     let mut input = PoolInput {
         entrants,
@@ -156,8 +162,9 @@ fn best_plan(
         choices: &choices,
         owners: &owners,
     };
-    let (volumes, standalone) = pool.volumes(input);
-    // A limited volume discount is modeled as an offer, and its step may have changed.
+    let (volumes, standalone) = pool.plan_volume_discounts(input);
+    // Rebuild the offers. A limited volume discount is modeled as an offer, and it may have just dropped to a
+    // lower step.
     if owners.iter().any(|at| input.entrants[*at].summary.stepped) {
         offers = set_offers(state, input).0;
     }
@@ -172,42 +179,44 @@ fn best_plan(
         add_tokens(input, &owners, &mut kinds, &mut members);
         let chosen = solver::choose(kinds, &offers, state.search, 0, work);
         plan.proven = chosen.proven;
-        plan.add(input, &chosen.sets, &owners, members);
+        plan.add_sets(input, &chosen.sets, &owners, members);
     }
     let spent = work.spent() - before;
-    pool.enforce(input, &mut plan, volumes, (work, spent));
+    pool.enforce_min_quantities(input, &mut plan, volumes, (work, spent));
     plan.enforce_shared_limits(state, input);
     plan
 }
 
-/// The entrants of a pool, with each one's per-unit reward and the cheapest-of-all units.
+/// The promotions that compete for units, with their per-unit rewards. `cheapest` identifies the basket's
+/// cheapest units, for the offers that reward them.
 struct PoolInput<'a> {
     entrants: &'a [Entrant<'a>],
     rewards: Vec<Reward>,
     cheapest: CheapestUnits,
 }
 
-/// The discounts available to the units of a cell.
+/// The discounts available to a group of identical units (a `Cell`).
 #[derive(Clone, Default)]
 struct Choice {
-    /// The entrants that offer a standalone discount, in promotion order.
+    /// The indexes of the `Entrant`s that discount these units outside of any set, in promotion order.
     standalone: Rc<[usize]>,
     /// The set parts that the units can fill, in ascending order.
     places: Placements,
 }
 
-/// The discounts available to each cell. Cells of the same class share an entry, unless matching depends on
-/// price.
+/// The discounts available to each `Cell` (group of identical units). Cells that match the same promotions
+/// share an entry, unless matching depends on price.
 #[derive(Clone)]
 struct Choices {
-    /// The distinct choices. The first is empty and is used for closed cells.
+    /// The distinct choices. The first is empty, and is used for units that cannot be discounted in this
+    /// round.
     distinct: Vec<Choice>,
     /// For each cell, its index in `distinct`.
     of_cell: Vec<usize>,
 }
 
 impl Choices {
-    fn of(&self, cell: usize) -> &Choice {
+    fn for_cell(&self, cell: usize) -> &Choice {
         &self.distinct[self.of_cell[cell]]
     }
 
@@ -216,7 +225,8 @@ impl Choices {
         self.distinct.push(choice);
     }
 
-    /// Computes the choices for every cell. `owners` maps each offer to its entrant.
+    /// Computes the available discounts for every group of identical units. `owners` maps each offer to its
+    /// index in `input.entrants`.
     fn for_all_cells(
         state: &State<'_>,
         input: &PoolInput<'_>,
@@ -231,7 +241,7 @@ impl Choices {
         let mut of_class = vec![0; state.classes.len()];
         let (mut standalone, mut places) = (Vec::new(), Vec::with_capacity(owners.len()));
         let of_cell = state.cells.iter().enumerate().map(|(number, cell)| {
-            if cell.closed || cell.headroom() == 0 {
+            if cell.closed || cell.max_discount() == 0 {
                 return 0;
             }
             let known = &mut of_class[state.class_of(cell)];
@@ -256,13 +266,13 @@ impl Choices {
     }
 }
 
-/// Finds the entrants that match a cell.
+/// Finds the competing promotions that match a group of identical units.
 struct EntrantFinder<'a> {
     input: &'a PoolInput<'a>,
-    /// For each promotion, the index of its first entrant plus one, or 0 if it has none. Entrants are sorted
-    /// by promotion.
+    /// Maps each promotion to the index of its first `Entrant` plus one, or to 0 if it has none. A
+    /// promotion's `Entrant`s are contiguous.
     first: Vec<u32>,
-    /// For each entrant, the index of its offer.
+    /// Maps each `Entrant` index to the index of its set offer, if it has one.
     offer_of: Vec<Option<usize>>,
 }
 
@@ -285,7 +295,7 @@ impl<'a> EntrantFinder<'a> {
         }
     }
 
-    /// Collects the discounts available to a cell. See [`Choice`].
+    /// Collects the discounts available to `state.cells[number]`. See [`Choice`].
     fn find(
         &self,
         state: &State<'_>,
@@ -330,7 +340,7 @@ impl<'a> EntrantFinder<'a> {
     }
 }
 
-/// Raises `most` to `own` if `own` is greater, and returns whether it did.
+/// Sets `most` to `own` if `own` is greater. Returns whether `most` changed.
 fn raise_to<T: PartialOrd>(most: &mut T, own: T) -> bool {
     let more = own > *most;
     if more {
@@ -356,13 +366,13 @@ fn remove_dominated(input: &PoolInput<'_>, standalone: &mut Vec<usize>) {
     });
 }
 
-/// Returns a per-unit entrant's reward for the number of matching units in the basket.
+/// Returns the per-unit reward of a promotion, given the number of matching units in the basket.
 fn reward(state: &State<'_>, entrant: &Entrant<'_>) -> Reward {
     match &entrant.action.kind {
         ActionKind::Unit { select, steps } => {
             let units = match steps.as_slice() {
                 [(1, _)] => 1,
-                _ => state.units(select),
+                _ => state.unit_count(select),
             };
             reached_step(steps, units)
         }
@@ -370,7 +380,7 @@ fn reward(state: &State<'_>, entrant: &Entrant<'_>) -> Reward {
     }
 }
 
-/// Calls `visit` for each part of an entrant's action that matches the cell.
+/// Calls `visit` with the index of each offer part that the units in `cell` can fill.
 fn for_each_matching_part(
     state: &State<'_>,
     cell: &Cell,
@@ -380,7 +390,7 @@ fn for_each_matching_part(
     match &entrant.action.kind {
         ActionKind::Unit { select, .. } if entrant.matches(state, (select, 0), cell) => visit(0),
         ActionKind::Prices(prices) => {
-            let item = state.keys(cell).item;
+            let item = state.line_keys(cell).item;
             if item.is_some_and(|item| prices.contains_key(&item)) {
                 visit(0);
             }
@@ -395,7 +405,8 @@ fn for_each_matching_part(
     }
 }
 
-/// Returns the standalone discount that an entrant with this `reward` gives on one unit of a cell at `price`.
+/// Returns the discount that `reward` gives on one unit of `cell`, given that the unit currently costs
+/// `price`.
 #[inline]
 fn unit_discount(
     state: &State<'_>,
@@ -420,8 +431,11 @@ fn unit_discount_slow(
         ActionKind::Unit { .. } if reward == Reward::Nothing => return 0,
         ActionKind::Unit { .. } => reward,
         ActionKind::Prices(prices) => {
-            let breaks = state.keys(cell).item.and_then(|item| prices.get(&item));
-            let same = |other: &&Cell| state.keys(other).item == state.keys(cell).item;
+            let breaks = state
+                .line_keys(cell)
+                .item
+                .and_then(|item| prices.get(&item));
+            let same = |other: &&Cell| state.line_keys(other).item == state.line_keys(cell).item;
             let units = state.cells.iter().filter(same).map(|cell| cell.count).sum();
             let breaks = breaks.map_or(&[][..], Vec::as_slice);
             let price = breaks
@@ -463,8 +477,8 @@ fn reached_step(steps: &[(u32, Reward)], units: i64) -> Reward {
     step.map_or(Reward::Nothing, |(_, reward)| *reward)
 }
 
-/// Returns the best standalone discount for one unit of a cell. It comes either from one promotion, whose
-/// actions add up, or from one competing group.
+/// Returns the best standalone discount for one unit in `state.cells[number]`. The discount comes either from
+/// a single promotion, whose actions are added up, or from a single group of stacking promotions.
 fn best_standalone(
     book: &CompiledBook,
     state: &State<'_>,
@@ -491,8 +505,8 @@ fn best_standalone(
             now = (entrant.promotion, 0);
         }
         now.1 += unit_discount(state, (entrant, reward), cell, cell.now);
-        if now.1.min(cell.headroom()) > single.1 {
-            single = (now.0, now.1.min(cell.headroom()));
+        if now.1.min(cell.max_discount()) > single.1 {
+            single = (now.0, now.1.min(cell.max_discount()));
         }
     }
     let mut best = if single.1 > 0 {
@@ -546,7 +560,7 @@ fn combined(
     StandaloneDiscount::Several(standalone)
 }
 
-/// Builds the solver's offers, and returns them with the entrant index of each.
+/// Builds the solver's offers. Also returns each offer's index in `input.entrants`.
 fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<usize>) {
     let mut offers = Vec::new();
     let mut owners = Vec::new();
@@ -556,7 +570,7 @@ fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<u
             // Model a limited per-unit discount as sets of one unit.
             ActionKind::Unit { .. } if entrant.is_limited() => {
                 let rewards: &[Reward] = match entrant.variant {
-                    // The second part takes a token. See `add_tokens`.
+                    // The second part consumes a dummy unit that enforces the shared limit. See `add_tokens`.
                     Variant::Discount(off) => &[Reward::Amount(off), Reward::Nothing],
                     _ => &[input.rewards[at]],
                 };
@@ -580,8 +594,8 @@ fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<u
     (offers, owners)
 }
 
-/// Groups units that no offer can tell apart into kinds, most expensive first, and records the cells of each
-/// kind.
+/// Groups interchangeable units into `UnitKind`s for the solver, most expensive first. Also returns the
+/// mapping back to `state.cells`.
 fn kinds(
     state: &State<'_>,
     choices: &Choices,
@@ -594,7 +608,7 @@ fn kinds(
     let mut titles: Interner<&catalog::ItemId> = Interner::default();
     let mut sorted = Vec::with_capacity(state.cells.len());
     for (number, cell) in state.cells.iter().enumerate() {
-        if !choices.of(number).places.is_empty() {
+        if !choices.for_cell(number).places.is_empty() {
             let next = titles.len() as u32;
             let title = has_titles.then(|| *titles.entry(&state.line(cell).item).or_insert(next));
             // This order breaks ties between equally good solutions. It must not depend on the offers, so
@@ -634,8 +648,8 @@ fn kinds(
     (kinds, members)
 }
 
-/// Adds dummy units (tokens) so that the variants of a limited discount share its limit. Each of their sets
-/// consumes one token.
+/// Adds dummy units (tokens) so that a discount that was split into several offers still has a single limit.
+/// Each set formed by any of these offers consumes one token.
 fn add_tokens(
     input: &PoolInput<'_>,
     owners: &[usize],
@@ -649,7 +663,8 @@ fn add_tokens(
         let places = of_act
             .iter()
             .map(|&(offer, _)| Placement { offer, part: 1 });
-        // A doorbuster's limit can be in the thousands, and every token adds work for the search.
+        // Add no more tokens than there are units. A limit can be in the thousands, and every token slows
+        // down the search.
         let units = kinds
             .iter()
             .map(|kind| kind.count)
@@ -668,9 +683,10 @@ fn add_tokens(
     }
 }
 
-/// Maps the solver's unit kinds back to cells, using earlier cells first.
+/// Maps each of the solver's `UnitKind`s back to indexes in `State::cells`. Units are taken from earlier
+/// cells first.
 struct KindCells {
-    /// The cells, grouped by kind.
+    /// Indexes into `State::cells`, grouped by `UnitKind`.
     cells: Vec<usize>,
     of_kind: Vec<Range<usize>>,
     /// The number of unassigned units in each cell.
@@ -678,7 +694,7 @@ struct KindCells {
 }
 
 impl KindCells {
-    /// Assigns units to a set and returns the cell and part of each.
+    /// Assigns basket units to a set. Returns (index in `State::cells`, set part) for each unit.
     fn take(&mut self, set: &ChosenSet) -> Vec<(usize, usize)> {
         let mut units = Vec::with_capacity(set.units.len());
         for &(kind, part) in &set.units {
@@ -712,12 +728,8 @@ fn apply_set(
         offer.discount(&priced)
     } else {
         let cell = &state.cells[units[0].0];
-        Discount::PerUnit(vec![unit_discount(
-            state,
-            (entrant, reward),
-            cell,
-            cell.now,
-        )])
+        let off = unit_discount(state, (entrant, reward), cell, cell.now);
+        Discount::PerUnit(vec![off])
     };
     let whole: i64 = match &discount {
         Discount::PerUnit(discounts) => discounts.iter().sum(),
@@ -729,24 +741,7 @@ fn apply_set(
         total = total.min(*left);
         *left -= total;
     }
-    let receives = |at: usize| match &discount {
-        Discount::PerUnit(discounts) => discounts[at] > 0,
-        Discount::Whole(_) => true,
-    };
-    let shares: Vec<Share> = units
-        .iter()
-        .enumerate()
-        .map(|(at, &(cell, _))| Share {
-            weight: priced[at].0,
-            headroom: if entrant.compiled.spread_over == SpreadOver::Set || receives(at) {
-                state.cells[cell].headroom()
-            } else {
-                0
-            },
-            count: 1,
-            rewarded: receives(at),
-        })
-        .collect();
+    let shares = set_shares(state, entrant, units, &discount);
     let parts = match (&discount, entrant.compiled.spread_over) {
         (Discount::PerUnit(discounts), SpreadOver::Reward) if total == whole => discounts
             .iter()
@@ -769,9 +764,37 @@ fn apply_set(
     state.record_applied(entrant.promotion, 1);
 }
 
-/// Applies a limited or capped per-unit discount on top of its group's other discounts, choosing the units on
-/// which it saves the most. The discount is computed from the price at the start of the group. Returns
-/// whether every unit had headroom for the full discount.
+/// Returns the weights and limits used to divide a set's discount among its units.
+fn set_shares(
+    state: &State<'_>,
+    entrant: &Entrant<'_>,
+    units: &[(usize, usize)],
+    discount: &Discount,
+) -> Vec<Share> {
+    let receives = |at: usize| match discount {
+        Discount::PerUnit(discounts) => discounts[at] > 0,
+        Discount::Whole(_) => true,
+    };
+    units
+        .iter()
+        .enumerate()
+        .map(|(at, &(cell, _))| Share {
+            weight: state.cells[cell].now,
+            headroom: if entrant.compiled.spread_over == SpreadOver::Set || receives(at) {
+                state.cells[cell].max_discount()
+            } else {
+                0
+            },
+            count: 1,
+            rewarded: receives(at),
+        })
+        .collect()
+}
+
+/// Applies a limited or capped per-unit discount on top of its group's other discounts. Picks the units on
+/// which the discount is largest, based on their prices before the group was applied.
+///
+/// Returns `false` if a floor price prevents any matching unit from getting the full discount.
 pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool {
     let reward = reward(state, entrant);
     let mut all = true;
@@ -779,8 +802,8 @@ pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool
     for (at, cell) in state.cells.iter().enumerate() {
         for_each_matching_part(state, cell, entrant, |_| {
             let wanted = unit_discount(state, (entrant, reward), cell, cell.start);
-            all &= wanted <= cell.headroom();
-            discounts.push((Reverse(wanted.min(cell.headroom())), at));
+            all &= wanted <= cell.max_discount();
+            discounts.push((Reverse(wanted.min(cell.max_discount())), at));
         });
     }
     discounts.sort_unstable();
@@ -807,8 +830,8 @@ pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool
     all
 }
 
-/// Discounts `count` units of a cell. If other units remain, the discounted ones are split off into a new
-/// cell at the end.
+/// Discounts `count` units in `state.cells[at]`. If the cell has more units than that, the discounted ones
+/// are moved to a new `Cell` at the end of the list.
 fn discount_units(state: &mut State<'_>, at: usize, (promotion, off): (usize, i64), count: i64) {
     if count == 0 {
         return;
@@ -824,7 +847,8 @@ fn discount_units(state: &mut State<'_>, at: usize, (promotion, off): (usize, i6
     state.record_applied(promotion, count);
 }
 
-/// Applies the discounts, splitting each cell whose units got different ones.
+/// Applies the discounts. A `Cell` holds identical units, so it is split if its units get different
+/// discounts.
 fn apply_to_cells(
     state: &mut State<'_>,
     standalone: &[StandaloneDiscount],

@@ -1,7 +1,7 @@
-//! Checks the purchase requirements encoded in a coupon's barcode against the basket.
+//! Checks whether a basket meets the purchase requirements encoded in a coupon's barcode.
 //!
 //! Items are matched by the company prefix of their GTIN, and valued at their price before discounts. We do
-//! not know which of a company's items a family code refers to, so all of them count. An item never counts
+//! not know which items a family code refers to, so all of the company's items count. An item never counts
 //! toward two requirements, or toward two coupons with the same code.
 
 use catalog::{MinimumPurchase, Purchase, Purchases};
@@ -10,8 +10,8 @@ use crate::conditions::Deficit;
 use crate::{Basket, BasketLine};
 
 impl Basket {
-    /// Returns how many of the coupons with this code are valid: all that have no requirements, plus as many
-    /// of the others as the basket has purchases for.
+    /// Returns how many of the presented coupons with this code are valid. A coupon with purchase
+    /// requirements is valid only if the basket has enough purchases for it and for the coupons before it.
     pub fn valid_coupon_count(&self, code: &str) -> u32 {
         let presented = self.coupons.get(code).copied().unwrap_or(0);
         let all_requirements = self
@@ -27,7 +27,8 @@ impl Basket {
         presented.saturating_sub(unmet)
     }
 
-    /// Returns the deficit of the first coupon with this code, or `None` if at least one is valid.
+    /// Returns how much more must be bought to redeem one coupon with this code, or `None` if at least one is
+    /// already valid.
     pub(crate) fn coupon_deficit(&self, code: &str) -> Option<Deficit> {
         let requirements = self.coupon_requirements.get(code)?.first()?;
         match self.valid_coupon_count(code) {
@@ -37,8 +38,8 @@ impl Basket {
     }
 }
 
-/// Returns the deficit for `times` coupons with these requirements. If there are several unmet alternatives,
-/// returns the deficit of the first.
+/// Returns how much more must be bought to redeem `times` coupons with these requirements. If no alternative
+/// is met, returns the amount for the first alternative.
 fn requirements_deficit(basket: &Basket, requirements: &Purchases, times: i64) -> Option<Deficit> {
     let mut first = None;
     for all in requirements.alternatives() {
@@ -50,7 +51,7 @@ fn requirements_deficit(basket: &Basket, requirements: &Purchases, times: i64) -
     first
 }
 
-/// Returns the deficit of one purchase, given that every purchase in `all` is required.
+/// Returns how much more must be bought to meet `purchase`, given that every purchase in `all` is required.
 fn purchase_deficit(
     basket: &Basket,
     purchase: &Purchase,
@@ -59,7 +60,7 @@ fn purchase_deficit(
 ) -> Option<Deficit> {
     let of_company = || {
         let items = basket.lines.iter().filter(|line| !line.fee);
-        items.filter(|line| line.gtin.is_some_and(|gtin| purchase.is_of_company(gtin)))
+        items.filter(|line| line.gtin.is_some_and(|gtin| purchase.matches_company(gtin)))
     };
     let sum = |amount: fn(MinimumPurchase) -> i64| -> i64 {
         let same = all.iter().filter(|other| other.company == purchase.company);
@@ -110,5 +111,5 @@ fn minor(line: &BasketLine) -> i64 {
 }
 
 fn grams(line: &BasketLine) -> i64 {
-    line.quantity.in_grams()
+    line.quantity.to_grams()
 }

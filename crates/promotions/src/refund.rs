@@ -1,9 +1,10 @@
 //! Computes refunds for returned units.
 //!
-//! There are three policies. The prorated and keep-the-benefit policies read each unit's price from the
-//! original pricing, so the refunds for a line always sum to the amount paid, regardless of the order or
-//! number of returns. Repricing instead computes what the kept units would have cost by themselves at the
-//! time of the sale, and refunds the difference.
+//! The two `ReturnPolicy` options read each unit's price from the original pricing. The refunds for a line
+//! therefore always sum to the amount paid, regardless of the order or number of returns.
+//!
+//! The third option is `reprice`. It computes what the kept units alone would have cost at the time of the
+//! sale, and refunds the difference.
 
 use std::collections::BTreeMap;
 
@@ -22,9 +23,11 @@ pub enum ReturnPolicy {
 }
 
 impl Pricing {
-    /// Returns the refund for `count` units of a line after `returned` units were already returned, excluding
-    /// added tax and deposits. Returns `None` if too few units remain. A weighed line counts as one unit.
-    pub fn refund(
+    /// Returns the refund for `count` units from a line, excluding added tax and deposits. `returned` is the
+    /// number of units that were returned earlier. A weighed line counts as one unit.
+    ///
+    /// Returns `None` if too few units remain.
+    pub fn refund_amount(
         &self,
         line: u32,
         returned: u32,
@@ -55,19 +58,19 @@ impl Pricing {
     }
 
     /// Returns the total price after all discounts, excluding added tax and deposits.
-    pub fn paid(&self) -> Money {
+    pub fn total_paid(&self) -> Money {
         let paid = self.units.iter();
         let paid = paid.map(|units| units.paid.times(i64::from(units.count)));
         paid.fold(Money::zero(self.currency), |sum, paid| sum + paid)
     }
 }
 
-/// Computes a refund by repricing the kept units: the amount paid, minus the price of the kept units at the
-/// time of the sale, minus earlier refunds. The result is never negative. Once everything is returned, the
-/// refunds sum to the amount paid.
+/// Computes a refund by repricing the units that the customer keeps. The refund is the amount paid, minus
+/// what the kept units would have cost at the time of the sale, minus earlier refunds. It is never negative.
+/// Once everything is returned, the refunds sum to the amount paid.
 ///
-/// `kept` maps line numbers to the number of pieces kept. A line that is not listed is kept in full, as is a
-/// weighed line with any nonzero count.
+/// `kept` maps line numbers to the number of pieces kept. A line that is not listed is kept in full. A
+/// weighed line is also kept in full unless its count is zero.
 pub fn reprice(
     book: &CompiledBook,
     sold: (&Basket, &Shopper, Instant),
@@ -75,7 +78,7 @@ pub fn reprice(
     refunded: Money,
 ) -> Money {
     let (basket, customer, at) = sold;
-    let paid = evaluate(book, basket, customer, at).paid();
+    let paid = evaluate(book, basket, customer, at).total_paid();
     let mut left = basket.clone();
     left.lines.retain_mut(
         |line| match (kept.get(&line.line), line.quantity.pieces()) {
@@ -91,7 +94,7 @@ pub fn reprice(
             }
         },
     );
-    let due = paid - evaluate(book, &left, customer, at).paid() - refunded;
+    let due = paid - evaluate(book, &left, customer, at).total_paid() - refunded;
     if due.is_negative() {
         Money::zero(basket.currency)
     } else {

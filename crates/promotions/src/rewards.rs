@@ -6,7 +6,7 @@ use crate::book::{
     Action, ActionKind, CompiledMeasure, CompiledPointsBasis, CompiledPromotion,
     CompiledRequirement, CompiledSelector, Phases,
 };
-use crate::conditions::{first_deficit, requirement_deficit, times_max};
+use crate::conditions::{first_deficit, max_applications, requirement_deficit};
 use crate::state::State;
 use crate::{
     Basket, CompiledBook, NextCoupon, Points, PriceBasis, PricingPhase, Shopper, TaxBasis,
@@ -15,8 +15,7 @@ use crate::{
 /// The maximum number of coupons that one promotion prints on a receipt.
 const COUPONS_MAX: i64 = 20;
 
-/// An action whose requirements are met, its promotion's index, and the maximum number of times that it may
-/// apply.
+/// A reward that the basket qualifies for, as (action, promotion index, maximum number of applications).
 type Earned<'b> = (&'b Action, usize, i64);
 
 pub(crate) fn rewards(
@@ -26,14 +25,14 @@ pub(crate) fn rewards(
     customer: &Shopper,
     candidates: &[usize],
 ) -> (Vec<Points>, Vec<NextCoupon>) {
-    let phases = Phases::of([PricingPhase::Points].into_iter());
+    let phases = Phases::from_phases([PricingPhase::Points].into_iter());
     let giving = |index: &&usize| book.summary(**index).has_action_in(phases);
     let mut earned: Vec<Earned<'_>> = Vec::new();
     for &index in candidates.iter().filter(giving) {
         let compiled = book.promotion(index);
         if first_deficit(&compiled.needs, state).is_none() {
-            let most = times_max(compiled, basket, customer).map_or(i64::MAX, i64::from);
-            let met = |action: &&Action| {
+            let most = max_applications(compiled, basket, customer).map_or(i64::MAX, i64::from);
+            let is_met = |action: &&Action| {
                 action.phase == PricingPhase::Points
                     && first_deficit(&action.needs, state).is_none()
             };
@@ -41,7 +40,7 @@ pub(crate) fn rewards(
                 compiled
                     .actions
                     .iter()
-                    .filter(met)
+                    .filter(is_met)
                     .map(|action| (action, index, most)),
             );
         }
@@ -79,7 +78,7 @@ pub(crate) fn rewards(
 }
 
 /// Returns the points that an action awards and how many times it awards them. If `only` is set, counts only
-/// the items that it matches.
+/// the items that match `only`.
 fn points(
     state: &State<'_>,
     (action, _, most): &Earned<'_>,
@@ -93,7 +92,7 @@ fn points(
             every,
         } => {
             let cells = state
-                .selected(select)
+                .matching_cells(select)
                 .filter(|cell| only.is_none_or(|only| state.matches(only, cell)));
             let times = match every {
                 CompiledPointsBasis::Spend(spend) => {
@@ -128,13 +127,15 @@ fn coupon(
     else {
         return None;
     };
-    let paid = state.spend(select, PriceBasis::Running, TaxBasis::AsPriced);
+    let paid = state.total_spend(select, PriceBasis::Running, TaxBasis::AsPriced);
     let count = per
-        .map_or(state.units(select).min(1), |per| paid / per)
+        .map_or(state.unit_count(select).min(1), |per| paid / per)
         .min(most)
         .min(COUPONS_MAX);
     let needs = promotion.needs.iter().chain(&action.needs);
-    let needs: Vec<&CompiledRequirement> = needs.filter_map(|need| met(state, need)).collect();
+    let needs: Vec<&CompiledRequirement> = needs
+        .filter_map(|need| first_met_alternative(state, need))
+        .collect();
     let margin = needs
         .iter()
         .map(|need| margin(state, need))
@@ -142,7 +143,7 @@ fn coupon(
         .unwrap_or(i64::MAX);
     let own = (per.is_some() || needs.is_empty()).then_some(select);
     let selects = needs.iter().map(|need| &need.select).chain(own);
-    let cells = selects.flat_map(|select| state.selected(select));
+    let cells = selects.flat_map(|select| state.matching_cells(select));
     let lines: BTreeSet<u32> = cells.map(|cell| state.line(cell).line).collect();
     (count > 0).then(|| NextCoupon {
         promotion: promotion.id.clone(),
@@ -156,28 +157,36 @@ fn coupon(
     })
 }
 
-/// Returns the first alternative of a requirement that the basket meets.
-fn met<'n>(state: &State<'_>, need: &'n CompiledRequirement) -> Option<&'n CompiledRequirement> {
+/// Returns the first of a requirement's alternatives that the basket meets.
+fn first_met_alternative<'n>(
+    state: &State<'_>,
+    need: &'n CompiledRequirement,
+) -> Option<&'n CompiledRequirement> {
     match requirement_deficit(need, state) {
         None => Some(need),
-        Some(_) => need.or.iter().find_map(|other| met(state, other)),
+        Some(_) => need
+            .or
+            .iter()
+            .find_map(|other| first_met_alternative(state, other)),
     }
 }
 
-/// Returns the value of the items that the basket has in excess of a requirement.
+/// Returns the value of the matching items beyond those needed to meet a requirement.
 fn margin(state: &State<'_>, need: &CompiledRequirement) -> i64 {
     let select = &need.select;
     let (actual, needed) = match need.amount {
-        CompiledMeasure::Units(units) => (state.units(select), i64::from(units)),
-        CompiledMeasure::Distinct(items) => (state.distinct(select), i64::from(items)),
-        CompiledMeasure::Weight(weight) => (state.weight(select, weight.unit()), weight.milli()),
+        CompiledMeasure::Units(units) => (state.unit_count(select), i64::from(units)),
+        CompiledMeasure::Distinct(items) => (state.distinct_item_count(select), i64::from(items)),
+        CompiledMeasure::Weight(weight) => {
+            (state.weight_milli(select, weight.unit()), weight.milli())
+        }
         CompiledMeasure::Spend {
             minor,
             over,
             of,
             tax,
-        } => (state.spend(select, of, tax), minor + i64::from(over)),
+        } => (state.total_spend(select, of, tax), minor + i64::from(over)),
     };
-    let paid = i128::from(state.spend(select, PriceBasis::Running, TaxBasis::AsPriced));
+    let paid = i128::from(state.total_spend(select, PriceBasis::Running, TaxBasis::AsPriced));
     (paid * i128::from(actual - needed) / i128::from(actual.max(1))) as i64
 }

@@ -16,13 +16,13 @@ pub(crate) struct Cell {
     /// The line's index in `State::lines`.
     pub at: usize,
     pub count: i64,
-    /// The original unit price, in minor units. `list` is the price after base prices but before promotions,
-    /// and `now` is the current price.
+    /// The original unit price, in minor units. `list` is the price after contract, tier and employee prices
+    /// but before promotions. `now` is the current price.
     pub original: i64,
     pub list: i64,
     pub now: i64,
     /// The unit price at the start of the current round of promotions. Stacking discounts are computed from
-    /// it, and a unit counts as already reduced if it is below `original`.
+    /// this price. A unit is no longer full-priced if this is below `original`.
     pub start: i64,
     /// The minimum unit price.
     pub floor: i64,
@@ -35,11 +35,11 @@ pub(crate) struct Cell {
 }
 
 impl Cell {
-    pub fn headroom(&self) -> i64 {
+    pub fn max_discount(&self) -> i64 {
         (self.now - self.floor).max(0)
     }
 
-    /// Returns a copy of the cell with `count` units and one more discount.
+    /// Returns a copy with `count` units and one more discount.
     pub fn with_discount(&self, promotion: usize, off: i64, count: i64) -> Cell {
         let mut cell = Cell {
             count,
@@ -74,7 +74,7 @@ pub(crate) struct PromotionUsage {
     pub withheld: i64,
 }
 
-/// Sums over some units, in minor units.
+/// Price totals for a selection of units, in minor units.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Sums {
     list: i64,
@@ -84,7 +84,7 @@ pub(crate) struct Sums {
 }
 
 impl Sums {
-    pub fn spend(self, of: PriceBasis) -> i64 {
+    pub fn total_spend(self, of: PriceBasis) -> i64 {
         match of {
             PriceBasis::List => self.list,
             PriceBasis::Running => self.now,
@@ -92,7 +92,7 @@ impl Sums {
     }
 }
 
-/// A class of lines that promotions can tell apart only by price and quantity.
+/// A group of lines that match the same selectors, ignoring any conditions on price and quantity.
 #[derive(Debug)]
 pub(crate) struct LineClass {
     pub keys: LineKeys,
@@ -100,7 +100,6 @@ pub(crate) struct LineClass {
     pub candidates: Vec<u32>,
 }
 
-/// A basket while it passes through the phases.
 #[derive(Clone)]
 pub(crate) struct State<'b> {
     /// The lines that can be discounted, sorted by line number.
@@ -117,7 +116,7 @@ pub(crate) struct State<'b> {
     /// Promotions whose total discounts are skipped because another promotion in their group was chosen. See
     /// `mixed_groups`.
     pub excluded_totals: Vec<usize>,
-    /// Promotions that were chosen in their group for their total discount, but have not been applied yet.
+    /// Promotions whose discount on a total was chosen from their group but has not been applied yet.
     pub pending_totals: Vec<usize>,
 }
 
@@ -198,12 +197,12 @@ impl<'b> State<'b> {
         self.lines[cell.at]
     }
 
-    /// Returns the index of a cell's class.
+    /// Returns the index in `classes` for the line that `cell` belongs to.
     pub fn class_of(&self, cell: &Cell) -> usize {
         self.class_of[cell.at] as usize
     }
 
-    pub fn keys(&self, cell: &Cell) -> &LineKeys {
+    pub fn line_keys(&self, cell: &Cell) -> &LineKeys {
         &self.classes[self.class_of(cell)].keys
     }
 
@@ -225,48 +224,54 @@ impl<'b> State<'b> {
                 self.line(cell).unit_price.minor()
             }
         };
-        select.matches(self.keys(cell), price)
+        select.matches(self.line_keys(cell), price)
     }
 
-    pub fn selected<'s>(&'s self, select: &'s CompiledSelector) -> impl Iterator<Item = &'s Cell> {
+    pub fn matching_cells<'s>(
+        &'s self,
+        select: &'s CompiledSelector,
+    ) -> impl Iterator<Item = &'s Cell> {
         self.cells
             .iter()
             .filter(move |cell| self.matches(select, cell))
     }
 
-    /// The number of selected pieces; a weighed line counts as one.
-    pub fn units(&self, select: &CompiledSelector) -> i64 {
-        self.selected(select).map(|cell| cell.count).sum()
+    /// Returns the number of pieces that the selector matches. A weighed line counts as one.
+    pub fn unit_count(&self, select: &CompiledSelector) -> i64 {
+        self.matching_cells(select).map(|cell| cell.count).sum()
     }
 
-    pub fn distinct(&self, select: &CompiledSelector) -> i64 {
-        let items = self.selected(select).map(|cell| &self.lines[cell.at].item);
+    pub fn distinct_item_count(&self, select: &CompiledSelector) -> i64 {
+        let items = self
+            .matching_cells(select)
+            .map(|cell| &self.lines[cell.at].item);
         items.collect::<std::collections::BTreeSet<_>>().len() as i64
     }
 
     /// Returns the total weight of the selected lines, in thousandths of `unit`.
-    pub fn weight(&self, select: &CompiledSelector, unit: Unit) -> i64 {
-        let quantities = self.selected(select);
+    pub fn weight_milli(&self, select: &CompiledSelector, unit: Unit) -> i64 {
+        let quantities = self.matching_cells(select);
         let weights = quantities.filter_map(|cell| self.lines[cell.at].quantity.convert_to(unit));
         weights.map(Quantity::milli).sum()
     }
 
-    /// Returns the total price of the selected units and the largest further discount on them.
+    /// Returns the total price of the selected units, and the largest further discount that their floor
+    /// prices allow.
     pub fn selected_sums(&self, select: &CompiledSelector) -> Sums {
         let mut sums = Sums::default();
-        for cell in self.selected(select) {
+        for cell in self.matching_cells(select) {
             let add = |sum: &mut i64, each: i64| {
                 *sum = sum.saturating_add(each.saturating_mul(cell.count));
             };
             add(&mut sums.list, cell.list);
             add(&mut sums.now, cell.now);
-            add(&mut sums.headroom, cell.headroom());
+            add(&mut sums.headroom, cell.max_discount());
         }
         sums
     }
 
     /// Returns the total price of the selected units, in minor units.
-    pub fn spend(&self, select: &CompiledSelector, of: PriceBasis, tax: TaxBasis) -> i64 {
+    pub fn total_spend(&self, select: &CompiledSelector, of: PriceBasis, tax: TaxBasis) -> i64 {
         let cost = |cell: &Cell| {
             let each = match of {
                 PriceBasis::List => cell.list,
@@ -275,10 +280,10 @@ impl<'b> State<'b> {
             each.saturating_mul(cell.count)
         };
         if tax == TaxBasis::AsPriced {
-            return (self.selected(select).map(cost)).fold(0, i64::saturating_add);
+            return (self.matching_cells(select).map(cost)).fold(0, i64::saturating_add);
         }
         let mut by_line: BTreeMap<usize, i64> = BTreeMap::new();
-        for cell in self.selected(select) {
+        for cell in self.matching_cells(select) {
             let sum = by_line.entry(cell.at).or_default();
             *sum = sum.saturating_add(cost(cell));
         }
@@ -287,7 +292,7 @@ impl<'b> State<'b> {
             let whole = Money::from_minor(minor, line.extended.currency());
             match (tax, line.tax) {
                 (TaxBasis::Net, Some((rate, true))) => {
-                    minor - whole.share_included(rate, Rounding::HalfUp).minor()
+                    minor - whole.included_tax(rate, Rounding::HalfUp).minor()
                 }
                 (TaxBasis::Gross, Some((rate, false))) => {
                     minor + whole.share(rate, Rounding::HalfUp).minor()
@@ -298,29 +303,30 @@ impl<'b> State<'b> {
         with_tax.fold(0, i64::saturating_add)
     }
 
-    /// Converts a net or gross amount to the tax basis of the selected items' prices.
-    pub fn as_priced(&self, minor: i64, select: &CompiledSelector, tax: TaxBasis) -> i64 {
+    /// Converts an amount to the same tax basis as the prices of the selected items. `tax` specifies whether
+    /// the given amount includes tax.
+    pub fn to_priced_basis(&self, minor: i64, select: &CompiledSelector, tax: TaxBasis) -> i64 {
         if tax == TaxBasis::AsPriced {
             return minor;
         }
-        let spend = |tax| i128::from(self.spend(select, PriceBasis::Running, tax));
+        let spend = |tax| i128::from(self.total_spend(select, PriceBasis::Running, tax));
         let (priced, counted) = (spend(TaxBasis::AsPriced), spend(tax).max(1));
         let priced = (i128::from(minor) * priced + counted / 2) / counted;
         i64::try_from(priced).unwrap_or(i64::MAX)
     }
 
     pub fn record_applied(&mut self, promotion: usize, times: i64) {
-        let note = self.usage.entry(promotion).or_default();
-        note.times = note
+        let usage = self.usage.entry(promotion).or_default();
+        usage.times = usage
             .times
             .saturating_add(u32::try_from(times).unwrap_or(u32::MAX));
     }
 
     /// Records that a cap or floor withheld part of a promotion's discount.
     pub fn record_capped(&mut self, promotion: usize, minor: i64) {
-        let note = self.usage.entry(promotion).or_default();
-        note.capped = true;
-        note.withheld = note.withheld.saturating_add(minor);
+        let usage = self.usage.entry(promotion).or_default();
+        usage.capped = true;
+        usage.withheld = usage.withheld.saturating_add(minor);
     }
 
     /// Returns the total discount from all promotions, in minor units.
@@ -333,8 +339,8 @@ impl<'b> State<'b> {
     }
 }
 
-/// Adds the one or two cells of a line. If its price does not divide evenly by its pieces, some pieces cost
-/// one minor unit more.
+/// Adds the units of a line to `cells`. If the line's price is not divisible by its number of pieces, some
+/// pieces cost one minor unit more and get a separate `Cell`.
 fn add_cells(at: usize, line: &BasketLine, cells: &mut Vec<Cell>) {
     let count = line.quantity.pieces().unwrap_or(1).max(1);
     let (each, more) = (line.extended.minor() / count, line.extended.minor() % count);

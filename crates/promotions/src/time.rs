@@ -23,7 +23,7 @@ pub struct Day(i64);
 
 impl Instant {
     /// Returns the date in the store's local time.
-    pub fn day(self) -> Day {
+    pub fn local_day(self) -> Day {
         let seconds = (self.unix_ms / 1_000).cast_signed() + i64::from(self.offset_minutes) * 60;
         Day(seconds.div_euclid(SECONDS_PER_DAY))
     }
@@ -38,7 +38,7 @@ impl From<Date> for Day {
 impl Day {
     /// Parses a date such as `2026-05-01`.
     pub fn parse(text: &str) -> Option<Day> {
-        // The length rules out the other ISO 8601 forms, such as a date with a time.
+        // The length check rules out the other ISO 8601 forms, such as a date with a time.
         let date = text.parse::<Date>().ok().filter(|_| text.len() == 10)?;
         Some(date.into())
     }
@@ -48,8 +48,8 @@ impl Day {
         other.0 - self.0
     }
 
-    /// Returns the date, or the last day of the year 9999 for any later day.
-    pub fn date(self) -> Date {
+    /// Converts the day to a date. Saturates at the last day of the year 9999.
+    pub fn to_date(self) -> Date {
         EPOCH.saturating_add(SignedDuration::from_secs(
             self.0.saturating_mul(SECONDS_PER_DAY),
         ))
@@ -86,8 +86,8 @@ impl DailyHours {
         (from < SECONDS_PER_DAY && from != until).then_some(DailyHours { from, until })
     }
 
-    /// If the range contains this second of the day, returns whether it started on the same day or the day
-    /// before.
+    /// If the range contains this second of the day, returns the day on which the range started (the same day
+    /// or the day before). Otherwise, returns `None`.
     fn start_day_if_contains(self, second: i64) -> Option<SpanDay> {
         if self.from < self.until {
             return (self.from..self.until)
@@ -146,7 +146,7 @@ impl WallTime {
 
 impl fmt::Display for WallTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let date = Day(self.0.div_euclid(SECONDS_PER_DAY)).date();
+        let date = Day(self.0.div_euclid(SECONDS_PER_DAY)).to_date();
         let second = self.0.rem_euclid(SECONDS_PER_DAY);
         let (hour, minute, second) = (second / 3600, second / 60 % 60, second % 60);
         write!(f, "{date} {hour:02}:{minute:02}")?;
@@ -183,8 +183,8 @@ pub struct Validity {
     pub weekdays: Vec<Weekday>,
     /// Days of the month, starting at 1. Negative values count back from the end, so −1 is the last day.
     pub month_days: Vec<i8>,
-    /// Occurrences of the weekday within the month, from 1 to 5. Negative values count back from the end, so
-    /// −1 is the last.
+    /// Which occurrences of the weekday match, from 1 (the first in the month) to 5. Negative values count
+    /// back from the end, so −1 is the last.
     pub weeks: Vec<i8>,
     /// Repeats at this interval in days, starting at `from`.
     pub every_days: Option<u32>,
@@ -213,7 +213,7 @@ impl Schedule {
         Some(Schedule { when, zone })
     }
 
-    fn local(&self, at: Instant) -> i64 {
+    fn local_seconds(&self, at: Instant) -> i64 {
         let seconds = (at.unix_ms / 1_000).cast_signed();
         let offset = match &self.zone {
             None => i64::from(at.offset_minutes) * 60,
@@ -226,12 +226,12 @@ impl Schedule {
     }
 
     pub fn is_active(&self, at: Instant) -> bool {
-        self.when.is_active_at(self.local(at))
+        self.when.is_active_at(self.local_seconds(at))
     }
 
     /// Returns the next time at which the schedule becomes active, looking about two years ahead.
     pub fn next_start(&self, at: Instant) -> Option<WallTime> {
-        self.when.next_start(self.local(at))
+        self.when.next_start(self.local_seconds(at))
     }
 }
 
@@ -271,7 +271,7 @@ impl Validity {
         if self.month_days.is_empty() && self.weeks.is_empty() {
             return true;
         }
-        let date = day.date();
+        let date = day.to_date();
         let (number, last) = (i64::from(date.day()), i64::from(date.days_in_month()));
         let named = |list: &[i8], first: i64, back: i64| {
             list.is_empty() || list.iter().any(|n| [first, -back].contains(&i64::from(*n)))
@@ -338,7 +338,7 @@ mod tests {
         for (date, expected) in dates.zip(Day::from(first).0..) {
             let day = Day::from(date);
             assert_eq!(
-                (day.0, day.date(), day.weekday()),
+                (day.0, day.to_date(), day.weekday()),
                 (expected, date, date.weekday())
             );
         }
@@ -346,7 +346,7 @@ mod tests {
 
     #[test]
     fn schedules_respect_dates_and_hours() {
-        // Friday 2026-05-01, at the given local time five hours behind UTC.
+        // Times are local (UTC−5), and days are relative to Friday 2026-05-01.
         let friday = 20_574_i64;
         let check = |when: &Validity, day: i64, time: &str, expected: bool| {
             let local = (friday + day) * SECONDS_PER_DAY + seconds(time).unwrap();
@@ -444,7 +444,7 @@ mod tests {
         check("2026-07-01T00:30", true);
         check("2026-07-01T01:30", false);
         check("2026-12-01T01:30", true);
-        // The hour from 02:00 is skipped in spring and repeated in the fall.
+        // The hour from 02:00 to 03:00 is skipped in spring and repeated in the fall.
         check("2026-03-29T00:30", false);
         check("2026-03-29T01:30", false);
         check("2026-10-25T00:30", true);

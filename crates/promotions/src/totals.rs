@@ -10,8 +10,8 @@ use crate::solver::Reward;
 use crate::state::{Cell, State};
 use crate::{GroupStacking, PriceBasis, TaxBasis};
 
-/// Applies the entrants' total discounts. Groups are applied in sequence, each according to its stacking
-/// rule.
+/// Applies the promotions that discount a total. Groups are applied in sequence, each according to its
+/// stacking rule.
 pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entrant<'_>]) {
     state.begin_round();
     let mut layers: BTreeMap<(usize, Option<usize>), Vec<Entrant<'_>>> = BTreeMap::new();
@@ -86,8 +86,10 @@ fn apply_group(state: &mut State<'_>, within: GroupStacking, members: &[Entrant<
     }
 }
 
-/// Returns a promotion's discount on the total that it selects. If several discounts add up, `before` is the
-/// shared starting state that they are computed from.
+/// Returns a promotion's discount on the total of its items, after caps and floor prices.
+///
+/// If the promotion's group adds up its discounts, each one is computed from `before`, the state before the
+/// group was applied.
 pub(crate) fn capped_discount(
     state: &State<'_>,
     entrant: &Entrant<'_>,
@@ -98,7 +100,7 @@ pub(crate) fn capped_discount(
         .min(headroom)
 }
 
-/// Returns the discount before any cap or floor, and the headroom that floor prices leave.
+/// Returns the discount before any cap or floor, and the largest discount that floor prices allow.
 fn uncapped_discount(
     state: &State<'_>,
     entrant: &Entrant<'_>,
@@ -123,8 +125,8 @@ fn uncapped_discount(
     let sums = basis.selected_sums(select);
     let of = entrant.compiled.price_basis.unwrap_or(PriceBasis::List);
     let to_reach = match tax {
-        TaxBasis::AsPriced => sums.spend(of),
-        tax => basis.spend(select, of, *tax),
+        TaxBasis::AsPriced => sums.total_spend(of),
+        tax => basis.total_spend(select, of, *tax),
     };
     let Some((_, reward)) = steps.iter().rev().find(|(from, _)| *from <= to_reach) else {
         return (0, 0);
@@ -132,9 +134,10 @@ fn uncapped_discount(
     let wanted = per.map_or(entrant.coupons, |per| to_reach / per);
     let times = wanted.min(entrant.times_max.map_or(i64::MAX, i64::from));
     let off = match reward {
-        Reward::Amount(off) => basis.as_priced(off.saturating_mul(times), select, *tax),
-        reward => reward
-            .discount_on(sums.spend(entrant.compiled.price_basis.unwrap_or(PriceBasis::Running))),
+        Reward::Amount(off) => basis.to_priced_basis(off.saturating_mul(times), select, *tax),
+        reward => reward.discount_on(
+            sums.total_spend(entrant.compiled.price_basis.unwrap_or(PriceBasis::Running)),
+        ),
     };
     let headroom = match before {
         None => sums.headroom,
@@ -174,7 +177,8 @@ fn apply_discount(state: &mut State<'_>, entrant: &Entrant<'_>, before: Option<&
     }
 }
 
-/// Apportions a discount over the selected cells, in proportion to their prices.
+/// Apportions a discount over the selected units, in proportion to their prices. `selected` is indexed like
+/// `state.cells`.
 pub(crate) fn apportion_over(
     state: &mut State<'_>,
     selected: &[bool],
@@ -184,7 +188,7 @@ pub(crate) fn apportion_over(
 ) {
     let share = |(cell, selected): (&Cell, &bool)| Share {
         weight: cell.now,
-        headroom: if *selected { cell.headroom() } else { 0 },
+        headroom: if *selected { cell.max_discount() } else { 0 },
         count: cell.count,
         rewarded: true,
     };

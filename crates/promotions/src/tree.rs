@@ -37,7 +37,7 @@ pub(crate) struct Entry {
 /// A syntax error: its byte offset and message.
 pub(crate) type Problem = (usize, String);
 
-pub(crate) fn read(text: &str) -> Result<Node, Vec<Problem>> {
+pub(crate) fn parse_toml(text: &str) -> Result<Node, Vec<Problem>> {
     let (document, errors) = DeTable::parse_recoverable(text);
     if !errors.is_empty() {
         let problem = |error: toml::de::Error| {
@@ -108,6 +108,6 @@ mod tests {
         }
         let toml = "a = 1\nb = [1.50, \"x\\n\"]\n[c]\nd = true\n";
         let expected = r#"{a=1 b=[1.50 "x\n"] c={d=true}}"#;
-        assert_eq!(plain(&read(toml).unwrap()), expected);
+        assert_eq!(plain(&parse_toml(toml).unwrap()), expected);
     }
 }

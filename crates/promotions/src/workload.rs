@@ -15,9 +15,9 @@ pub const PRICING_TIME: Instant = Instant {
     unix_ms: 1_777_651_200_000,
     offset_minutes: 0,
 };
-/// The basket sizes to benchmark, in lines. `PROMOTIONS` lists the book sizes.
-pub const LINES: [usize; 4] = [5, 20, 50, 160];
-pub const PROMOTIONS: [usize; 4] = [10, 100, 1_000, 10_000];
+/// The basket sizes to benchmark, in lines. `BOOK_SIZES` lists the book sizes, in promotions.
+pub const BASKET_SIZES: [usize; 4] = [5, 20, 50, 160];
+pub const BOOK_SIZES: [usize; 4] = [10, 100, 1_000, 10_000];
 
 /// The properties of an item that promotions depend on.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -121,7 +121,7 @@ pub fn sparse_book(products: &[Product], count: usize) -> String {
     random_book(&all, &[], count, 7)
 }
 
-/// Generates promotions of every kind, all on the categories in one basket.
+/// Generates promotions of every kind, all of which target the categories found in `basket`.
 pub fn dense_book(
     by_id: &BTreeMap<&str, &Product>,
     by_category: &BTreeMap<&str, Vec<&Product>>,
@@ -160,9 +160,11 @@ fn price(minor: i64) -> String {
     format!("\"{}.{:02}\"", minor.max(1) / 100, minor.max(1) % 100)
 }
 
-/// Generates a promotion file with every kind of promotion on these products. If `bought` is not empty, a
-/// third of the items named come from it. One promotion in twenty is a total discount, and only the best of
-/// those applies.
+/// Generates a promotion file with every kind of promotion on these products. If `bought` is not empty, about
+/// a third of the items that the promotions select come from `bought`.
+///
+/// One promotion in twenty is a discount on a total. These discounts form a single group, and only the best
+/// of them applies.
 pub fn random_book(products: &[&Product], bought: &[&Product], count: usize, seed: u64) -> String {
     let mut rng = SplitMix(seed);
     let mut text = "schema = 1\n[[group]]\nid = \"totals\"\n".to_owned();
@@ -221,8 +223,8 @@ fn promotion(products: &[&Product], bought: &[&Product], rng: &mut SplitMix) -> 
     }
 }
 
-/// Generates a pathological workload: "any six for a price" over twenty products, 100 overlapping bundles of
-/// the same products, and baskets with one to three of each product.
+/// Generates a pathological workload. It has an "any six for a price" offer on twenty products, and 100
+/// overlapping bundles of the same products. Each basket has one to three units of each product.
 pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
     let mut rng = SplitMix(1);
     let all: Vec<String> = (0..20).map(|item| format!("\"i{item}\"")).collect();

@@ -12,7 +12,7 @@ pub trait Clock: Send + Sync + 'static {
     /// backward.
     fn wall_ms(&self) -> u64;
     /// Returns the time since an arbitrary fixed instant. It never decreases.
-    fn monotonic(&self) -> Duration;
+    fn monotonic_time(&self) -> Duration;
     /// Completes once `duration` of monotonic time has elapsed.
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()>;
 }

@@ -11,7 +11,7 @@ pub struct Announcement {
     pub store: String,
     pub peer: PeerId,
     pub lane_name: String,
-    /// Addresses as multiaddr text, without the peer part.
+    /// The lane's addresses, as multiaddr strings without the peer id.
     pub addresses: Vec<String>,
 }
 
@@ -31,7 +31,7 @@ pub trait Discovery: Send + Sync + 'static {
     fn announce(&self, announcement: Announcement);
     /// Waits for the next lane to be discovered or rediscovered, ignoring this lane's own announcements.
     /// Returns `None` once discovery has stopped; `unavailable_reason` then explains why.
-    async fn next(&self) -> Option<DiscoveredLane>;
+    async fn next_lane(&self) -> Option<DiscoveredLane>;
     /// Returns a human-readable reason why discovery does not work on this machine, or `None` if it works.
     fn unavailable_reason(&self) -> Option<String>;
 }

@@ -24,13 +24,13 @@ pub struct DiskError {
 /// A lane's data directory. File names are relative and contain no path separators.
 pub trait Disk: Send + Sync + 'static {
     /// Returns the location of the database `file`.
-    fn sqlite(&self, file: &str) -> SqliteLocation;
+    fn sqlite_location(&self, file: &str) -> SqliteLocation;
     /// Reads a small file in full. Returns `None` if it does not exist.
     fn read(&self, file: &str) -> Result<Option<Vec<u8>>, DiskError>;
     /// Atomically replaces a small file and makes it durable before returning. Only the file's owner can read
     /// it.
     fn write(&self, file: &str, bytes: &[u8]) -> Result<(), DiskError>;
-    /// Renames a damaged `file` so that it is no longer used, and returns the new name. Never overwrites
+    /// Renames a corrupt `file` so that it is no longer used, and returns the new name. Never overwrites
     /// another file.
     fn quarantine(&self, file: &str) -> Result<String, DiskError>;
     /// Removes a file. It is not an error if the file does not exist.
@@ -42,9 +42,11 @@ pub trait Disk: Send + Sync + 'static {
     /// task in the simulator. Workers may wait on channels, [`Disk::flushed`] and the clock, but never on a
     /// socket.
     fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle;
-    /// Completes once the device has finished the last durable write. A worker awaits this after a commit and
-    /// before responding. In production the commit has already waited for the device, so this completes
-    /// immediately. The simulator's slow disks wait here so that virtual time can advance.
+    /// Completes once the device has finished the last durable write. Workers await this between committing
+    /// and responding.
+    ///
+    /// In production, it completes immediately, because the commit has already waited for the device. The
+    /// simulator adds disk latency here.
     fn flushed(&self) -> BoxFuture<'static, ()> {
         Box::pin(std::future::ready(()))
     }
@@ -56,13 +58,13 @@ pub struct WorkerHandle(oneshot::Receiver<()>);
 impl WorkerHandle {
     /// Returns a handle, and a sender that must be dropped when the worker exits.
     pub fn new() -> (oneshot::Sender<()>, WorkerHandle) {
-        let (gone, end) = oneshot::channel();
-        (gone, WorkerHandle(end))
+        let (sender, receiver) = oneshot::channel();
+        (sender, WorkerHandle(receiver))
     }
 
     /// Waits until the worker has exited and released the data directory.
     pub async fn wait(self) {
-        // The sender is dropped, never used.
+        // Nothing is ever sent. The receiver completes with an error when the worker drops the sender.
         let _ = self.0.await;
     }
 }

@@ -24,7 +24,8 @@ pub use network::{
 };
 pub use random::{Random, SharedRandom};
 pub use task::{
-    Abort, AbortHandle, JoinHandle, Spawner, SpawnerGuard, TaskError, enter, seeded_random, spawn,
+    Abort, AbortHandle, JoinHandle, Spawner, SpawnerGuard, TaskError, install_spawner,
+    seeded_random, spawn,
 };
 
 /// The environment of a lane, passed in once at startup.

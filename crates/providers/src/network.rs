@@ -12,8 +12,8 @@ use strum::VariantArray;
 /// The maximum frame size in bytes. A larger frame closes its stream.
 pub const FRAME_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// The identity derived from a lane's public key, as text. The network authenticates it before returning a
-/// stream.
+/// A lane's identity in text form, derived from its public key. The network authenticates it before returning
+/// a stream.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PeerId(pub String);
 
@@ -66,7 +66,6 @@ pub trait FrameSink: Send {
     async fn send(&mut self, frame: Bytes) -> Result<(), NetworkError>;
 }
 
-/// The receiving half of a stream.
 #[async_trait]
 pub trait FrameSource: Send {
     /// Receives the next frame. Returns `None` if the peer closed the stream cleanly.
@@ -90,21 +89,20 @@ pub trait Network: Send + Sync + 'static {
     fn local_peer(&self) -> PeerId;
     /// Returns the addresses that peers can dial, as multiaddr text without the peer id.
     fn local_addresses(&self) -> Vec<String>;
-    /// Replaces the set of peers that may talk to this lane. Streams with other peers are closed, except for
-    /// `StreamClass::Join` streams while joining is enabled.
+    /// Replaces the set of peers that may talk to this lane. Streams to all other peers are closed.
+    /// `StreamClass::Join` streams stay open as long as joining is enabled.
     fn set_members(&self, members: BTreeSet<PeerId>);
     /// Sets whether non-members may open `StreamClass::Join` streams. This is enabled while an invitation is
     /// open.
-    fn set_joining(&self, open: bool);
+    fn set_joining_allowed(&self, open: bool);
     /// Remembers an address to try for `peer`.
     fn add_address(&self, peer: &PeerId, address: &str);
-    /// Opens a stream to `peer`. Fails immediately if the peer is not a member, except for
-    /// `StreamClass::Join`. Returns within 5 seconds.
+    /// Opens a stream to `peer`, returning within 5 seconds. Fails immediately if the peer is not a member,
+    /// unless `class` is `StreamClass::Join`.
     async fn open(&self, peer: &PeerId, class: StreamClass) -> Result<FrameStream, NetworkError>;
     /// Waits for the next incoming stream. Returns `None` once the network has shut down.
     async fn accept(&self) -> Option<Incoming>;
-    /// Returns the members that are currently connected.
-    fn connected(&self) -> BTreeSet<PeerId>;
+    fn connected_peers(&self) -> BTreeSet<PeerId>;
 }
 
 pub type SharedNetwork = Arc<dyn Network>;

@@ -1,8 +1,8 @@
 //! Task spawning. Tasks run on tokio in production and on the current thread's executor in the simulator.
 //!
-//! Invariant: every task of a lane, including those of consensus, is started with [`spawn`], so that a
-//! simulated process can be killed or frozen as a whole. The executor is stored in a thread-local rather than
-//! passed as an argument, because openraft spawns through a function that takes no context.
+//! Invariant: a lane starts every task with [`spawn`], including its consensus tasks. This lets the simulator
+//! kill or freeze a process as a whole. The executor is stored in a thread-local rather than passed as an
+//! argument, because openraft spawns through a function that takes no context.
 //!
 //! In production this costs one thread-local lookup per spawned task.
 
@@ -40,12 +40,13 @@ thread_local! {
     static SPAWNER: RefCell<Option<Rc<dyn Spawner>>> = const { RefCell::new(None) };
 }
 
-/// Keeps a [`Spawner`] installed on the current thread until it is dropped.
+/// A guard that keeps a [`Spawner`] installed on the current thread. Dropping the guard uninstalls it.
 #[must_use]
 pub struct SpawnerGuard(Option<Rc<dyn Spawner>>);
 
-/// Runs all tasks spawned by the current thread on `spawner` until the guard is dropped.
-pub fn enter(spawner: Rc<dyn Spawner>) -> SpawnerGuard {
+/// Installs `spawner` on the current thread. It runs every task that the thread spawns until the guard is
+/// dropped.
+pub fn install_spawner(spawner: Rc<dyn Spawner>) -> SpawnerGuard {
     SpawnerGuard(SPAWNER.replace(Some(spawner)))
 }
 
@@ -111,7 +112,6 @@ impl<T> Drop for ResultSender<T> {
     }
 }
 
-/// A future that resolves to a task's result.
 pub struct JoinHandle<T>(Handle<T>);
 
 enum Handle<T> {
@@ -159,7 +159,6 @@ pub enum TaskError {
     Panicked,
 }
 
-/// A handle for canceling a task.
 #[derive(Clone)]
 pub struct AbortHandle(AbortTarget);
 

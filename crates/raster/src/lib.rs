@@ -1,8 +1,8 @@
 //! A software rasterizer for egui that repaints only the parts of a frame that changed.
 //!
 //! A checkout screen is static apart from a few lines of text, so it does not need a GPU. The image is
-//! divided into tiles. Each tile has a hash of the triangles that overlap it, in drawing order, and is
-//! repainted when that hash changes.
+//! divided into tiles. For each tile, the rasterizer hashes the triangles that overlap the tile, in drawing
+//! order. A tile is repainted only when its hash changes.
 
 mod triangle;
 
@@ -26,7 +26,8 @@ pub struct PixelArea {
 
 struct Texture {
     image: ColorImage,
-    /// A value that is unique to this texture and changes whenever a pixel that may be on screen changes.
+    /// A version number that no other texture shares. It changes whenever a pixel that may be on screen
+    /// changes.
     version: u64,
 }
 
@@ -130,8 +131,8 @@ impl Raster {
 }
 
 impl Texture {
-    /// Updates part of the texture. A new glyph fills unused space and affects nothing on screen, so it does
-    /// not change the version.
+    /// Updates part of the texture. The version changes only if a pixel that was in use is overwritten. A new
+    /// glyph fills unused space, so it affects nothing that is already on screen.
     fn patch(&mut self, image: &ColorImage, [left, top]: [usize; 2], version: u64) {
         for y in 0..image.height() {
             for x in 0..image.width() {

@@ -1,6 +1,6 @@
-//! The inputs and the result of a decision.
+//! The inputs and the result of deciding a command.
 //!
-//! External data that a decision depends on: the weight on the scale, head office's data on returned items, a
+//! A decision may depend on external data: the weight on the scale, head office's data on returned items, a
 //! reservation from the store, or a peer's latest entries.
 //!
 //! A decision never blocks. It records each missing input and continues with the data it has. If anything was
@@ -23,10 +23,10 @@ use promotions::CompiledBook;
 
 use crate::StoreQueries;
 
-/// All inputs to a decision other than the register and the command.
+/// Everything needed to decide a command, other than the register and the command itself.
 pub struct Context<'a> {
     pub reference: &'a dyn Reference,
-    /// The promotions pinned by the open cart, or the latest ones if no cart is open.
+    /// The version of the promotions that the open cart uses, or the latest version if no cart is open.
     pub book: &'a CompiledBook,
     /// The latest promotions.
     pub latest_book: &'a CompiledBook,
@@ -54,7 +54,7 @@ pub struct Context<'a> {
 
 pub(crate) type Decision = Result<Vec<Event>, Refusal>;
 
-/// The resources available to a lane while it decides a command.
+/// The limited resources that a lane may spend while it decides a command.
 #[derive(Clone, Copy, Debug)]
 pub struct Reservations<'a> {
     pub(crate) shares: Option<&'a [Share]>,
@@ -66,7 +66,7 @@ pub struct Reservations<'a> {
 }
 
 /// Returns the quantities being returned in this sale, by receipt.
-pub(crate) fn returns_in(cart: &Cart) -> BTreeMap<&str, ReturnedQuantities> {
+pub(crate) fn returned_quantities(cart: &Cart) -> BTreeMap<&str, ReturnedQuantities> {
     let mut returns: BTreeMap<&str, ReturnedQuantities> = BTreeMap::new();
     for (receipt, line, milli) in cart.live_lines().filter_map(Line::receipted_return) {
         *returns
@@ -89,18 +89,19 @@ pub enum Need {
     Weight,
     /// A share of a limited resource.
     Reservation(Reservation),
-    /// A balance or coupon status held by other stores. `is_awaited` is set if the command would be refused
-    /// without it.
+    /// A balance or coupon status that is held by other stores. `is_awaited` is set if the command would be
+    /// refused without this resource.
     ChainResource {
         resource: LimitedResource,
         is_awaited: bool,
     },
     /// The latest journal entries of the lane with this number.
     Journal(u32),
-    /// Head office's data on the receipt with this code ([`ReceiptCode::full`]): the returns made in other
-    /// stores, and the receipt itself if another store issued it.
+    /// Head office's data for the receipt with this code ([`ReceiptCode::to_full_code`]). The data lists the
+    /// returns made in other stores. If another store issued the receipt, it also includes the receipt
+    /// itself.
     Receipt(String),
-    /// A reservation at head office of the items that a sale is returning, so that no other sale can return
+    /// A reservation at head office for the items that a sale is returning, so that no other sale can return
     /// them.
     ReserveReturn {
         cart: CartId,
@@ -112,7 +113,7 @@ pub enum Need {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DecideError {
     Refused(Refusal),
-    /// Fetch these, call [`Lookups::fetched`], and decide again.
+    /// Data is missing. Fetch it, call [`Lookups::record_fetched`], and decide the command again.
     Needs(Vec<Need>),
 }
 
@@ -134,20 +135,20 @@ pub struct Lookups {
 }
 
 impl Lookups {
-    /// Records that these needs were looked up, along with the scale's weight if it had one. Head office's
-    /// responses are read through [`crate::StoreQueries`].
-    pub fn fetched(&mut self, needs: Vec<Need>, weight: Option<Quantity>) {
+    /// Records that these needs were looked up, and stores the weight if the scale reported one. Head
+    /// office's responses are read through [`crate::StoreQueries`].
+    pub fn record_fetched(&mut self, needs: Vec<Need>, weight: Option<Quantity>) {
         self.done.extend(needs);
         self.rounds += 1;
         self.weight = weight.or(self.weight);
     }
 
     /// Records that the store granted less of a resource than was requested.
-    pub fn denied(&mut self, resource: LimitedResource, reason: Shortage) {
+    pub fn record_shortage(&mut self, resource: LimitedResource, reason: Shortage) {
         self.shortages.push((resource, reason));
     }
 
-    fn need(&self, need: Need) {
+    fn request(&self, need: Need) {
         let mut missing = self.missing.borrow_mut();
         let is_new = !self.done.contains(&need) && !missing.contains(&need);
         if is_new && self.rounds < ROUNDS_MAX {
@@ -156,8 +157,8 @@ impl Lookups {
     }
 }
 
-/// Returns the final result of a decision. Outstanding needs take precedence over both events and a refusal,
-/// because the refusal may be caused by the missing data.
+/// Returns the final result of a decision. If data is still missing, returns [`DecideError::Needs`] instead
+/// of the events or the refusal, because the missing data may change the outcome.
 pub fn finish_decision(
     decision: Result<Vec<Event>, Refusal>,
     ctx: &Context<'_>,
@@ -171,34 +172,35 @@ pub fn finish_decision(
 
 impl Context<'_> {
     /// Requests the weight on the scale, and returns it if it has been fetched.
-    pub(crate) fn weight(&self) -> Option<Quantity> {
+    pub(crate) fn request_weight(&self) -> Option<Quantity> {
         let lookups = self.lookups?;
-        lookups.need(Need::Weight);
+        lookups.request(Need::Weight);
         lookups.weight
     }
 
-    /// Requests a reservation from the store. Returns the reason if the store has denied it.
-    pub(crate) fn needs_reservation(&self, reservation: &Reservation) -> Option<Shortage> {
+    /// Requests a reservation from the store. If the store has denied the request, returns the reason.
+    pub(crate) fn request_reservation(&self, reservation: &Reservation) -> Option<Shortage> {
         let lookups = self.lookups?;
         let denied = lookups
             .shortages
             .iter()
             .rfind(|(resource, _)| *resource == reservation.resource);
-        // For a divisible resource, the store has already granted as much as it can, so do not ask again.
+        // Do not repeat a denied request for a divisible resource: the store has already granted as much as
+        // it can.
         if denied.is_none() || !reservation.is_divisible() {
-            lookups.need(Need::Reservation(reservation.clone()));
+            lookups.request(Need::Reservation(reservation.clone()));
         }
         denied.map(|(_, reason)| reason.clone())
     }
 
     /// Requests a chain-wide resource from head office. Returns whether another store may hold it.
-    pub(crate) fn needs_from_chain(&self, resource: LimitedResource, is_awaited: bool) -> bool {
+    pub(crate) fn request_from_chain(&self, resource: LimitedResource, is_awaited: bool) -> bool {
         if self.in_training || !self.queries.is_chain_wide(&resource) {
             return false;
         }
         let is_elsewhere = self.queries.is_held_by_other_store(&resource);
         if let Some(lookups) = self.lookups {
-            lookups.need(Need::ChainResource {
+            lookups.request(Need::ChainResource {
                 resource,
                 is_awaited,
             });
@@ -207,13 +209,13 @@ impl Context<'_> {
     }
 
     /// Requests a balance from other stores because the local balance is too low.
-    pub(crate) fn needs_balance(
+    pub(crate) fn request_balance(
         &self,
         resource: LimitedResource,
         can_pay: bool,
     ) -> Result<(), Refusal> {
-        let name = resource.name();
-        if self.needs_from_chain(resource, !can_pay) && !can_pay {
+        let name = resource.display_name();
+        if self.request_from_chain(resource, !can_pay) && !can_pay {
             let resource = name.localize(self.reference.settings().language);
             return Err(Refusal::BalanceAtOtherStore { what: resource });
         }
@@ -221,35 +223,35 @@ impl Context<'_> {
     }
 
     /// Asks head office to reserve a single-use coupon for this store.
-    pub(crate) fn needs_coupon(&self, coupon: &str) -> Result<(), Refusal> {
+    pub(crate) fn request_coupon(&self, coupon: &str) -> Result<(), Refusal> {
         let coupon = coupon.to_owned();
         let is_awaited = self.reference.settings().offline.coupons_need_head_office;
-        if self.needs_from_chain(LimitedResource::Coupon(coupon.clone()), is_awaited) {
+        if self.request_from_chain(LimitedResource::Coupon(coupon.clone()), is_awaited) {
             return Err(Refusal::CouponAtOtherStore { coupon });
         }
         Ok(())
     }
 
     /// Requests a lane's latest entries. Returns whether they have been fetched.
-    pub(crate) fn needs_journal(&self, lane: u32) -> bool {
+    pub(crate) fn request_journal(&self, lane: u32) -> bool {
         self.lookups.is_none_or(|lookups| {
-            lookups.need(Need::Journal(lane));
+            lookups.request(Need::Journal(lane));
             lookups.done.contains(&Need::Journal(lane))
         })
     }
 
     /// Requests a receipt from head office by its typed or scanned code.
-    pub(crate) fn needs_receipt(&self, text: &str) {
+    pub(crate) fn request_receipt(&self, text: &str) {
         if let Some(lookups) = self.lookups
             && ReceiptCode::parse(text).is_some()
         {
-            lookups.need(Need::Receipt(ReceiptCode::full(text, self.store)));
+            lookups.request(Need::Receipt(ReceiptCode::to_full_code(text, self.store)));
         }
     }
 
     /// Reserves the unreturned quantity of these receipt lines for the open sale, or for the next sale if
     /// none is open.
-    pub(crate) fn needs_return(
+    pub(crate) fn request_return(
         &self,
         register: &Register,
         text: &str,
@@ -261,28 +263,28 @@ impl Context<'_> {
         };
         let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
         let items = lines.into_iter().map(|line| ReturnedQuantity {
-            receipt: ReceiptCode::full(text, self.store),
+            receipt: ReceiptCode::to_full_code(text, self.store),
             line,
             milli: i64::MAX,
         });
-        self.needs_return_reservation(register, cart, items.collect());
+        self.request_return_reservation(register, cart, items.collect());
     }
 
-    /// Requests the customer's points from other stores, so that the points earned by a receipt can be
-    /// deducted here.
-    pub(crate) fn needs_points_of(&self, receipt: &Receipt) {
+    /// Requests the customer's points from other stores, so that this store can deduct the points that the
+    /// receipt earned.
+    pub(crate) fn request_points(&self, receipt: &Receipt) {
         if let Some(customer) = receipt
             .customer
             .as_ref()
             .filter(|_| receipt.totals.points_total() > 0)
         {
-            self.needs_from_chain(LimitedResource::Points(customer.clone()), false);
+            self.request_from_chain(LimitedResource::Points(customer.clone()), false);
         }
     }
 
     /// Requests any lookups and reservations that the sale's returns are missing, for example after a
-    /// restart. Reservations made when payment began remain valid.
-    pub(crate) fn needs_before_paying(&self, register: &Register, cart: &Cart) {
+    /// restart. Once payment has begun, the existing reservations remain valid and are not requested again.
+    pub(crate) fn request_return_data(&self, register: &Register, cart: &Cart) {
         if self.lookups.is_none() {
             return;
         }
@@ -292,14 +294,14 @@ impl Context<'_> {
             *sum = sum.saturating_add(milli);
         }
         for (receipt, _) in returned.keys() {
-            self.needs_remote_receipt(receipt);
+            self.request_remote_receipt(receipt);
         }
         if !matches!(cart.phase, CartPhase::Selling) {
             return;
         }
-        for name in returns_in(cart).keys() {
+        for name in returned_quantities(cart).keys() {
             if let Some(sold) = self.queries.receipt(name) {
-                self.needs_points_of(&sold.receipt);
+                self.request_points(&sold.receipt);
             }
         }
         returned.retain(|(receipt, line), milli| {
@@ -309,22 +311,22 @@ impl Context<'_> {
         let items = returned
             .into_iter()
             .map(|((receipt, line), milli)| ReturnedQuantity {
-                receipt: ReceiptCode::full(receipt, self.store),
+                receipt: ReceiptCode::to_full_code(receipt, self.store),
                 line,
                 milli,
             });
-        self.needs_return_reservation(register, cart.id, items.collect());
+        self.request_return_reservation(register, cart.id, items.collect());
     }
 
     /// Requests a receipt if it is from another store and is not known yet.
-    pub(crate) fn needs_remote_receipt(&self, receipt: &str) {
+    pub(crate) fn request_remote_receipt(&self, receipt: &str) {
         if ReceiptCode::is_from_other_store(receipt) && self.queries.receipt(receipt).is_none() {
-            self.needs_receipt(receipt);
+            self.request_receipt(receipt);
         }
     }
 
     /// Requests a reservation of returned items, except in training mode, where nothing is refunded.
-    fn needs_return_reservation(
+    fn request_return_reservation(
         &self,
         register: &Register,
         cart: CartId,
@@ -334,7 +336,7 @@ impl Context<'_> {
             && !register.is_training
             && !items.is_empty()
         {
-            lookups.need(Need::ReserveReturn { cart, items });
+            lookups.request(Need::ReserveReturn { cart, items });
         }
     }
 }

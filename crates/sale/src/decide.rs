@@ -4,7 +4,8 @@ use catalog::{EmployeeId, Permission};
 use model::{
     Approver, CartCommand, CartEvent, CartPhase, CashMovement, Cashier, Command, DrawerCommand,
     Event, ItemCommand, OverrideReason, Pin, PricingCommand, Refusal, Register, ReturnCommand,
-    SaleEvent, SessionCommand, SessionEvent, StockCommand, TenderCommand, Training, is_ticket,
+    SaleEvent, SessionCommand, SessionEvent, StockCommand, TenderCommand, Training,
+    is_suspend_ticket,
 };
 
 use crate::cart::open::{open_cart, refuse_if_paying, with_cart};
@@ -83,7 +84,7 @@ pub(crate) fn decide_as(
     }
     match (command, &register.training) {
         (Command::Session(SessionCommand::ConfirmDate { day, time }), _) => {
-            crate::session::date::confirm(operator, day, time, ctx)
+            crate::session::date::confirm_date(operator, day, time, ctx)
         }
         (Command::Session(SessionCommand::AtRisk { command, reason }), _) => {
             decide_at_risk(register, operator, command, reason, ctx)
@@ -107,13 +108,17 @@ pub(crate) fn decide_on_register(
     ctx: &Context<'_>,
 ) -> Decision {
     let ctx = &Context {
-        reservations: Reservations::today(register, ctx),
+        reservations: Reservations::with_daily_risk(register, ctx),
         ..*ctx
     };
     let events = dispatch(register, operator, command, ctx)?;
-    crate::session::date::check(&events, ctx)?;
-    let events = crate::cart::free_gifts::with_gifts(register, events, ctx);
-    gate::gate(register, limits::with_limits(register, events, ctx), ctx)
+    crate::session::date::check_date_certain(&events, ctx)?;
+    let events = crate::cart::free_gifts::append_gift_events(register, events, ctx);
+    gate::reserve_resources(
+        register,
+        limits::append_limits_update(register, events, ctx),
+        ctx,
+    )
 }
 
 fn dispatch(
@@ -129,7 +134,8 @@ fn dispatch(
                 at: ctx.now,
             })]),
         },
-        // These commands are decided earlier. They only get here when nested in another command.
+        // These commands are handled before `dispatch` is called. They only get here when nested in another
+        // command.
         Command::Session(
             SessionCommand::SignIn { .. }
             | SessionCommand::Approved { .. }
@@ -193,7 +199,9 @@ fn decide_item_command(
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        ItemCommand::Scan { code, quantity } if quantity.is_none() && is_ticket(code.trim()) => {
+        ItemCommand::Scan { code, quantity }
+            if quantity.is_none() && is_suspend_ticket(code.trim()) =>
+        {
             suspend::resume_scanned(register, operator, code, ctx)
         }
         ItemCommand::Scan { code, quantity } => {
@@ -239,7 +247,6 @@ fn decide_item_command(
     }
 }
 
-/// Decides payment commands.
 fn decide_tender_command(
     register: &Register,
     operator: &Operator<'_>,
@@ -248,7 +255,7 @@ fn decide_tender_command(
 ) -> Decision {
     match command {
         TenderCommand::TenderCash { amount } => {
-            tender::cash(register, operator, amount.as_deref(), ctx)
+            tender::tender_cash(register, operator, amount.as_deref(), ctx)
         }
         TenderCommand::Tender { with, amount } => {
             methods::pay_with(register, operator, with, amount.as_deref(), ctx)
@@ -280,7 +287,6 @@ fn decide_tender_command(
     }
 }
 
-/// Decides return and void commands.
 fn decide_return_command(
     register: &Register,
     operator: &Operator<'_>,
@@ -350,7 +356,9 @@ pub fn refusal_events(
     ctx: &Context<'_>,
 ) -> Vec<Event> {
     match command {
-        _ if matches!(refusal, Refusal::TakenOver { .. }) => takeover::surrender(register, ctx),
+        _ if matches!(refusal, Refusal::TakenOver { .. }) => {
+            takeover::surrender_sale(register, ctx)
+        }
         // The signed-in employee no longer works at the store. See `employees::active_cashier`.
         _ if *refusal == Refusal::NotSignedIn && register.cashier.is_some() => {
             vec![Event::Session(SessionEvent::SignedOut { at: ctx.now })]
@@ -408,7 +416,6 @@ fn decide_pricing_command(
     }
 }
 
-/// Decides drawer and business day commands.
 fn decide_drawer_command(
     register: &Register,
     operator: &Operator<'_>,
@@ -434,7 +441,9 @@ fn decide_drawer_command(
         }
         DrawerCommand::PayIn { amount, reason } => move_cash(CashMovement::PayIn, amount, reason),
         DrawerCommand::PayOut { amount, reason } => move_cash(CashMovement::PayOut, amount, reason),
-        DrawerCommand::CountDrawer { counted } => counting::count(register, operator, counted, ctx),
+        DrawerCommand::CountDrawer { counted } => {
+            counting::count_drawer(register, operator, counted, ctx)
+        }
         DrawerCommand::ReportZ => drawer::report_z(register, operator, ctx),
     }
 }
@@ -560,7 +569,8 @@ pub(crate) fn decide_in_training(
     Ok(events.into_iter().map(wrap).collect())
 }
 
-/// Executes a payment or resumes a sale, with an authorized employee accepting the risk.
+/// Decides a payment or the resumption of a sale that the store cannot confirm. An authorized employee must
+/// accept the risk.
 pub(crate) fn decide_at_risk(
     register: &Register,
     operator: &Operator<'_>,
@@ -586,7 +596,7 @@ pub(crate) fn decide_at_risk(
             ..*ctx
         },
     )?;
-    // Approving a risk must not approve any other kind of command.
+    // Refuse any other command, so that approving a risk cannot be used to approve something else.
     if events
         .iter()
         .any(|event| moves_money(event) || matches!(event, Event::Sale(SaleEvent::Resumed { .. })))

@@ -3,27 +3,27 @@
 use model::{BearerCode, Reason, Refusal};
 use money::{Money, Quantity, Unit};
 
-/// The maximum for a line's price and, separately, its deposit, in minor units. This keeps cart totals from
-/// overflowing.
+/// The maximum price of a line, in minor units. The same limit applies separately to the line's deposit. This
+/// keeps cart totals from overflowing.
 const LINE_MINOR_MAX: i128 = 1_000_000_000_000;
 
-/// Refuses input that contains card data. All free text passes through here. An existing refusal takes
-/// precedence unless it would echo the card data.
+/// Refuses input that contains card data. All free text passes through here. If `decision` is already a
+/// refusal, it is returned unchanged unless the refusal itself contains card data.
 pub(crate) fn reject_card_data<T>(
     input: &impl serde::Serialize,
     decision: Result<T, Refusal>,
 ) -> Result<T, Refusal> {
-    if !catalog::any_card_data(input) {
+    if !catalog::value_contains_card_data(input) {
         return decision;
     }
     match decision {
-        Err(refusal) if !catalog::any_card_data(&refusal) => Err(refusal),
+        Err(refusal) if !catalog::value_contains_card_data(&refusal) => Err(refusal),
         _ => Err(Refusal::CardData),
     }
 }
 
 pub(crate) fn parse_quantity(text: &str, unit: Unit) -> Result<Quantity, Refusal> {
-    Quantity::parse_with_unit(text, unit).map_err(Refusal::quantity)
+    Quantity::parse_with_unit(text, unit).map_err(Refusal::bad_quantity)
 }
 
 /// Checks that a line's cost is small enough for cart totals not to overflow.
@@ -45,13 +45,12 @@ pub(crate) fn check_line_cost(
 
 /// Parses a non-negative amount in the same currency as `like`.
 pub(crate) fn parse_amount(text: &str, like: Money) -> Result<Money, Refusal> {
-    let amount = Money::parse(text, like.currency()).map_err(Refusal::amount)?;
+    let amount = Money::parse(text, like.currency()).map_err(Refusal::bad_amount)?;
     if amount.is_negative() {
-        return Err(Refusal::amount(Reason::Negative(amount)));
+        return Err(Refusal::bad_amount(Reason::Negative(amount)));
     }
     Ok(amount)
 }
-/// The maximum length of a voucher or check number, in characters.
 const NUMBER_CHARS_MAX: usize = 40;
 
 pub(crate) fn min_amount(a: Money, b: Money) -> Money {
@@ -59,7 +58,7 @@ pub(crate) fn min_amount(a: Money, b: Money) -> Money {
 }
 
 /// Validates a gift card, voucher or store credit number.
-pub(crate) fn bearer_number(text: &str) -> Result<BearerCode, Refusal> {
+pub(crate) fn parse_bearer_code(text: &str) -> Result<BearerCode, Refusal> {
     parse_number(text).map(BearerCode::from)
 }
 

@@ -1,5 +1,6 @@
 //! The sale as a pure state machine: `decide` turns a command into events or a typed refusal, `evolve`
-//! applies events to the register's state, and `price` computes a cart's totals.
+//! applies events to the register's state, and `price_cart` computes a cart's totals. The commands, events
+//! and state are defined in the `model` crate.
 //!
 //! A register's state is always the fold of its events, so it can be rebuilt from the journal. This crate
 //! does no I/O and uses no clock or randomness: the time, the catalog and the promotion book are passed as
@@ -18,16 +19,18 @@ mod returns;
 mod session;
 mod store_queries;
 
-pub use cart::takeover::{reverse_stray_charge, surrender};
+pub use cart::takeover::{reverse_stray_charge, surrender_sale};
 pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_decision};
 pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
 pub use office::signing::signing_events;
 pub use payment::card::handle_card_response;
 pub use payment::offline::handle_offline_charge;
 pub use pricing::limits::unavailable_promotions;
-pub use pricing::price::{basket_of, explain_promotions, hints, price, shopper_of};
+pub use pricing::price::{
+    build_basket, build_shopper, explain_promotions, price_cart, promotion_hints,
+};
 pub use pricing::price_check::{price_check, savings_for_customer};
-pub use pricing::reprice::newest_total;
+pub use pricing::reprice::repriced_total;
 pub use register::evolve;
 pub use returns::duplicates::void_duplicate;
 pub use returns::history::{add_to_history, deduct_returns};

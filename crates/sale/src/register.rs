@@ -8,7 +8,7 @@ use model::{
     CardEvent, CardOperation, Cart, CartEvent, CartId, CartPhase, Cashier, CustomerEvent,
     CustomerSnapshot, DayRisk, Demand, Drawer, DrawerEvent, Event, LimitedResource, Line,
     PendingCardRequest, Register, Reservation, SaleEvent, SessionEvent, Tally, Tender, Terms,
-    Training, TrainingEvent, cash_effect,
+    Training, TrainingEvent, drawer_cash_change,
 };
 use money::Money;
 
@@ -17,7 +17,7 @@ use crate::office::signing;
 /// Applies one event to the register. Events come from `decide` or from the journal, in order. An event that
 /// does not fit the current state is ignored.
 pub fn evolve(register: &mut Register, event: &Event) {
-    tally(register, event);
+    update_totals(register, event);
     signing::evolve(register, event);
     match event {
         Event::Session(event) => evolve_session(register, event),
@@ -26,7 +26,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
             if let Some(open) = register
                 .cart
                 .as_mut()
-                .filter(|open| open.id == event.cart())
+                .filter(|open| open.id == event.cart_id())
             {
                 evolve_cart(open, event);
                 open.terms.ebt_by_line = ebt_by_line(&open.tenders);
@@ -62,7 +62,9 @@ fn evolve_session(register: &mut Register, event: &SessionEvent) {
                 since: *at,
             });
         }
-        SessionEvent::SignInFailed { employee, at } => register.wrong_pins.add(employee, *at),
+        SessionEvent::SignInFailed { employee, at } => {
+            register.wrong_pins.record_failure(employee, *at)
+        }
         SessionEvent::SignedOut { .. } => register.cashier = None,
         SessionEvent::Approved { by, .. } | SessionEvent::ApprovedRemotely { by, .. } => {
             register.wrong_pins.reset(by)
@@ -109,23 +111,22 @@ fn evolve_sale(register: &mut Register, event: &SaleEvent) {
                 takeovers: 0,
             });
         }
-        SaleEvent::CartVoided { cart, .. } => close(register, *cart),
+        SaleEvent::CartVoided { cart, .. } => close_cart(register, *cart),
         SaleEvent::Completed { cart, receipt } => {
-            close(register, *cart);
+            close_cart(register, *cart);
             register.receipts += 1;
             register.cards.record_uncharged(receipt);
             register.last_receipt = Some(receipt.clone());
         }
         SaleEvent::Suspended { ticket, open, .. } => {
             register.tickets = sequence_number(ticket).unwrap_or(register.tickets);
-            close(register, open.id);
+            close_cart(register, open.id);
         }
-        SaleEvent::Surrendered { open, .. } => close(register, open.id),
+        SaleEvent::Surrendered { open, .. } => close_cart(register, open.id),
         SaleEvent::Resumed { open, .. } => register.cart = Some(open.as_ref().clone()),
     }
 }
 
-/// Applies business day, drawer and Z report events.
 fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
     match event {
         DrawerEvent::DayOpened { day, .. } => register.day = Some(*day),
@@ -175,18 +176,18 @@ fn evolve_training(register: &mut Register, event: &TrainingEvent) {
 }
 
 /// Adds the event to the period totals and to the expected drawer contents.
-fn tally(register: &mut Register, event: &Event) {
+fn update_totals(register: &mut Register, event: &Event) {
     count_risks(&mut register.risked, event);
     if Tally::counts(event) {
         Arc::make_mut(&mut register.period).add(event);
     }
     if let Some(drawer) = &mut register.drawer {
-        drawer.cash_minor = drawer.cash_minor.saturating_add(cash_effect(event));
+        drawer.cash_minor = drawer.cash_minor.saturating_add(drawer_cash_change(event));
         update_other_tenders(&mut drawer.others, event);
     }
 }
 
-fn close(register: &mut Register, cart: CartId) {
+fn close_cart(register: &mut Register, cart: CartId) {
     register.cart.take_if(|open| open.id == cart);
 }
 
@@ -311,10 +312,11 @@ pub(crate) fn sequence_number(ticket: &str) -> Option<u64> {
     ticket.rsplit_once('-')?.1.parse().ok()
 }
 
-/// A drawer's contents other than local cash, in minor units, keyed by currency code, `check` or `voucher`.
+/// A drawer's contents other than local cash, in minor units. Each key is either a currency code or one of
+/// the words `check` and `voucher`.
 pub(crate) type OtherTenders = BTreeMap<String, i64>;
 
-/// Returns the drawer key and value of a foreign cash, check or voucher tender.
+/// Returns the drawer key and the value for a tender paid in foreign cash, by check or with a voucher.
 fn drawer_value(tender: &Tender) -> Option<(String, i64)> {
     match tender {
         Tender::ForeignCash { given, .. } => Some((given.currency().to_string(), given.minor())),
@@ -324,7 +326,7 @@ fn drawer_value(tender: &Tender) -> Option<(String, i64)> {
     }
 }
 
-/// Applies an event to an open drawer's contents other than local cash.
+/// Applies an event to the foreign cash, checks and vouchers in an open drawer.
 pub(crate) fn update_other_tenders(others: &mut OtherTenders, event: &Event) {
     let mut add = |kind: String, minor: i64| {
         let sum = others.entry(kind).or_default();
@@ -367,7 +369,7 @@ pub(crate) fn evolve_cards(register: &mut Register, event: &CardEvent) {
                     tender: None,
                     source: None,
                     ..
-                } => cards.defer(open),
+                } => cards.defer_request(open),
                 _ => cards.in_flight = Some(Box::new(open)),
             }
         }
@@ -391,12 +393,13 @@ pub(crate) fn evolve_cards(register: &mut Register, event: &CardEvent) {
             cards
                 .in_flight
                 .take_if(|open| open.request.number == request.number);
-            // A deferred reversal leaves its tender counted as paid, so the reversal must not be retried.
+            // If a reversal is deferred, its tender still counts as paid. Retrying the reversal would undo
+            // that payment, so do not queue it.
             if !matches!(
                 request.operation,
                 CardOperation::Reverse { source: None, .. }
             ) {
-                cards.defer(PendingCardRequest {
+                cards.defer_request(PendingCardRequest {
                     request: request.as_ref().clone(),
                     unknown_reason: Some(unknown_reason.clone()),
                     canceled: false,
@@ -406,7 +409,7 @@ pub(crate) fn evolve_cards(register: &mut Register, event: &CardEvent) {
     }
 }
 
-/// Returns the amount of each line that these tenders cover with EBT.
+/// Returns how much of each line these tenders pay for with EBT.
 pub(crate) fn ebt_by_line<'a>(tenders: impl IntoIterator<Item = &'a Tender>) -> Vec<(u32, Money)> {
     let mut sums: BTreeMap<u32, Money> = BTreeMap::new();
     for tender in tenders {

@@ -1,4 +1,4 @@
-//! The queries about store-wide state that decisions rely on.
+//! Queries for the store-wide state that is needed to decide a command.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,8 +8,8 @@ use model::{
     PromotionUses, PurchaseHistory, SoldReceipt,
 };
 
-/// Store-wide state as far as this lane knows it. This includes committed entries as well as this lane's
-/// tentative entries, both its own and those replicated from peers.
+/// Store-wide state as far as this lane knows it. It is based on all committed journal entries, plus any
+/// uncommitted entries that this lane has written or received from peers.
 ///
 /// No method has a default, so an implementation that forgets a query fails to compile instead of silently
 /// allowing a double spend.
@@ -21,7 +21,7 @@ pub trait StoreQueries {
     fn is_date_uncertain(&self) -> bool;
 
     /// Returns the units of a limited resource that no receipt has spent.
-    fn supply(&self, resource: &LimitedResource) -> i64;
+    fn unspent_units(&self, resource: &LimitedResource) -> i64;
 
     /// Whether a serialized item has been returned since it was sold. If `receipt` is given, only the sale on
     /// that receipt is considered.
@@ -33,11 +33,12 @@ pub trait StoreQueries {
     /// Whether another store holds this coupon or may still hold part of this balance.
     fn is_held_by_other_store(&self, resource: &LimitedResource) -> bool;
 
-    /// Whether other stores may exist and head office has not yet reserved this coupon for this store.
+    /// Whether another store could have redeemed this coupon, because head office has not yet reserved it for
+    /// this store.
     fn is_unconfirmed(&self, resource: &LimitedResource) -> bool;
 
-    /// Returns the ticket of an order that has reserved this item, and the total that all orders have
-    /// reserved, in thousandths.
+    /// Returns the ticket of one order that has reserved this item, and the total quantity reserved by all
+    /// orders, in thousandths.
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)>;
 
     /// Returns the next sequence number of each journal that this lane holds.
@@ -53,19 +54,19 @@ pub trait StoreQueries {
     fn is_card_shared(&self, request: &CardRequest) -> bool;
 
     /// Returns the suspended sale with this ticket, unless it was resumed.
-    fn suspended(&self, ticket: &str) -> Option<Cart>;
+    fn suspended_sale(&self, ticket: &str) -> Option<Cart>;
 
-    /// Returns the number of this lane's receipts that the store has not applied yet.
+    /// Returns how many of this lane's receipts the store has not applied yet.
     fn unreplicated_receipts(&self) -> u64;
 
     /// Whether this business day was closed for the whole store.
-    fn store_closed(&self, day: &BusinessDay) -> bool;
+    fn is_store_closed(&self, day: &BusinessDay) -> bool;
 
     /// Returns the status of every lane for a business day, ordered by lane number.
-    fn lanes(&self, day: &BusinessDay) -> Vec<LaneAtClose>;
+    fn lane_day_statuses(&self, day: &BusinessDay) -> Vec<LaneAtClose>;
 
-    /// Looks up a receipt and its returns by local name ([`model::ReceiptCode::name`]). Finds receipts from
-    /// any lane, and from other stores if head office has sent them.
+    /// Looks up a receipt by its local id ([`model::ReceiptCode::to_local_id`]), together with the returns
+    /// made against it. Finds receipts from any lane, and from other stores if head office has sent them.
     fn receipt(&self, name: &str) -> Option<SoldReceipt>;
 
     /// Whether a request to head office for this receipt went unanswered.
@@ -75,20 +76,24 @@ pub trait StoreQueries {
     /// `None` if unknown.
     fn reserved_return_milli(&self, cart: CartId, receipt: &str, line: u32) -> Option<i64>;
 
-    /// Returns a balance: store credit by its number or a gift card by [`model::gift_card_key`], both in
-    /// minor units, or a customer's points by [`model::points_key`]. Returns `None` if no such balance has
-    /// ever existed.
+    /// Returns a stored balance, or `None` if it has never existed. `number` is a store credit number, a
+    /// [`model::gift_card_key`], a [`model::account_balance_key`] or a [`model::points_key`]. Money is in
+    /// minor units.
     fn credit_minor(&self, number: &str) -> Option<i64>;
 
-    /// Returns the receipt that redeemed a single-use coupon, or a voucher identified by
+    /// Returns the receipt on which a single-use coupon or a voucher was redeemed. Vouchers are identified by
     /// [`model::voucher_key`].
-    fn coupon_used(&self, single: &str) -> Option<String>;
+    fn coupon_redeemed_on(&self, single: &str) -> Option<String>;
 
     /// Returns how many units of each of these items a customer has bought. Items never bought are omitted.
-    fn bought(&self, customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32>;
+    fn units_bought(
+        &self,
+        customer: &CustomerId,
+        items: &BTreeSet<ItemId>,
+    ) -> BTreeMap<ItemId, u32>;
 
-    /// Returns the redemption counts of each promotion, in the order given: for the store, the business day
-    /// and the customer.
+    /// Returns how often each promotion has been redeemed in the store, on the business day and by the
+    /// customer. The results are in the same order as `promotions`.
     fn promotion_uses(
         &self,
         promotions: &[&str],
@@ -96,11 +101,10 @@ pub trait StoreQueries {
         customer: Option<&CustomerId>,
     ) -> Vec<PromotionUses>;
 
-    /// Returns a customer's purchase history.
-    fn history(&self, customer: &CustomerId) -> PurchaseHistory;
+    fn purchase_history(&self, customer: &CustomerId) -> PurchaseHistory;
 
-    /// Returns the total refunded without a receipt to one [`model::Returner`] key on a business day, in
-    /// minor units.
+    /// Returns the total that one person was refunded without a receipt on a business day, in minor units.
+    /// `key` is the person's [`model::Returner`] key.
     fn unreceipted_minor(&self, day: &BusinessDay, key: &str) -> i64;
 
     /// Returns an item's stock in thousandths, or `None` if it has no stock movements.
@@ -115,7 +119,7 @@ pub trait StoreQueries {
 pub struct NoOtherLanes;
 
 impl StoreQueries for NoOtherLanes {
-    fn suspended(&self, _slip: &str) -> Option<Cart> {
+    fn suspended_sale(&self, _slip: &str) -> Option<Cart> {
         None
     }
 
@@ -123,11 +127,11 @@ impl StoreQueries for NoOtherLanes {
         0
     }
 
-    fn store_closed(&self, _day: &BusinessDay) -> bool {
+    fn is_store_closed(&self, _day: &BusinessDay) -> bool {
         false
     }
 
-    fn lanes(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
+    fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
         Vec::new()
     }
 
@@ -139,11 +143,15 @@ impl StoreQueries for NoOtherLanes {
         None
     }
 
-    fn coupon_used(&self, _single: &str) -> Option<String> {
+    fn coupon_redeemed_on(&self, _single: &str) -> Option<String> {
         None
     }
 
-    fn bought(&self, _customer: &CustomerId, _items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32> {
+    fn units_bought(
+        &self,
+        _customer: &CustomerId,
+        _items: &BTreeSet<ItemId>,
+    ) -> BTreeMap<ItemId, u32> {
         BTreeMap::new()
     }
 
@@ -156,7 +164,7 @@ impl StoreQueries for NoOtherLanes {
         vec![PromotionUses::default(); promotions.len()]
     }
 
-    fn history(&self, _customer: &CustomerId) -> PurchaseHistory {
+    fn purchase_history(&self, _customer: &CustomerId) -> PurchaseHistory {
         PurchaseHistory::default()
     }
 
@@ -180,7 +188,7 @@ impl StoreQueries for NoOtherLanes {
         false
     }
 
-    fn supply(&self, _what: &LimitedResource) -> i64 {
+    fn unspent_units(&self, _what: &LimitedResource) -> i64 {
         1
     }
 

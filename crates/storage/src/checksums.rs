@@ -3,24 +3,24 @@
 //!
 //! Invariant: a corrupted row is never returned.
 //!
-//! A checksum alone cannot detect a row that is not found, because a bit flipped in its key or in a key on
-//! the search path. Three mechanisms handle this case:
+//! A flipped bit can also hide a row, if it is in the row's key or in another key on the search path. A
+//! checksum alone cannot detect this, because the row is never read. Three mechanisms handle this case:
 //! - When a writer finds no row, it verifies the rows on both sides of the key, because a misdirected search
-//!   ends next to the corrupted key. No durable change is therefore based on a hidden row.
+//!   ends next to the corrupted key. This ensures that a hidden row never leads to a wrong durable change.
 //! - A reader verifies only the row at which its search ends, so that cashiers do not wait for a second
 //!   search. It may miss hidden rows until the next scrub, but it never sees corrupted data.
 //! - A running lane continuously scrubs the whole state, a few rows at a time (`StateReader::scrub`).
 //!
 //! A flipped bit in a page pointer or in a page's cell index can hide rows until SQLite's integrity check
-//! reads the whole file. That check runs on the state after each scrub pass, and on any file at startup after
-//! damage was detected. The first page of a file, which holds the header and the schema, has no checksums
-//! either.
+//! reads the whole file. That check runs on the state after each scrub pass. It also runs at startup on any
+//! file in which damage was detected. The first page of a file, which holds the header and the schema, has no
+//! checksums either.
 
 use rusqlite::types::ValueRef;
 use rusqlite::{Error, Row, ffi};
 
 /// Verifies a row against its stored checksum.
-pub(crate) fn check(
+pub(crate) fn verify_row(
     table: u8,
     key: &[u8],
     value: &[u8],
@@ -35,7 +35,7 @@ pub(crate) fn check(
     if is_valid {
         Ok(())
     } else {
-        Err(damage(format!(
+        Err(corruption_error(format!(
             "the row at {} fails its checksum",
             describe_key(table, key)
         )))
@@ -54,15 +54,15 @@ pub(crate) fn row_checksum(table: u8, key: &[u8], value: &[u8]) -> i64 {
 }
 
 /// Builds a `SQLITE_CORRUPT` error for damage that SQLite itself does not detect.
-pub(crate) fn damage(reason: String) -> Error {
+pub(crate) fn corruption_error(reason: String) -> Error {
     Error::SqliteFailure(ffi::Error::new(ffi::SQLITE_CORRUPT), Some(reason))
 }
 
-/// Returns the blob in a column. Any other type indicates damage, because only blobs are written.
-pub(crate) fn bytes<'a>(row: &'a Row<'_>, column: usize) -> rusqlite::Result<&'a [u8]> {
+/// Returns the blob in a column. Any other type indicates corruption, because only blobs are written.
+pub(crate) fn blob_column<'a>(row: &'a Row<'_>, column: usize) -> rusqlite::Result<&'a [u8]> {
     match row.get_ref(column)? {
         ValueRef::Blob(bytes) => Ok(bytes),
-        other => Err(damage(format!(
+        other => Err(corruption_error(format!(
             "it contains a value of type {} instead of a blob",
             other.data_type()
         ))),

@@ -23,11 +23,12 @@ use crate::{QuarantinedFile, StorageError};
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 /// The number of prepared statements cached per connection.
 const CACHED_STATEMENTS_MAX: usize = 32;
-/// The size in bytes to which a larger write-ahead log is truncated after a checkpoint.
+/// The size limit for the write-ahead log, in bytes. A larger log is truncated to this size after a
+/// checkpoint.
 const WAL_SIZE_LIMIT_BYTES: i64 = 64 * 1024 * 1024;
 
-/// The number of bytes preallocated for the write-ahead log of a database with durable commits. This is about
-/// the size that the log reaches between checkpoints.
+/// The number of bytes to preallocate for the write-ahead log when every commit must be durable. This is
+/// about the size that the log reaches between checkpoints.
 const WAL_PREALLOCATED_BYTES: u64 = 3 * 1024 * 1024;
 
 /// The point at which a commit becomes durable.
@@ -56,20 +57,20 @@ pub struct DatabaseKind {
     pub auto_checkpoint_pages: u32,
     /// The size of the writer's page cache in KiB.
     pub cache_kib: u32,
-    /// Scans a suspect database for damage that SQLite cannot detect, and returns a description of any that
-    /// it finds.
+    /// Scans the database for corruption that SQLite cannot detect, and describes any that it finds. It runs
+    /// when corruption is suspected.
     pub verify: fn(&Connection) -> rusqlite::Result<Option<String>>,
 }
 
 /// A [`DatabaseKind::verify`] function for databases that have no integrity checks of their own.
-pub fn nothing_to_verify(_: &Connection) -> rusqlite::Result<Option<String>> {
+pub fn skip_verification(_: &Connection) -> rusqlite::Result<Option<String>> {
     Ok(None)
 }
 
-/// Limits that only tests set.
+/// Resource limits for a database. Only tests set them.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Limits {
-    /// Simulates a disk that is full at this number of pages.
+pub struct DatabaseLimits {
+    /// Simulates a full disk once the database reaches this number of pages.
     pub pages_max: Option<u32>,
 }
 
@@ -80,12 +81,14 @@ pub struct Database {
     kind: &'static DatabaseKind,
     location: Arc<SqliteLocation>,
     damage: DamageRecord,
-    /// Held while one of its connections closes.
+    /// A lock that ensures that the database's connections close one at a time.
     closing: Arc<Mutex<()>>,
 }
 
-/// A connection to a [`Database`]. Connections close one at a time, because the last one checkpoints the
-/// write-ahead log. If two closed concurrently, each would leave that to the other.
+/// A connection to a [`Database`].
+///
+/// Connections close one at a time, because SQLite checkpoints the write-ahead log when the last one closes.
+/// If two closed concurrently, both would skip the checkpoint.
 pub struct DatabaseConnection {
     connection: Option<Connection>,
     closing: Arc<Mutex<()>>,
@@ -106,13 +109,13 @@ impl Drop for DatabaseConnection {
     }
 }
 
-/// A shared record of the first damage detected since a database was opened, for display to the user. It does
-/// not keep the database open.
+/// A shared record of the first damage detected since a database was opened. It is used to show the error to
+/// the user, and does not keep the database open.
 #[derive(Clone, Default)]
 pub struct DamageRecord(Arc<Mutex<Option<StorageError>>>);
 
 impl DamageRecord {
-    pub fn first(&self) -> Option<StorageError> {
+    pub fn first_error(&self) -> Option<StorageError> {
         lock(&self.0).clone()
     }
 }
@@ -147,7 +150,6 @@ impl Status {
     }
 }
 
-/// The result of trying to open a database.
 enum OpenOutcome {
     Valid(Connection),
     /// A database with no header or tables: either a new file or one that was emptied.
@@ -161,12 +163,12 @@ enum OpenOutcome {
 pub fn open(
     disk: &SharedDisk,
     kind: &'static DatabaseKind,
-    limits: Limits,
+    limits: DatabaseLimits,
 ) -> Result<(Database, DatabaseConnection, Option<QuarantinedFile>), StorageError> {
     let database = Database {
         disk: disk.clone(),
         kind,
-        location: Arc::new(disk.sqlite(kind.file)),
+        location: Arc::new(disk.sqlite_location(kind.file)),
         damage: DamageRecord::default(),
         closing: Arc::default(),
     };
@@ -204,7 +206,9 @@ impl Database {
                     return Ok((connection, None));
                 }
                 OpenOutcome::Empty(connection) => return Ok((self.initialize(connection)?, None)),
-                OpenOutcome::Absent => return Err(self.io("open", "it cannot be created here")),
+                OpenOutcome::Absent => {
+                    return Err(self.io_error("open", "it cannot be created here"));
+                }
                 OpenOutcome::Damaged(reason) => reason,
             },
             Status::Created | Status::Check(_) => match self.try_open(OpenFlags::empty())? {
@@ -222,7 +226,7 @@ impl Database {
         let quarantined = self.quarantine(reason)?;
         match self.try_open(OpenFlags::SQLITE_OPEN_CREATE)? {
             OpenOutcome::Empty(connection) => Ok((self.initialize(connection)?, Some(quarantined))),
-            _ => Err(self.io("begin", "another process is writing to this directory")),
+            _ => Err(self.io_error("begin", "another process is writing to this directory")),
         }
     }
 
@@ -256,7 +260,7 @@ impl Database {
             }
             Ok(damage) => Ok(damage),
             Err(error) if is_damage(&error) => Ok(Some(error.to_string())),
-            Err(error) => Err(self.io("check", describe(&self.location, &error))),
+            Err(error) => Err(self.io_error("check", describe(&self.location, &error))),
         }
     }
 
@@ -293,13 +297,15 @@ impl Database {
             {
                 Ok(OpenOutcome::Absent)
             }
-            Err(error) => Err(self.io("open", error)),
+            Err(error) => Err(self.io_error("open", error)),
         }
     }
 
-    /// Atomically writes the schema into an empty database. This uses `synchronous = EXTRA` because the
-    /// switch to WAL mode goes through a rollback journal. If a power failure undid the journal's removal,
-    /// the next start would roll back everything written since.
+    /// Atomically writes the schema into an empty database.
+    ///
+    /// Switching to WAL mode uses a rollback journal, and `synchronous = EXTRA` makes the deletion of that
+    /// journal durable. Otherwise, the journal could reappear after a power failure and roll back everything
+    /// written since.
     fn initialize(&self, connection: Connection) -> Result<Connection, StorageError> {
         let DatabaseKind {
             application_id,
@@ -317,12 +323,16 @@ impl Database {
                      PRAGMA user_version = {schema_version}; COMMIT"
                 ))
             })
-            .map_err(|error| self.commit_failed(&error))?;
+            .map_err(|error| self.commit_error(&error))?;
         self.set_status(&Status::Created)?;
         Ok(connection)
     }
 
-    fn prepare_writer(&self, connection: &Connection, limits: Limits) -> Result<(), StorageError> {
+    fn prepare_writer(
+        &self,
+        connection: &Connection,
+        limits: DatabaseLimits,
+    ) -> Result<(), StorageError> {
         let synchronous = match self.kind.durability {
             Durability::EachCommit => failpoints::instead("commits-not-synced", "OFF", "FULL"),
             Durability::AtCheckpoint => "NORMAL",
@@ -346,8 +356,8 @@ impl Database {
                 }
                 Ok(())
             }
-            Ok(mode) => Err(self.io("open", format!("its journal mode is {mode}, not wal"))),
-            Err(error) => Err(self.error("open", &error)),
+            Ok(mode) => Err(self.io_error("open", format!("its journal mode is {mode}, not wal"))),
+            Err(error) => Err(self.classify_error("open", &error)),
         }
     }
 
@@ -363,23 +373,24 @@ impl Database {
             if pages <= 0 {
                 return Ok(());
             }
-            // Any commit will do: the first one after a full checkpoint restarts the log from the beginning.
+            // The first commit after a full checkpoint restarts the log, so make a commit that changes
+            // nothing.
             let version = self.kind.schema_version;
             connection.pragma_update(None, "user_version", version)
         };
-        checkpoint().map_err(|error| self.error("checkpoint", &error))
+        checkpoint().map_err(|error| self.classify_error("checkpoint", &error))
     }
 
     /// Opens an additional connection, for reading or for checkpoints.
     pub fn connect(&self) -> Result<DatabaseConnection, StorageError> {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
         let connection =
-            connect(&self.location, flags).map_err(|error| self.error("open", &error))?;
+            connect(&self.location, flags).map_err(|error| self.classify_error("open", &error))?;
         let connection = self.attach(connection);
-        // Only the writer and the checkpointer run checkpoints.
+        // Disable automatic checkpoints on this connection. They are left to the writer and the checkpointer.
         connection
             .pragma_update(None, "wal_autocheckpoint", 0)
-            .map_err(|error| self.error("open", &error))?;
+            .map_err(|error| self.classify_error("open", &error))?;
         Ok(connection)
     }
 
@@ -391,7 +402,7 @@ impl Database {
             // Use a small cache: every write invalidates a reader's cache, and the operating system caches
             // the pages anyway.
             .and_then(|()| connection.pragma_update(None, "cache_size", -2048))
-            .map_err(|error| self.error("open", &error))?;
+            .map_err(|error| self.classify_error("open", &error))?;
         Ok(connection)
     }
 
@@ -402,41 +413,43 @@ impl Database {
             connection.query_row("PRAGMA quick_check(1)", [], |row| row.get::<_, String>(0));
         match verdict {
             Ok(verdict) if verdict == "ok" => Ok(()),
-            Ok(damage) => Err(self.damaged(damage)),
-            Err(error) => Err(self.error("check", &error)),
+            Ok(damage) => Err(self.record_damage(damage)),
+            Err(error) => Err(self.classify_error("check", &error)),
         }
     }
 
-    /// Classifies a failed statement. Damage is recorded for the next start.
-    pub fn error(&self, action: &'static str, error: &rusqlite::Error) -> StorageError {
+    /// Converts the error of a failed statement to a [`StorageError`]. Corruption is also recorded, so that
+    /// the next start checks the whole file.
+    pub fn classify_error(&self, action: &'static str, error: &rusqlite::Error) -> StorageError {
         if is_damage(error) {
-            return self.damaged(error.to_string());
+            return self.record_damage(error.to_string());
         }
-        if DiskFault::of(error).is_some_and(DiskFault::is_retryable) {
-            return self.commit_failed(error);
+        if DiskFault::from_error(error).is_some_and(DiskFault::is_retryable) {
+            return self.commit_error(error);
         }
-        self.io(action, describe(&self.location, error))
+        self.io_error(action, describe(&self.location, error))
     }
 
-    /// Returns the error for a transaction that SQLite rolled back after a failure that the caller ignored.
-    fn rolled_back(&self) -> StorageError {
-        self.io(
+    /// Returns the error to report when the caller ignored a failure and SQLite has rolled back the
+    /// transaction.
+    fn rollback_error(&self) -> StorageError {
+        self.io_error(
             "continue using",
             "an operation in a transaction failed, most likely a disk read; the transaction \
              was rolled back and nothing was changed. Check the system log",
         )
     }
 
-    /// Classifies a failed commit as either damage or a write that is not durable.
-    pub fn commit_failed(&self, error: &rusqlite::Error) -> StorageError {
+    /// Converts the error of a failed commit to [`StorageError::Damaged`] or [`StorageError::NotDurable`].
+    pub fn commit_error(&self, error: &rusqlite::Error) -> StorageError {
         if is_damage(error) {
-            return self.damaged(error.to_string());
+            return self.record_damage(error.to_string());
         }
-        not_durable(&self.location, self.file(), error)
+        not_durable_error(&self.location, self.file(), error)
     }
 
     /// Records damage, so that the next start checks the whole file.
-    pub fn damaged(&self, reason: String) -> StorageError {
+    pub fn record_damage(&self, reason: String) -> StorageError {
         tracing::error!("{} is damaged: {reason}", self.file());
         if let Err(error) = self.set_status(&Status::Check(reason.clone())) {
             tracing::error!("the next start will not check {}: {error}", self.file());
@@ -453,7 +466,7 @@ impl Database {
         self.damage.clone()
     }
 
-    pub fn io(&self, action: &'static str, reason: impl ToString) -> StorageError {
+    pub fn io_error(&self, action: &'static str, reason: impl ToString) -> StorageError {
         StorageError::Io {
             action,
             file: self.location.path.display().to_string(),
@@ -462,11 +475,11 @@ impl Database {
     }
 
     /// Waits until the device has finished the last commit.
-    pub async fn flushed(&self) {
+    pub async fn wait_for_flush(&self) {
         self.disk.flushed().await;
     }
 
-    pub fn closed(&self) -> StorageError {
+    pub fn closed_error(&self) -> StorageError {
         StorageError::Closed {
             file: self.file().to_owned(),
         }
@@ -488,8 +501,8 @@ impl Database {
         Ok(self.disk.write(&self.status_file(), text.as_bytes())?)
     }
 
-    /// Quarantines the database file and its write-ahead log. The order of the renames does not matter,
-    /// because the status file makes the next start finish them after a crash.
+    /// Quarantines the database file and its write-ahead log. The order of the renames does not matter. If
+    /// the process crashes partway through, the status file tells the lane to finish them at the next start.
     fn quarantine(&self, reason: String) -> Result<QuarantinedFile, StorageError> {
         self.set_status(&Status::Quarantining(reason.clone()))?;
         let quarantine_file = |suffix: &str| {
@@ -548,20 +561,18 @@ pub(crate) fn is_damage(error: &rusqlite::Error) -> bool {
 /// A disk failure that caused a SQLite operation to fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DiskFault {
-    /// The disk has no space left.
     Full,
     /// A write failed for a reason that SQLite does not report, such as a hardware fault, a quota or a file
     /// size limit.
     WriteFailed,
     /// An fsync failed, so data that was already written may be lost.
     SyncFailed,
-    /// A read failed.
     ReadFailed,
 }
 
 impl DiskFault {
     /// Returns the disk fault behind a SQLite error, if any.
-    fn of(error: &rusqlite::Error) -> Option<DiskFault> {
+    fn from_error(error: &rusqlite::Error) -> Option<DiskFault> {
         let code = error.sqlite_error()?;
         match (code.code, code.extended_code.get()) {
             (ErrorCode::DiskFull, _) => Some(DiskFault::Full),
@@ -613,14 +624,14 @@ impl DiskFault {
 
 /// Describes a SQLite error, with advice for the user if it was caused by a disk fault.
 fn describe(location: &SqliteLocation, error: &rusqlite::Error) -> String {
-    match (DiskFault::of(error), location.path.parent()) {
+    match (DiskFault::from_error(error), location.path.parent()) {
         (Some(fault), Some(dir)) => fault.describe(dir),
         _ => error.to_string(),
     }
 }
 
 /// Builds the error for a failed write to `file` at `location`.
-pub(crate) fn not_durable(
+pub(crate) fn not_durable_error(
     location: &SqliteLocation,
     file: &str,
     error: &rusqlite::Error,
@@ -628,7 +639,7 @@ pub(crate) fn not_durable(
     StorageError::NotDurable {
         file: file.to_owned(),
         reason: describe(location, error),
-        is_retryable: DiskFault::of(error).is_some_and(DiskFault::is_retryable),
+        is_retryable: DiskFault::from_error(error).is_some_and(DiskFault::is_retryable),
     }
 }
 
@@ -646,24 +657,27 @@ pub fn transact<T, E: From<StorageError>>(
     outcome.expect("the closure is called exactly once")
 }
 
-/// The body of [`transact`], which is not generic so that it is compiled only once. `write` returns whether to
-/// commit.
+/// The body of [`transact`]. This function is not generic, so it is compiled only once. `write` returns
+/// whether to commit.
 fn transact_dyn(
     database: &Database,
     connection: &Connection,
     write: &mut dyn FnMut() -> bool,
 ) -> Result<(), StorageError> {
-    run_cached(connection, "BEGIN IMMEDIATE").map_err(|error| database.error("write", &error))?;
+    run_cached(connection, "BEGIN IMMEDIATE")
+        .map_err(|error| database.classify_error("write", &error))?;
     let outcome = if !write() {
         Ok(())
     } else if connection.is_autocommit() {
-        Err(database.rolled_back())
+        Err(database.rollback_error())
     } else {
-        run_cached(connection, "COMMIT").map_err(|error| database.commit_failed(&error))
+        run_cached(connection, "COMMIT").map_err(|error| database.commit_error(&error))
     };
-    // The transaction is still open after a failure, unless SQLite rolled it back, as it does on a full disk.
+    // Roll back if the transaction is still open. After some errors, such as a full disk, SQLite has already
+    // rolled it back.
     if !connection.is_autocommit() {
-        run_cached(connection, "ROLLBACK").map_err(|error| database.error("undo", &error))?;
+        run_cached(connection, "ROLLBACK")
+            .map_err(|error| database.classify_error("undo", &error))?;
     }
     outcome
 }
@@ -678,7 +692,7 @@ const CHECKPOINT_PAGES: u64 = 1000;
 /// log when continuous commits keep the background checkpoint from finishing.
 const CHECKPOINT_WAIT_PAGES: u64 = 16 * CHECKPOINT_PAGES;
 const PAGE_BYTES: u64 = 4096;
-/// The estimated number of pages that a commit writes in addition to its rows: the B-tree path to them.
+/// The estimated number of extra pages that a commit writes for the B-tree path to its rows.
 const COMMIT_PAGES: u64 = 3;
 
 /// Checkpoints the write-ahead log on a separate worker, so that commits do not wait for it. SQLite allows
@@ -711,8 +725,9 @@ impl Checkpointer {
         })
     }
 
-    /// Accounts for a commit of `bytes` bytes of rows. Call this after responding to the commit's requests.
-    pub fn committed(&mut self, bytes: usize, database: &Database, writer: &Connection) {
+    /// Records a commit whose rows total `bytes` bytes, and triggers a checkpoint if one is due. Call this
+    /// after responding to the commit's requests.
+    pub fn record_commit(&mut self, bytes: usize, database: &Database, writer: &Connection) {
         let pages = COMMIT_PAGES + bytes as u64 / PAGE_BYTES;
         self.pages += pages;
         self.pages_since_sync_checkpoint += pages;
@@ -731,7 +746,7 @@ fn checkpoint_passively(database: &Database, connection: &Connection) {
     let done = connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |_| Ok(()));
     // No data is lost: the write-ahead log keeps growing until a checkpoint succeeds.
     if let Err(error) = done {
-        let error = database.error("checkpoint", &error);
+        let error = database.classify_error("checkpoint", &error);
         tracing::warn!("{error}");
     }
 }

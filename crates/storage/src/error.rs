@@ -7,7 +7,7 @@ use providers::DiskError;
 
 use crate::state::STATE;
 
-/// An error from a database operation. It is cloned to every request that shared a commit.
+/// An error from a database operation. If several requests shared a failed commit, each receives a clone.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StorageError {
     /// A commit failed and its data counts as not written. Everything acknowledged earlier is safe, and later
@@ -47,7 +47,7 @@ pub enum StorageError {
     /// An entry does not continue its lane's hash chain. No part of the request was written.
     #[error("refused: {0}")]
     Refused(#[from] EntryError),
-    /// A snapshot is unreadable or does not match its seal.
+    /// A snapshot is unreadable or does not match its recorded hash and row count.
     #[error("snapshot {file} cannot be used: {reason}")]
     BadSnapshot { file: String, reason: String },
     /// The database's worker has stopped.

@@ -76,7 +76,7 @@ impl FileDisk {
         self.dir.join(file)
     }
 
-    fn failed(&self, action: &'static str, file: &str) -> impl Fn(io::Error) -> DiskError {
+    fn error_mapper(&self, action: &'static str, file: &str) -> impl Fn(io::Error) -> DiskError {
         let file = self.path(file).display().to_string();
         move |source| DiskError {
             action,
@@ -85,14 +85,16 @@ impl FileDisk {
         }
     }
 
-    /// Removes other users' access to the directory, its files and its logs. This is deferred until data is
-    /// stored, so that specifying the wrong directory by mistake changes no permissions.
-    fn restrict(&self) {
+    /// Removes other users' access to the directory, its files and its logs.
+    ///
+    /// This runs only once data is first stored, so pointing a command at the wrong directory does not change
+    /// that directory's permissions.
+    fn restrict_permissions(&self) {
         self.restricted.call_once(|| {
             let dirs = [self.dir.clone(), self.path("logs")];
             let entries = dirs.iter().flat_map(fs::read_dir).flatten().flatten();
-            // The trailing dot follows a symlink to the directory itself. Symlinks inside it are not
-            // followed.
+            // The trailing dot resolves the data directory if it is itself a symlink. Symlinks inside the
+            // directory are not followed.
             for path in entries
                 .map(|entry| entry.path())
                 .chain([self.dir.join(".")])
@@ -122,8 +124,8 @@ fn make_private(path: &Path) -> io::Result<()> {
 }
 
 impl Disk for FileDisk {
-    fn sqlite(&self, file: &str) -> SqliteLocation {
-        self.restrict();
+    fn sqlite_location(&self, file: &str) -> SqliteLocation {
+        self.restrict_permissions();
         SqliteLocation {
             path: self.path(file),
             vfs: None,
@@ -134,13 +136,13 @@ impl Disk for FileDisk {
         match fs::read(self.path(file)) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(self.failed("read", file)(error)),
+            Err(error) => Err(self.error_mapper("read", file)(error)),
         }
     }
 
     fn write(&self, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
-        self.restrict();
-        let failed = self.failed("write", file);
+        self.restrict_permissions();
+        let failed = self.error_mapper("write", file);
         let temporary = self.path(&format!("{file}.new"));
         let mut new = OpenOptions::new()
             .write(true)
@@ -156,7 +158,7 @@ impl Disk for FileDisk {
     }
 
     fn quarantine(&self, file: &str) -> Result<String, DiskError> {
-        let failed = self.failed("quarantine", file);
+        let failed = self.error_mapper("quarantine", file);
         for n in 1..=QUARANTINED_FILES_MAX {
             let name = format!("{file}.damaged-{n}");
             // Only this process uses the directory, so nothing can take the name between the check and the
@@ -174,14 +176,14 @@ impl Disk for FileDisk {
 
     fn remove(&self, file: &str) -> Result<(), DiskError> {
         match fs::remove_file(self.path(file)) {
-            Ok(()) => self.sync_dir().map_err(self.failed("remove", file)),
+            Ok(()) => self.sync_dir().map_err(self.error_mapper("remove", file)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            Err(error) => Err(self.failed("remove", file)(error)),
+            Err(error) => Err(self.error_mapper("remove", file)(error)),
         }
     }
 
-    /// Fills the file with zeros. Syncing an overwrite needs no file system metadata update, so it takes
-    /// about two thirds of the time of syncing an append.
+    /// Extends the file with zeros. Overwriting allocated space needs no file system metadata update, which
+    /// makes a sync about one third faster than after an append.
     fn preallocate(&self, file: &str, bytes: u64) {
         let grow = || -> io::Result<()> {
             let mut file = OpenOptions::new().append(true).open(self.path(file))?;
@@ -196,7 +198,7 @@ impl Disk for FileDisk {
 
     fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle {
         let lock = self.lock.clone();
-        let (gone, end) = WorkerHandle::new();
+        let (exit_sender, handle) = WorkerHandle::new();
         let runtime = tokio::runtime::Handle::try_current();
         let spawned = std::thread::Builder::new()
             .name(name.to_owned())
@@ -205,13 +207,13 @@ impl Disk for FileDisk {
                 let _entered = runtime.as_ref().map(tokio::runtime::Handle::enter);
                 futures::executor::block_on(worker);
                 drop(lock);
-                drop(gone);
+                drop(exit_sender);
             });
         // Without its worker, a database fails every request with `Closed`.
         if let Err(error) = spawned {
             tracing::error!("cannot start the worker {name}: {error}");
         }
-        end
+        handle
     }
 }
 

@@ -38,7 +38,7 @@ impl Gaps {
     }
 
     /// Records that a row was written. Any gap that contains `key` shrinks to the part after it.
-    pub fn fill(&mut self, table: u8, key: &[u8]) {
+    pub fn record_write(&mut self, table: u8, key: &[u8]) {
         for gap in self.0.iter_mut().filter(|gap| gap.contains(table, key)) {
             key.clone_into(&mut gap.from);
             gap.from.push(0);
@@ -56,7 +56,7 @@ mod tests {
         gaps.insert(1, b"c", Some(b"f".to_vec()));
         gaps.insert(1, b"b", Some(b"f".to_vec()));
         gaps.insert(2, b"a", None);
-        gaps.fill(1, b"d");
+        gaps.record_write(1, b"d");
         let keys = ["a", "d", "da", "e", "f", "g"].into_iter();
         assert_eq!(
             Vec::from_iter(keys.filter(|key| gaps.contains(1, key.as_bytes()))),

@@ -1,14 +1,15 @@
 //! The journal: this lane's own entries and replicas of its peers' entries, with one hash chain per lane.
 //!
-//! Invariant: entries for which [`Journal::append`] or [`Journal::store_replicas`] has succeeded are on disk,
-//! and each lane's entries form an unbroken chain from its first entry. The chain heads are derived from the
-//! entries, so they cannot disagree with them.
+//! Invariant: once [`Journal::append`] or [`Journal::store_replicas`] succeeds, the entries are on disk. Each
+//! lane's entries form an unbroken chain from its first entry. The chain heads are derived from the entries,
+//! so the two are always consistent.
 //!
 //! The register's worker writes this lane's entries directly. A separate journal worker writes replicas, and
 //! groups all waiting batches into one commit. Only one of the two writes at a time.
 //!
-//! This module does not decode facts or merge lanes. If two machines wrote under the same lane id, the
-//! journal keeps the branch that it received first until it is told that the store has the other one.
+//! This module does not decode facts or merge lanes. If two machines wrote under the same lane id, their
+//! chain has two branches. The journal keeps the branch that it received first, until it is told that the
+//! store has the other one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -20,7 +21,7 @@ use rusqlite::{Connection, OptionalExtension, params};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::database::{
-    self, Checkpointer, Database, DatabaseConnection, DatabaseKind, Durability, Limits,
+    self, Checkpointer, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability,
 };
 use crate::{QuarantinedFile, StorageError};
 
@@ -62,7 +63,7 @@ struct Shared {
     commits: watch::Sender<u64>,
 }
 
-/// The next expected sequence number of each lane in a batch of replicas.
+/// The next expected sequence number for each lane that appears in a batch of replicas.
 type NextSeqs = BTreeMap<LaneId, Seq>;
 
 struct ReplicaBatch {
@@ -71,22 +72,24 @@ struct ReplicaBatch {
 }
 
 impl Journal {
-    /// Opens or creates the journal in a lane's data directory. A damaged journal is quarantined and reported
-    /// to the caller. The lane must then not continue under its id unless its entries are recovered.
+    /// Opens or creates the journal in a lane's data directory.
+    ///
+    /// A damaged journal is quarantined and reported to the caller. In that case, the lane must not keep
+    /// using its lane id unless its entries are recovered.
     pub fn open(
         disk: SharedDisk,
         store: StoreId,
     ) -> Result<(Journal, Option<QuarantinedFile>), StorageError> {
-        Journal::open_limited(disk, store, Limits::default())
+        Journal::open_with_limits(disk, store, DatabaseLimits::default())
     }
 
-    pub(crate) fn open_limited(
+    pub(crate) fn open_with_limits(
         disk: SharedDisk,
         store: StoreId,
-        limits: Limits,
+        limits: DatabaseLimits,
     ) -> Result<(Journal, Option<QuarantinedFile>), StorageError> {
         let (database, connection, quarantined) = database::open(&disk, &JOURNAL, limits)?;
-        let heads = heads(&connection).map_err(|error| database.error("read", &error))?;
+        let heads = heads(&connection).map_err(|error| database.classify_error("read", &error))?;
         let shared = Arc::new(Shared {
             store,
             reader: Mutex::new(database.connect_reader()?),
@@ -126,10 +129,10 @@ impl Journal {
     }
 
     /// Atomically appends entries to their lanes' chains and returns once they are durable. After
-    /// [`StorageError::NotDurable`], none of them counts as written and the journal remains usable.
+    /// [`StorageError::NotDurable`], no entry counts as written and the journal remains usable.
     ///
     /// This blocks the calling thread while it writes. If other tasks share that thread, call it from a disk
-    /// worker, as the register does for all but its first entry.
+    /// worker.
     pub async fn append(&self, entries: Vec<Entry>) -> Result<(), StorageError> {
         self.writer.lock().await.append(entries).await
     }
@@ -138,11 +141,11 @@ impl Journal {
     /// chain are skipped. Once the write is durable, returns the next expected sequence number of each lane
     /// in the request.
     pub async fn store_replicas(&self, entries: Vec<Entry>) -> Result<NextSeqs, StorageError> {
-        let closed = || self.shared.database.closed();
-        let (reply, answer) = oneshot::channel();
+        let closed = || self.shared.database.closed_error();
+        let (reply, receiver) = oneshot::channel();
         let sent = self.replicas.send(ReplicaBatch { entries, reply }).await;
         sent.map_err(|_| closed())?;
-        answer.await.map_err(|_| closed())?
+        receiver.await.map_err(|_| closed())?
     }
 
     /// Returns the durable head of every chain.
@@ -176,20 +179,21 @@ impl Journal {
         });
         match found {
             Ok((entries, None)) => Ok(entries),
-            Ok((_, Some(flaw))) => Err(database.damaged(flaw)),
-            Err(error) => Err(database.error("read", &error)),
+            Ok((_, Some(flaw))) => Err(database.record_damage(flaw)),
+            Err(error) => Err(database.classify_error("read", &error)),
         }
     }
 
     /// Returns the first damage detected since the journal was opened.
-    pub fn damage(&self) -> Option<StorageError> {
-        self.shared.database.damage_record().first()
+    pub fn first_damage(&self) -> Option<StorageError> {
+        self.shared.database.damage_record().first_error()
     }
 
-    /// Returns the lanes whose replicas may have forked from the store's version. These are all lanes present
-    /// when the journal was opened, plus any lane for which a replica broke the chain.
-    /// [`Journal::mark_verified`] removes a lane from the set.
-    pub fn unverified(&self) -> BTreeSet<LaneId> {
+    /// Returns the lanes whose replicas may have forked from the store's version.
+    ///
+    /// The set starts with every lane in the journal when it is opened. A lane is added when one of its
+    /// replicas breaks the hash chain, and removed by [`Journal::mark_verified`].
+    pub fn unverified_lanes(&self) -> BTreeSet<LaneId> {
         lock(&self.shared.unverified).clone()
     }
 
@@ -198,9 +202,10 @@ impl Journal {
         lock(&self.shared.unverified).remove(&lane);
     }
 
-    /// Deletes another lane's entries after `keep`, provided that its head is still `end`. Use this for a
-    /// forked branch that the store does not have, after its entries have been salvaged. Returns whether the
-    /// branch was deleted, once that is durable.
+    /// Deletes another lane's entries after `keep`, provided that the lane's head is still `end`. Waits until
+    /// the deletion is durable, and returns whether the entries were deleted.
+    ///
+    /// Use this to discard a forked branch after its entries have been salvaged.
     pub async fn delete_branch(
         &self,
         lane: LaneId,
@@ -227,7 +232,7 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Shared {
-    /// Returns whether an entry that should exist according to the heads is missing from the file.
+    /// Returns whether the entry `seq` is missing from the file even though the lane's head is past it.
     fn is_missing(&self, reader: &Connection, lane: LaneId, seq: Seq) -> rusqlite::Result<bool> {
         let once = || {
             let end = lock(&self.heads).get(&lane).copied().unwrap_or_default();
@@ -278,7 +283,8 @@ impl Shared {
         });
         Ok(match flaw {
             Some(flaw) => Some(flaw.to_string()),
-            // An entry reaches the file before the heads are updated, and cannot be verified until then.
+            // The last entry can be checked only against an up-to-date head. A new entry reaches the file
+            // before the head is updated, so skip the check if the head has not caught up yet.
             None if end.is_some_and(|end| end != head_after(last)) => {
                 Some(format!("the last entry {last:?} is corrupted"))
             }
@@ -309,7 +315,7 @@ fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>
         let previous = before.take().filter(|previous| previous.lane == entry.lane);
         let end = previous.as_ref().map_or(Head::default(), head_after);
         let follows = entry
-            .store()
+            .store_id()
             .and_then(|store| entry.check_follows(store, &end));
         if let Err(flaw) = follows {
             return Ok(Some(flaw.to_string()));
@@ -342,7 +348,7 @@ struct Group {
 }
 
 impl Writer {
-    fn group(&self) -> Group {
+    fn new_group(&self) -> Group {
         Group {
             heads: self.heads.clone(),
             entries: Vec::new(),
@@ -356,8 +362,8 @@ impl Writer {
 
     /// Writes all waiting batches in one commit, then responds to each.
     async fn write_replicas(&mut self, requests: impl Iterator<Item = ReplicaBatch>) {
-        let mut group = self.group();
-        let answers: Vec<_> = requests
+        let mut group = self.new_group();
+        let replies: Vec<_> = requests
             .map(|ReplicaBatch { entries, reply }| {
                 let held = self.stage_contiguous(&mut group, entries);
                 (reply, held)
@@ -365,7 +371,7 @@ impl Writer {
             .collect();
         let written = self.commit(group).await;
         // The caller may have dropped the receiver.
-        for (reply, held) in answers {
+        for (reply, held) in replies {
             drop(reply.send(written.clone().map(|()| held)));
         }
     }
@@ -378,19 +384,20 @@ impl Writer {
         if !failpoints::every(9, "journal-acknowledged-unwritten") {
             self.write(&entries)?;
         }
-        // The entries are now in the file, even if this future is canceled.
+        // Update the writer's heads before awaiting, because the entries are already in the file and this
+        // future may be canceled.
         self.heads.clone_from(&heads);
-        self.shared.database.flushed().await;
+        self.shared.database.wait_for_flush().await;
         *lock(&self.shared.heads) = heads;
         self.shared.commits.send_modify(|commits| *commits += 1);
         let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
         let shared = &self.shared;
         self.checkpointer
-            .committed(bytes, &shared.database, &self.connection);
+            .record_commit(bytes, &shared.database, &self.connection);
         Ok(())
     }
 
-    fn follows(&self, group: &Group, entry: &Entry) -> Result<Head, EntryError> {
+    fn check_entry(&self, group: &Group, entry: &Entry) -> Result<Head, EntryError> {
         if entry.bytes.len() > ENTRY_BYTES_MAX {
             return Err(EntryError::Unreadable {
                 lane: entry.lane,
@@ -406,9 +413,9 @@ impl Writer {
     }
 
     fn stage_all(&self, entries: Vec<Entry>) -> Result<Group, EntryError> {
-        let mut group = self.group();
+        let mut group = self.new_group();
         for entry in entries {
-            let head = self.follows(&group, &entry)?;
+            let head = self.check_entry(&group, &entry)?;
             group.heads.insert(entry.lane, head);
             group.entries.push(entry);
         }
@@ -421,7 +428,7 @@ impl Writer {
             let lane = entry.lane;
             let next = group.heads.get(&lane).copied().unwrap_or_default().next_seq;
             if entry.seq == next {
-                match self.follows(group, &entry) {
+                match self.check_entry(group, &entry) {
                     Ok(head) => {
                         group.heads.insert(lane, head);
                         group.entries.push(entry);
@@ -463,14 +470,14 @@ impl Writer {
                     "DELETE FROM entry WHERE lane = ?1 AND seq >= ?2",
                     params![&lane.0[..], keep.next_seq],
                 )
-                .map_err(|error| database.commit_failed(&error))
+                .map_err(|error| database.commit_error(&error))
         });
         if let Err(error) = forgotten {
             *lock(&self.shared.heads) = self.heads.clone();
             return Err(error);
         }
         self.heads = heads;
-        self.shared.database.flushed().await;
+        self.shared.database.wait_for_flush().await;
         self.shared.commits.send_modify(|commits| *commits += 1);
         Ok(true)
     }
@@ -487,7 +494,7 @@ impl Writer {
             })
         };
         database::transact(database, &self.connection, |connection| {
-            insert(connection).map_err(|error| database.commit_failed(&error))
+            insert(connection).map_err(|error| database.commit_error(&error))
         })
     }
 }

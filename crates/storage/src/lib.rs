@@ -23,8 +23,8 @@ mod state;
 mod write_retry;
 
 pub use database::{
-    DamageRecord, Database, DatabaseConnection, DatabaseKind, Durability, Limits,
-    nothing_to_verify, open as open_database, transact,
+    DamageRecord, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability,
+    open as open_database, skip_verification, transact,
 };
 pub use error::{QuarantinedFile, StorageError};
 pub use file_disk::FileDisk;
@@ -32,7 +32,7 @@ pub use journal::Journal;
 pub use offline::{OfflineJournal, OfflineState, ReadOnly as ReadOnlyDatabase, check_databases};
 pub use raft_log::{RaftLogDb, RaftWrite};
 pub use snapshot::{
-    RowKey, SNAPSHOT_CHUNK_BYTES, SnapshotChunk, SnapshotFile, SnapshotIncoming, SnapshotRows,
+    IncomingSnapshot, RowKey, SNAPSHOT_CHUNK_BYTES, SnapshotChunk, SnapshotFile, SnapshotRows,
     SnapshotSeal, Snapshots,
 };
 pub use state::{StateDb, StateReader, StateTransaction, StateWriter};

@@ -23,7 +23,7 @@ pub fn check_databases(dir: &Path) -> Vec<(&'static str, Result<(), StorageError
         .into_iter()
         .map(|kind| {
             let checked = ReadOnly::open(dir, kind).and_then(|database| {
-                database.check()?;
+                database.check_integrity()?;
                 // Skip the journal's chains. Journal verification checks them and reports each broken entry.
                 if kind.file == JOURNAL.file {
                     Ok(())
@@ -47,7 +47,7 @@ impl OfflineJournal {
 
     /// Returns the head of every chain.
     pub fn heads(&self) -> Result<BTreeMap<LaneId, Head>, StorageError> {
-        journal::heads(&self.0.connection).map_err(|error| self.0.error(&error))
+        journal::heads(&self.0.connection).map_err(|error| self.0.classify_error(&error))
     }
 
     /// Reads a lane's entries like `Journal::read`, but without verifying them, so the result may have gaps.
@@ -59,7 +59,7 @@ impl OfflineJournal {
         bytes_max: usize,
     ) -> Result<Vec<Entry>, StorageError> {
         journal::read(&self.0.connection, lane, from, entries_max, bytes_max)
-            .map_err(|error| self.0.error(&error))
+            .map_err(|error| self.0.classify_error(&error))
     }
 }
 
@@ -79,8 +79,8 @@ impl OfflineState {
     /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64, StorageError> {
         state::applied_index(&self.0.connection)
-            .map_err(|error| self.0.error(&error))?
-            .map_err(|reason| self.0.damaged(reason))
+            .map_err(|error| self.0.classify_error(&error))?
+            .map_err(|reason| self.0.damage_error(reason))
     }
 }
 
@@ -132,14 +132,14 @@ impl ReadOnly {
     }
 
     /// Checks every page and the order of every table.
-    pub fn check(&self) -> Result<(), StorageError> {
+    pub fn check_integrity(&self) -> Result<(), StorageError> {
         let verdict: Result<String, _> =
             self.connection
                 .query_row("PRAGMA integrity_check(1)", [], |row| row.get(0));
         match verdict {
             Ok(verdict) if verdict == "ok" => Ok(()),
-            Ok(verdict) => Err(self.damaged(&verdict)),
-            Err(error) => Err(self.error(&error)),
+            Ok(verdict) => Err(self.damage_error(&verdict)),
+            Err(error) => Err(self.classify_error(&error)),
         }
     }
 
@@ -147,17 +147,17 @@ impl ReadOnly {
     fn verify(&self, kind: &DatabaseKind) -> Result<(), StorageError> {
         match (kind.verify)(&self.connection) {
             Ok(None) => Ok(()),
-            Ok(Some(damage)) => Err(self.damaged(&damage)),
-            Err(error) => Err(self.error(&error)),
+            Ok(Some(damage)) => Err(self.damage_error(&damage)),
+            Err(error) => Err(self.classify_error(&error)),
         }
     }
 
-    /// Classifies a failed read.
-    pub fn error(&self, error: &rusqlite::Error) -> StorageError {
+    /// Converts the error of a failed read to a [`StorageError`].
+    pub fn classify_error(&self, error: &rusqlite::Error) -> StorageError {
         read_error(&self.file, error)
     }
 
-    fn damaged(&self, reason: &str) -> StorageError {
+    fn damage_error(&self, reason: &str) -> StorageError {
         StorageError::Damaged {
             file: self.file.clone(),
             reason: reason.to_owned(),
@@ -167,7 +167,7 @@ impl ReadOnly {
     fn table_error(&self, error: &rusqlite::Error) -> TableError {
         TableError {
             action: "read",
-            reason: self.error(error).to_string(),
+            reason: self.classify_error(error).to_string(),
         }
     }
 }
@@ -192,7 +192,7 @@ impl Tables for ReadOnly {
     }
 
     fn set(&mut self, _: Table, _: &[u8], _: Option<&[u8]>) -> Result<(), TableError> {
-        Err(state::read_only())
+        Err(state::read_only_error())
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {

@@ -16,8 +16,8 @@ use tokio::sync::mpsc;
 
 use crate::checksums::{self, row_checksum};
 use crate::database::{
-    self, Checkpointer, DamageRecord, Database, DatabaseConnection, DatabaseKind, Durability,
-    Limits,
+    self, Checkpointer, DamageRecord, Database, DatabaseConnection, DatabaseKind, DatabaseLimits,
+    Durability,
 };
 use crate::journal::lock;
 use crate::{QuarantinedFile, StorageError, WriteRetry};
@@ -49,7 +49,7 @@ pub(crate) const RAFT_LOG: DatabaseKind = DatabaseKind {
 const ENTRIES: u8 = 1;
 const VALUES: u8 = 2;
 
-/// The value that holds the index up to which the log has been purged.
+/// The name of the stored value that holds the index up to which the log has been purged.
 const PURGED_TO: &str = "purged-to";
 
 /// A change to the Raft log.
@@ -59,8 +59,8 @@ pub enum RaftWrite {
     Append(Vec<(u64, Vec<u8>)>),
     /// Removes all entries from this index on.
     TruncateFrom(u64),
-    /// Purges all entries up to and including this index, and atomically sets a named value. The space is
-    /// reclaimed incrementally.
+    /// Purges all entries up to and including this index, and sets a named value in the same atomic write.
+    /// The space is reclaimed incrementally.
     PurgeTo(u64, &'static str, Vec<u8>),
     /// Sets a named value.
     Set(&'static str, Vec<u8>),
@@ -68,12 +68,12 @@ pub enum RaftWrite {
     SetLazily(&'static str, Vec<u8>),
 }
 
-type Done = Box<dyn FnOnce(Result<(), StorageError>) + Send>;
+type Callback = Box<dyn FnOnce(Result<(), StorageError>) + Send>;
 
 /// A cloneable handle to the Raft log. The worker stops when the last handle is dropped.
 #[derive(Clone)]
 pub struct RaftLogDb {
-    writes: mpsc::Sender<(RaftWrite, Done)>,
+    writes: mpsc::Sender<(RaftWrite, Callback)>,
     shared: Arc<Shared>,
 }
 
@@ -83,19 +83,21 @@ struct Shared {
 }
 
 impl RaftLogDb {
-    /// Opens or creates the Raft log in a lane's data directory. A damaged log is quarantined and reported to
-    /// the caller, because a node that has lost its vote must never vote again under the same id.
+    /// Opens or creates the Raft log in a lane's data directory.
+    ///
+    /// A damaged log is quarantined and reported to the caller. The node has then lost its vote, so it must
+    /// never vote again under the same id.
     pub fn open(
         disk: SharedDisk,
         retry: WriteRetry,
     ) -> Result<(RaftLogDb, Option<QuarantinedFile>), StorageError> {
-        RaftLogDb::open_limited(disk, retry, Limits::default())
+        RaftLogDb::open_with_limits(disk, retry, DatabaseLimits::default())
     }
 
-    pub(crate) fn open_limited(
+    pub(crate) fn open_with_limits(
         disk: SharedDisk,
         retry: WriteRetry,
-        limits: Limits,
+        limits: DatabaseLimits,
     ) -> Result<(RaftLogDb, Option<QuarantinedFile>), StorageError> {
         let (database, connection, quarantined) = database::open(&disk, &RAFT_LOG, limits)?;
         let shared = Arc::new(Shared {
@@ -106,7 +108,7 @@ impl RaftLogDb {
         let mut writer = Writer {
             checkpointer: Checkpointer::start(&database)?,
             purging: has_purged_entries(&connection)
-                .map_err(|error| database.error("read", &error))?,
+                .map_err(|error| database.classify_error("read", &error))?,
             database,
             connection,
             lazy: BTreeMap::new(),
@@ -137,12 +139,12 @@ impl RaftLogDb {
         if let Err(mpsc::error::SendError((_, done))) =
             self.writes.send((write, Box::new(done))).await
         {
-            done(Err(self.shared.database.closed()));
+            done(Err(self.shared.database.closed_error()));
         }
     }
 
     /// Returns a named value as of the last durable write.
-    pub fn value(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
+    pub fn read_value(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
         self.query(|reader| value(reader, name))
     }
 
@@ -183,7 +185,7 @@ impl RaftLogDb {
                 let (index, bytes) = checked_entry(row)?;
                 let before = entries.last().map(|(before, _)| *before);
                 if before.is_some_and(|before| index != before + 1) {
-                    return Err(checksums::damage(format!(
+                    return Err(checksums::corruption_error(format!(
                         "its entries before {index} are missing"
                     )));
                 }
@@ -202,25 +204,25 @@ impl RaftLogDb {
         query: impl FnOnce(&Connection) -> rusqlite::Result<T>,
     ) -> Result<T, StorageError> {
         query(&lock(&self.shared.reader))
-            .map_err(|error| self.shared.database.error("read", &error))
+            .map_err(|error| self.shared.database.classify_error("read", &error))
     }
 }
 
 fn checked_entry<'a>(row: &'a Row<'_>) -> rusqlite::Result<(u64, &'a [u8])> {
-    let (index, bytes): (u64, _) = (row.get(0)?, checksums::bytes(row, 1)?);
-    checksums::check(ENTRIES, &index.to_be_bytes(), bytes, row.get_ref(2)?)?;
+    let (index, bytes): (u64, _) = (row.get(0)?, checksums::blob_column(row, 1)?);
+    checksums::verify_row(ENTRIES, &index.to_be_bytes(), bytes, row.get_ref(2)?)?;
     Ok((index, bytes))
 }
 
-/// Reads a named value. There are only a few, so all of them are verified. Otherwise a value with a corrupted
-/// name would appear never to have been written.
+/// Reads a named value. All values are verified, not only the requested one, because a value with a corrupted
+/// name would otherwise look absent. There are only a few values, so this is cheap.
 fn value(connection: &Connection, name: &str) -> rusqlite::Result<Option<Vec<u8>>> {
     let mut select = connection.prepare_cached("SELECT name, bytes, checksum FROM value")?;
     let mut rows = select.query([])?;
     let mut found = None;
     while let Some(row) = rows.next()? {
-        let (key, bytes): (String, _) = (row.get(0)?, checksums::bytes(row, 1)?);
-        checksums::check(VALUES, key.as_bytes(), bytes, row.get_ref(2)?)?;
+        let (key, bytes): (String, _) = (row.get(0)?, checksums::blob_column(row, 1)?);
+        checksums::verify_row(VALUES, key.as_bytes(), bytes, row.get_ref(2)?)?;
         if key == name {
             found = Some(bytes.to_vec());
         }
@@ -236,7 +238,7 @@ fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String
     let mut before: Option<u64> = None;
     while let Some(row) = rows.next()? {
         let (index, _) = checked_entry(row)?;
-        // Purged entries may be partly deleted, so gaps among them are expected.
+        // Some purged entries may already have been deleted, so gaps among them are expected.
         let before = before
             .replace(index)
             .filter(|before| Some(*before) > purged);
@@ -279,7 +281,7 @@ struct Writer {
 
 impl Writer {
     /// Writes the whole group in one commit, then calls the callbacks in order.
-    async fn commit(&mut self, group: &mut Vec<(RaftWrite, Done)>) {
+    async fn commit(&mut self, group: &mut Vec<(RaftWrite, Callback)>) {
         let mut writes = Vec::with_capacity(group.len());
         let mut callbacks = Vec::with_capacity(group.len());
         for (write, done) in group.drain(..) {
@@ -300,14 +302,14 @@ impl Writer {
             self.failed = Some(error.clone());
         }
         if !writes.is_empty() {
-            self.database.flushed().await;
+            self.database.wait_for_flush().await;
         }
         for done in callbacks {
             done(outcome.clone());
         }
-        let bytes = writes.iter().map(bytes_of).sum();
+        let bytes = writes.iter().map(write_size_bytes).sum();
         self.checkpointer
-            .committed(bytes, &self.database, &self.connection);
+            .record_commit(bytes, &self.database, &self.connection);
     }
 
     async fn write_with_retry(&mut self, writes: &[RaftWrite]) -> Result<(), StorageError> {
@@ -325,9 +327,9 @@ impl Writer {
         let lazy = &self.lazy;
         database::transact(database, &self.connection, |connection| {
             lazy.iter()
-                .try_for_each(|(name, bytes)| set(connection, name, bytes))
+                .try_for_each(|(name, bytes)| set_value(connection, name, bytes))
                 .and_then(|()| writes.iter().try_for_each(|write| apply(connection, write)))
-                .map_err(|error| database.commit_failed(&error))
+                .map_err(|error| database.commit_error(&error))
         })?;
         self.lazy.clear();
         self.purging |= writes
@@ -341,12 +343,13 @@ impl Writer {
         while self.purging && self.failed.is_none() && idle() {
             let database = &self.database;
             let removed = database::transact(database, &self.connection, |connection| {
-                remove_some_purged(connection).map_err(|error| database.commit_failed(&error))
+                remove_some_purged(connection).map_err(|error| database.commit_error(&error))
             });
             match removed {
                 Ok(removed) => self.purging = removed > 0,
                 Err(error) => {
-                    // This is retried after the next purge. Until then, the entries only waste space.
+                    // The deletion is retried after the next purge. Until then, the leftover entries only
+                    // waste space.
                     tracing::warn!("could not delete purged log entries: {error}");
                     self.purging = false;
                 }
@@ -366,7 +369,7 @@ impl Writer {
     }
 }
 
-fn bytes_of(write: &RaftWrite) -> usize {
+fn write_size_bytes(write: &RaftWrite) -> usize {
     match write {
         RaftWrite::Append(entries) => entries.iter().map(|(_, bytes)| bytes.len()).sum(),
         RaftWrite::TruncateFrom(_) => 0,
@@ -391,16 +394,16 @@ fn apply(connection: &Connection, write: &RaftWrite) -> rusqlite::Result<()> {
             .execute([index])
             .map(|_| ()),
         RaftWrite::PurgeTo(index, name, bytes) => {
-            set(connection, PURGED_TO, &index.to_be_bytes())?;
-            set(connection, name, bytes)
+            set_value(connection, PURGED_TO, &index.to_be_bytes())?;
+            set_value(connection, name, bytes)
         }
         RaftWrite::Set(name, bytes) | RaftWrite::SetLazily(name, bytes) => {
-            set(connection, name, bytes)
+            set_value(connection, name, bytes)
         }
     }
 }
 
-fn set(connection: &Connection, name: &str, bytes: &[u8]) -> rusqlite::Result<()> {
+fn set_value(connection: &Connection, name: &str, bytes: &[u8]) -> rusqlite::Result<()> {
     connection
         .prepare_cached(
             "INSERT INTO value (name, bytes, checksum) VALUES (?1, ?2, ?3)

@@ -1,8 +1,10 @@
 //! Builds, stores, sends and receives snapshots, which are full copies of the state at one applied index.
 //!
-//! Invariant: a snapshot is valid only once it has been adopted, which writes its seal after all of its rows
-//! are durable. The newest adopted snapshot is retained. The Raft log may be purged up to that snapshot,
-//! because a lost or damaged state can be rebuilt from it.
+//! A snapshot's *seal* is a hash and count of its rows. A snapshot is *adopted* by writing its seal, which
+//! happens only after all rows are durable.
+//!
+//! Invariant: only an adopted snapshot is valid, and the newest one is retained. The Raft log may be purged
+//! up to that snapshot, because a lost or damaged state can be rebuilt from it.
 //!
 //! A snapshot is transferred as chunks of rows in key order, and each chunk is identified by the row that
 //! precedes it. An interrupted transfer can therefore resume, and the format does not depend on SQLite's page
@@ -17,9 +19,9 @@ use providers::{SharedDisk, SqliteLocation};
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, params};
 
 use crate::checksums::row_checksum;
-use crate::database::{connect, is_damage, not_durable};
+use crate::database::{connect, is_damage, not_durable_error};
 use crate::journal::lock;
-use crate::state::{self, NeighborCheck, PRIVATE, STATE};
+use crate::state::{self, NeighborCheck, PRIVATE_TABLE, STATE};
 use crate::{StateReader, StorageError};
 
 /// The snapshot files. Up to four can exist at once: the newest, an older one that is still being sent, one
@@ -30,7 +32,7 @@ const SLOTS: [&str; 4] = [
     "snapshot-2.db",
     "snapshot-3.db",
 ];
-/// The target size of a chunk in bytes. The last row of a chunk may exceed it.
+/// The target size of a chunk in bytes. The last row may take a chunk over this size.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 256 * 1024;
 /// A summary used to verify a snapshot after transfer. It includes a BLAKE3 hash of the rows in their
 /// transfer encoding.
@@ -62,7 +64,7 @@ struct Slot {
 }
 
 impl Slot {
-    fn bad(&self, reason: impl ToString) -> StorageError {
+    fn bad_snapshot_error(&self, reason: impl ToString) -> StorageError {
         StorageError::BadSnapshot {
             file: self.file.to_owned(),
             reason: reason.to_string(),
@@ -71,11 +73,11 @@ impl Slot {
 
     /// Classifies a failed snapshot write as either a retryable disk error or a bad snapshot.
     fn write_error(&self, error: &rusqlite::Error) -> StorageError {
-        match not_durable(&self.location, self.file, error) {
+        match not_durable_error(&self.location, self.file, error) {
             refused @ StorageError::NotDurable {
                 is_retryable: true, ..
             } => refused,
-            _ => self.bad(error),
+            _ => self.bad_snapshot_error(error),
         }
     }
 
@@ -85,13 +87,13 @@ impl Slot {
 }
 
 impl Snapshots {
-    /// Finds the newest adopted snapshot in a lane's data directory. Files that were never adopted are left
-    /// over from interrupted builds or transfers, and their slots are reused. Damaged files are quarantined.
+    /// Finds the newest complete snapshot in a lane's data directory. Files left over from interrupted builds
+    /// or transfers are ignored and later reused. Damaged files are quarantined.
     pub fn open(disk: SharedDisk) -> Result<Snapshots, StorageError> {
         let slots = SLOTS.map(|file| {
             Arc::new(Slot {
                 file,
-                location: disk.sqlite(file),
+                location: disk.sqlite_location(file),
             })
         });
         let mut current: Option<SnapshotFile> = None;
@@ -116,25 +118,25 @@ impl Snapshots {
         lock(&self.0.current).clone()
     }
 
-    /// Copies the current state into a snapshot and adopts it. The state stays usable in the meantime. Blocks
-    /// until the snapshot is durable.
+    /// Copies the current state into a new snapshot and makes it the current one. Blocks until the snapshot
+    /// is durable. The state stays usable in the meantime.
     pub fn build(&self, state: &StateReader) -> Result<SnapshotFile, StorageError> {
         let slot = self.take_slot()?;
         let source = state.database().connect()?;
         let path = slot.location.path.to_string_lossy().into_owned();
         source
             .execute("VACUUM INTO ?1", [path])
-            .map_err(|error| state.database().error("copy", &error))?;
+            .map_err(|error| state.database().classify_error("copy", &error))?;
         let connection = slot
             .open(OpenFlags::SQLITE_OPEN_READ_WRITE)
-            .map_err(|error| slot.bad(error))?;
+            .map_err(|error| slot.bad_snapshot_error(error))?;
         // The copy includes the row checksums, so corruption in the state is caught here instead of
         // spreading.
-        let seal = computed_seal(&connection).map_err(|error| {
+        let seal = compute_seal(&connection).map_err(|error| {
             if is_damage(&error) {
-                state.database().damaged(error.to_string())
+                state.database().record_damage(error.to_string())
             } else {
-                slot.bad(error)
+                slot.bad_snapshot_error(error)
             }
         })?;
         make_durable(&connection).map_err(|error| slot.write_error(&error))?;
@@ -143,13 +145,12 @@ impl Snapshots {
         Ok(file)
     }
 
-    /// Starts receiving a snapshot.
-    pub fn receive(&self) -> Result<SnapshotIncoming, StorageError> {
+    pub fn start_receiving(&self) -> Result<IncomingSnapshot, StorageError> {
         let slot = self.take_slot()?;
         let begin = || -> rusqlite::Result<Connection> {
             let connection =
                 slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_CREATE)?;
-            // An unsealed snapshot is discarded after a crash, so syncing is unnecessary.
+            // An incomplete snapshot is discarded after a crash, so syncing is unnecessary.
             connection.execute_batch(&format!(
                 "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; {};
                  PRAGMA application_id = {}; PRAGMA user_version = {}",
@@ -157,8 +158,8 @@ impl Snapshots {
             ))?;
             Ok(connection)
         };
-        let connection = begin().map_err(|error| slot.bad(error))?;
-        Ok(SnapshotIncoming {
+        let connection = begin().map_err(|error| slot.bad_snapshot_error(error))?;
+        Ok(IncomingSnapshot {
             slot,
             connection,
             digest: Digest::default(),
@@ -166,8 +167,8 @@ impl Snapshots {
         })
     }
 
-    /// Durably writes the snapshot's seal, and makes it the current snapshot unless a newer one exists. This
-    /// is idempotent.
+    /// Marks the snapshot as complete by durably writing its [`SnapshotSeal`]. It becomes the current
+    /// snapshot unless a newer one exists. This is idempotent.
     pub fn adopt(&self, file: &SnapshotFile) -> Result<(), StorageError> {
         let write = || -> rusqlite::Result<()> {
             let connection = file.slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE)?;
@@ -228,37 +229,38 @@ impl SnapshotFile {
         self.seal
     }
 
-    /// Reads a private value from the snapshot. See `StateTransaction::set_private`.
-    pub fn private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
+    /// Reads a value that is stored outside the ledger's tables. See `StateTransaction::set_private`.
+    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
         let connection = self.connect()?;
         state::get(
             &connection,
             NeighborCheck::BothSides,
-            PRIVATE,
+            PRIVATE_TABLE,
             name.as_bytes(),
         )
-        .map_err(|error| self.slot.bad(error))
+        .map_err(|error| self.slot.bad_snapshot_error(error))
     }
 
     /// Opens the snapshot for sending.
-    pub fn rows(&self) -> Result<SnapshotRows, StorageError> {
+    pub fn open_rows(&self) -> Result<SnapshotRows, StorageError> {
         Ok(SnapshotRows {
             connection: self.connect()?,
             file: self.clone(),
         })
     }
 
-    /// Checks every row against the seal.
+    /// Checks that the rows match the hash and row count in the [`SnapshotSeal`].
     pub fn verify(&self) -> Result<(), StorageError> {
-        match computed_seal(&self.connect()?) {
+        match compute_seal(&self.connect()?) {
             Ok(seal) if seal == self.seal => Ok(()),
             Ok(_) => Err(self.seal_mismatch()),
-            Err(error) => Err(self.slot.bad(error)),
+            Err(error) => Err(self.slot.bad_snapshot_error(error)),
         }
     }
 
     fn seal_mismatch(&self) -> StorageError {
-        self.slot.bad("its rows do not match its seal")
+        self.slot
+            .bad_snapshot_error("its rows do not match its seal")
     }
 
     /// Passes every row to `copy`, then returns an error if the rows do not match the seal.
@@ -285,7 +287,7 @@ impl SnapshotFile {
         match copied {
             Ok(()) if digest.seal() == self.seal => Ok(()),
             Ok(()) => Err(self.seal_mismatch()),
-            Err(Failed::Reading(error)) => Err(self.slot.bad(error)),
+            Err(Failed::Reading(error)) => Err(self.slot.bad_snapshot_error(error)),
             Err(Failed::Copying(error)) => Err(error),
         }
     }
@@ -298,11 +300,11 @@ impl SnapshotFile {
     fn connect(&self) -> Result<Connection, StorageError> {
         self.slot
             .open(OpenFlags::SQLITE_OPEN_READ_ONLY)
-            .map_err(|error| self.slot.bad(error))
+            .map_err(|error| self.slot.bad_snapshot_error(error))
     }
 }
 
-/// A run of snapshot rows in their transfer encoding.
+/// A sequence of consecutive snapshot rows in their transfer encoding.
 pub struct SnapshotChunk {
     pub bytes: Vec<u8>,
     /// The last row in this chunk, after which the next chunk starts. It is `None` in the final, empty chunk.
@@ -317,7 +319,7 @@ pub struct SnapshotRows {
 
 impl SnapshotRows {
     /// Returns the chunk that starts after the row `after`, or the first chunk if `after` is `None`.
-    pub fn chunk(&self, after: Option<&RowKey>) -> Result<SnapshotChunk, StorageError> {
+    pub fn read_chunk(&self, after: Option<&RowKey>) -> Result<SnapshotChunk, StorageError> {
         let mut chunk = SnapshotChunk {
             bytes: Vec::with_capacity(SNAPSHOT_CHUNK_BYTES),
             last: None,
@@ -335,28 +337,31 @@ impl SnapshotRows {
                 ControlFlow::Break(())
             })
         })
-        .map_err(|error: rusqlite::Error| self.file.slot.bad(error))?;
+        .map_err(|error: rusqlite::Error| self.file.slot.bad_snapshot_error(error))?;
         Ok(chunk)
     }
 }
 
 /// A snapshot being received.
-pub struct SnapshotIncoming {
+pub struct IncomingSnapshot {
     slot: Arc<Slot>,
     connection: Connection,
     digest: Digest,
     last: Option<RowKey>,
 }
 
-impl SnapshotIncoming {
+impl IncomingSnapshot {
     /// Returns the last row received. The sender continues after it.
     pub fn last(&self) -> Option<&RowKey> {
         self.last.as_ref()
     }
 
-    /// Appends the chunk that follows [`SnapshotIncoming::last`].
+    /// Appends the chunk that follows [`IncomingSnapshot::last`].
     pub fn append(&mut self, chunk: &[u8]) -> Result<(), StorageError> {
-        let unreadable = || self.slot.bad("a received chunk is unreadable");
+        let unreadable = || {
+            self.slot
+                .bad_snapshot_error("a received chunk is unreadable")
+        };
         let insert = |rows: &[RawRow<'_>]| -> rusqlite::Result<()> {
             self.connection.execute_batch("BEGIN")?;
             let mut insert = self.connection.prepare_cached(
@@ -369,7 +374,7 @@ impl SnapshotIncoming {
             self.connection.execute_batch("COMMIT")
         };
         let rows = read_rows(chunk).ok_or_else(unreadable)?;
-        insert(&rows).map_err(|error| self.slot.bad(error))?;
+        insert(&rows).map_err(|error| self.slot.bad_snapshot_error(error))?;
         for row in &rows {
             self.digest.add(row.table, row.key, row.value);
         }
@@ -379,14 +384,16 @@ impl SnapshotIncoming {
         Ok(())
     }
 
-    /// Verifies the received rows against the sender's seal and makes them durable. The snapshot still has to
-    /// be adopted.
+    /// Verifies the received rows against the sender's seal and makes them durable. Call [`Snapshots::adopt`]
+    /// afterward to make the snapshot current.
     pub fn finish(self, expected: &SnapshotSeal) -> Result<SnapshotFile, StorageError> {
         let seal = self.digest.seal();
         if seal != *expected {
-            return Err(self.slot.bad("it does not match the sender's seal"));
+            return Err(self
+                .slot
+                .bad_snapshot_error("it does not match the sender's seal"));
         }
-        make_durable(&self.connection).map_err(|error| self.slot.bad(error))?;
+        make_durable(&self.connection).map_err(|error| self.slot.bad_snapshot_error(error))?;
         Ok(SnapshotFile {
             slot: self.slot,
             seal,
@@ -455,7 +462,7 @@ impl Digest {
         self.hasher.update(key);
         self.hasher.update(value);
         self.rows += 1;
-        if let Some(index) = state::applied_index_in(table, key, value) {
+        if let Some(index) = state::parse_applied_index(table, key, value) {
             self.applied_index = index;
         }
     }
@@ -469,7 +476,7 @@ impl Digest {
     }
 }
 
-fn computed_seal(connection: &Connection) -> rusqlite::Result<SnapshotSeal> {
+fn compute_seal(connection: &Connection) -> rusqlite::Result<SnapshotSeal> {
     let mut digest = Digest::default();
     state::for_each_row(connection, None, |table, key, value| {
         digest.add(table, key, value);
@@ -478,7 +485,6 @@ fn computed_seal(connection: &Connection) -> rusqlite::Result<SnapshotSeal> {
     Ok(digest.seal())
 }
 
-/// Reads the stored seal, or returns `None` if there is none.
 fn read_seal(connection: &Connection) -> rusqlite::Result<Option<SnapshotSeal>> {
     let has_table: bool = connection.query_row(
         "SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'seal')",
@@ -513,6 +519,6 @@ fn stored_seal(disk: &SharedDisk, slot: &Slot) -> Result<Option<SnapshotSeal>, S
             Ok(None)
         }
         Err(error) if error.sqlite_error_code() == Some(ErrorCode::CannotOpen) => Ok(None),
-        Err(error) => Err(slot.bad(error)),
+        Err(error) => Err(slot.bad_snapshot_error(error)),
     }
 }

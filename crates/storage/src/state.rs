@@ -17,7 +17,7 @@ use rusqlite::{Connection, params};
 
 use crate::checksums::{self, row_checksum};
 use crate::database::{
-    self, Database, DatabaseConnection, DatabaseKind, Durability, Limits, run_cached,
+    self, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, run_cached,
 };
 use crate::gaps::Gaps;
 use crate::journal::lock;
@@ -30,9 +30,9 @@ const IDLE_READERS_MAX: usize = 4;
 const SCRUB_ROWS_MAX: usize = 384;
 
 /// The table number for rows that do not belong to the ledger. No [`Table`] uses it.
-pub(crate) const PRIVATE: u8 = 0;
-/// The private row that holds the applied index, a big-endian u64.
-const APPLIED: &str = "applied-index";
+pub(crate) const PRIVATE_TABLE: u8 = 0;
+/// The key of the row that holds the applied index, a big-endian u64.
+const APPLIED_INDEX_KEY: &str = "applied-index";
 
 pub(crate) const STATE: DatabaseKind = DatabaseKind {
     file: "store.db",
@@ -58,7 +58,8 @@ impl StateDb {
     /// Opens or creates the state in a lane's data directory. A damaged state is quarantined, and consensus
     /// rebuilds it from the last snapshot and the log.
     pub fn open(disk: SharedDisk) -> Result<(StateDb, Option<QuarantinedFile>), StorageError> {
-        let (database, connection, quarantined) = database::open(&disk, &STATE, Limits::default())?;
+        let (database, connection, quarantined) =
+            database::open(&disk, &STATE, DatabaseLimits::default())?;
         let reader = StateReader(Arc::new(Pool {
             database: database.clone(),
             idle: Mutex::new(Vec::new()),
@@ -119,29 +120,31 @@ impl StateWriter {
             Ok((pages, done)) if pages == done => Ok(()),
             Ok(_) => Err(self
                 .database
-                .io("checkpoint", "another connection is reading it")),
-            Err(error) => Err(self.database.error("checkpoint", &error)),
+                .io_error("checkpoint", "another connection is reading it")),
+            Err(error) => Err(self.database.classify_error("checkpoint", &error)),
         }
     }
 
-    /// Reads a private value. See [`StateTransaction::set_private`].
-    pub fn private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
-        self.view().private(name)
+    /// Reads a value that is stored outside the ledger's tables. See [`StateTransaction::set_private`].
+    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
+        self.view().read_private(name)
     }
 
     fn view(&self) -> View<'_> {
         View::new(&self.database, &self.connection)
     }
 
-    /// Replaces the whole state with a snapshot's rows, provided that they match its seal. This is a single
-    /// transaction, so readers and crash recovery see either the old state or the new one. Unlike swapping
-    /// files, it keeps open readers and the write-ahead log valid.
+    /// Replaces the whole state with a snapshot's rows, provided that they match its seal.
     ///
-    /// This never waits for readers. Like any other change, it becomes durable at a later checkpoint. Until
-    /// then, the adopted snapshot restores it after a power failure.
+    /// This is a single transaction, so readers and crash recovery see either the old state or the new one.
+    /// Open readers stay valid and are never waited for.
+    ///
+    /// The change becomes durable at a later checkpoint. If power fails before that, the state is restored
+    /// from the snapshot again.
     pub fn replace_with(&mut self, snapshot: &SnapshotFile) -> Result<(), StorageError> {
         let database = &self.database;
-        let failed = |error: rusqlite::Error| database.error("install a snapshot in", &error);
+        let failed =
+            |error: rusqlite::Error| database.classify_error("install a snapshot in", &error);
         database::transact(database, &self.connection, |connection| {
             connection.execute("DELETE FROM kv", []).map_err(failed)?;
             snapshot.copy_rows(|table, key, value| {
@@ -163,13 +166,13 @@ pub struct StateTransaction<'a> {
 impl StateTransaction<'_> {
     /// Records the last log index that this transaction applies.
     pub fn set_applied_index(&mut self, index: u64) -> Result<(), StorageError> {
-        self.set_private(APPLIED, &index.to_be_bytes())
+        self.set_private(APPLIED_INDEX_KEY, &index.to_be_bytes())
     }
 
     /// Stores a value outside the ledger's tables. It is included in snapshots but not in the state hash.
     pub fn set_private(&mut self, name: &str, value: &[u8]) -> Result<(), StorageError> {
         self.attempt("write", |connection| {
-            put(connection, PRIVATE, name.as_bytes(), Some(value))
+            put(connection, PRIVATE_TABLE, name.as_bytes(), Some(value))
         })
     }
 
@@ -185,8 +188,8 @@ impl StateTransaction<'_> {
     }
 }
 
-/// Converts a storage error to a [`TableError`]. This loses the error's kind, so the transaction also keeps
-/// the original.
+/// Converts a storage error to a [`TableError`]. The conversion keeps only the message, so the transaction
+/// also saves the original error.
 fn to_table_error(action: &'static str) -> impl FnOnce(StorageError) -> TableError {
     move |error| TableError {
         action,
@@ -209,7 +212,7 @@ impl Tables for StateTransaction<'_> {
     }
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
-        self.view.gaps.get_mut().fill(table as u8, key);
+        self.view.gaps.get_mut().record_write(table as u8, key);
         self.attempt("write", |connection| {
             put(connection, table as u8, key, value)
         })
@@ -270,7 +273,7 @@ impl<'a> View<'a> {
     }
 
     fn failed(&self, action: &'static str, error: &rusqlite::Error) -> StorageError {
-        let error = self.database.error(action, error);
+        let error = self.database.classify_error(action, error);
         self.failed.borrow_mut().get_or_insert(error).clone()
     }
 
@@ -278,11 +281,11 @@ impl<'a> View<'a> {
         to_table_error("read")(self.failed("read", error))
     }
 
-    pub fn private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
+    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
         get(
             self.connection,
             NeighborCheck::BothSides,
-            PRIVATE,
+            PRIVATE_TABLE,
             name.as_bytes(),
         )
         .map_err(|error| self.failed("read", &error))
@@ -291,12 +294,12 @@ impl<'a> View<'a> {
     pub fn applied_index(&self) -> Result<u64, StorageError> {
         applied_index(self.connection)
             .map_err(|error| self.failed("read", &error))?
-            .map_err(|reason| self.database.damaged(reason.to_owned()))
+            .map_err(|reason| self.database.record_damage(reason.to_owned()))
     }
 }
 
-/// Reads skip the second lookup that verifies a missing key, so that cashiers do not wait for it. See
-/// [`crate::checksums`].
+/// When a key is not found, these reads verify only the following row. Also verifying the preceding row would
+/// need a second lookup and slow down the register. See [`crate::checksums`].
 impl Tables for View<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
         get_with_gaps(
@@ -310,7 +313,7 @@ impl Tables for View<'_> {
     }
 
     fn set(&mut self, _: Table, _: &[u8], _: Option<&[u8]>) -> Result<(), TableError> {
-        Err(read_only())
+        Err(read_only_error())
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
@@ -326,13 +329,13 @@ impl Tables for View<'_> {
 }
 
 /// Verifies the checksum of a `kv` row and returns its table, key and value.
-fn checked<'a>(row: &'a rusqlite::Row<'_>) -> rusqlite::Result<(u8, &'a [u8], &'a [u8])> {
+fn verify_kv_row<'a>(row: &'a rusqlite::Row<'_>) -> rusqlite::Result<(u8, &'a [u8], &'a [u8])> {
     let (table, key, value) = (
         row.get(0)?,
-        checksums::bytes(row, 1)?,
-        checksums::bytes(row, 2)?,
+        checksums::blob_column(row, 1)?,
+        checksums::blob_column(row, 2)?,
     );
-    checksums::check(table, key, value, row.get_ref(3)?)?;
+    checksums::verify_row(table, key, value, row.get_ref(3)?)?;
     Ok((table, key, value))
 }
 
@@ -362,7 +365,7 @@ fn walk<E: From<rusqlite::Error>>(
     let mut select = connection.prepare_cached(select)?;
     let mut rows = select.query(params)?;
     while let Some(row) = rows.next()? {
-        let (table, key, value) = checked(row)?;
+        let (table, key, value) = verify_kv_row(row)?;
         if visit(table, key, value)?.is_break() {
             break;
         }
@@ -370,8 +373,10 @@ fn walk<E: From<rusqlite::Error>>(
     Ok(())
 }
 
-/// Verifies the checksum of the row just before `key`. A search that was misdirected by a corrupted key ends
-/// next to that key, so verifying the rows on both sides confirms that a row really is absent.
+/// Verifies the checksum of the row just before `key`.
+///
+/// If a corrupted key misdirects a search, the search ends next to the corrupted row. Verifying both
+/// neighbors therefore confirms that `key` really is absent.
 fn check_before(connection: &Connection, table: u8, key: &[u8]) -> rusqlite::Result<()> {
     let mut select = connection.prepare_cached(
         "SELECT tbl, key, value, checksum FROM kv WHERE (tbl, key) < (?1, ?2) \
@@ -379,7 +384,7 @@ fn check_before(connection: &Connection, table: u8, key: &[u8]) -> rusqlite::Res
     )?;
     let mut rows = select.query(params![table, key])?;
     match rows.next()? {
-        Some(row) => checked(row).map(|_| ()),
+        Some(row) => verify_kv_row(row).map(|_| ()),
         None => Ok(()),
     }
 }
@@ -433,7 +438,7 @@ fn get_with_gaps(
     Ok(found)
 }
 
-/// Scans rows and verifies their checksums, including that of the row after the last one returned.
+/// Scans rows and verifies their checksums. The row that follows the last returned row is also verified.
 pub(crate) fn scan(
     connection: &Connection,
     neighbors: NeighborCheck,
@@ -459,21 +464,21 @@ pub(crate) fn scan(
 /// Appends a row after checking its order, because SQLite does not verify the order of rows in a page.
 fn push_in_order(rows: &mut Vec<Row>, table: u8, key: &[u8], value: &[u8]) -> rusqlite::Result<()> {
     if rows.last().is_some_and(|(last, _)| last.as_slice() >= key) {
-        return Err(out_of_order(table));
+        return Err(out_of_order_error(table));
     }
     rows.push((key.to_vec(), value.to_vec()));
     Ok(())
 }
 
-fn out_of_order(table: u8) -> rusqlite::Error {
-    checksums::damage(format!("its table {table} is out of order"))
+fn out_of_order_error(table: u8) -> rusqlite::Error {
+    checksums::corruption_error(format!("its table {table} is out of order"))
 }
 
 /// Verifies the checksums and order of up to `rows_max` rows, starting at `position`. Returns the position at
 /// which to continue, or `None` after the last row.
 ///
-/// The row at `position` is checked again. This ensures that the search cannot skip the row that directly
-/// follows it.
+/// Consecutive calls overlap by one row, so that a corrupted key cannot make the search skip a row between
+/// them.
 fn scrub(
     connection: &Connection,
     position: Option<&RowKey>,
@@ -490,7 +495,7 @@ fn scrub(
             .as_ref()
             .is_some_and(|(t, k)| (*t, k.as_slice()) >= (table, key))
         {
-            return Err(out_of_order(table));
+            return Err(out_of_order_error(table));
         }
         last = Some((table, key.to_vec()));
         left -= 1;
@@ -523,7 +528,7 @@ fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String
 }
 
 /// Returns the error for a write to read-only tables.
-pub(crate) fn read_only() -> TableError {
+pub(crate) fn read_only_error() -> TableError {
     TableError {
         action: "written",
         reason: "it is opened for reading only".to_owned(),
@@ -538,8 +543,8 @@ pub(crate) fn applied_index(
     let index = match get(
         connection,
         NeighborCheck::BothSides,
-        PRIVATE,
-        APPLIED.as_bytes(),
+        PRIVATE_TABLE,
+        APPLIED_INDEX_KEY.as_bytes(),
     )? {
         None => Ok(0),
         Some(bytes) => bytes
@@ -551,8 +556,8 @@ pub(crate) fn applied_index(
 }
 
 /// Returns the applied index if this is the row that stores it.
-pub(crate) fn applied_index_in(table: u8, key: &[u8], value: &[u8]) -> Option<u64> {
-    let is_applied_row = table == PRIVATE && key == APPLIED.as_bytes();
+pub(crate) fn parse_applied_index(table: u8, key: &[u8], value: &[u8]) -> Option<u64> {
+    let is_applied_row = table == PRIVATE_TABLE && key == APPLIED_INDEX_KEY.as_bytes();
     is_applied_row
         .then(|| value.try_into().ok().map(u64::from_be_bytes))
         .flatten()
@@ -570,7 +575,7 @@ struct Pool {
 impl StateReader {
     /// Runs `read` on a consistent view of the state, blocking until it returns.
     pub fn read<T>(&self, read: impl FnOnce(&dyn Tables) -> T) -> Result<T, StorageError> {
-        self.with(|view| Ok(read(view)))
+        self.with_view(|view| Ok(read(view)))
     }
 
     /// Like [`StateReader::read`], but also passes the view's applied index.
@@ -578,22 +583,22 @@ impl StateReader {
         &self,
         read: impl FnOnce(u64, &dyn Tables) -> T,
     ) -> Result<T, StorageError> {
-        self.with(|view| Ok(read(view.applied_index()?, view)))
+        self.with_view(|view| Ok(read(view.applied_index()?, view)))
     }
 
     /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64, StorageError> {
-        self.with(|view| view.applied_index())
+        self.with_view(|view| view.applied_index())
     }
 
-    /// Checks the next batch of rows for damage, starting at `position`, or at the first row if it is `None`.
-    /// Returns the position at which to continue, or `None` when all rows have been checked. Any damage is
-    /// recorded as usual.
+    /// Checks the next batch of rows for corruption, starting at `position`, or at the first row if it is
+    /// `None`. Returns the position at which to continue, or `None` when all rows have been checked.
     ///
-    /// After the last row, SQLite checks the page structure too. A flipped bit in a page's cell index can
-    /// hide rows without corrupting any visible row.
+    /// After the last row, SQLite also checks the page structure, because a corrupted page can hide rows
+    /// while all visible rows are valid. Any corruption is recorded so that the next start checks the whole
+    /// file.
     pub fn scrub(&self, position: Option<&RowKey>) -> Result<Option<RowKey>, StorageError> {
-        let next = self.with(|view| {
+        let next = self.with_view(|view| {
             scrub(view.connection, position, SCRUB_ROWS_MAX)
                 .map_err(|error| view.failed("check", &error))
         })?;
@@ -604,37 +609,37 @@ impl StateReader {
     }
 
     /// Returns the first damage detected since the state was opened.
-    pub fn damage(&self) -> Option<StorageError> {
-        self.0.database.damage_record().first()
+    pub fn first_damage(&self) -> Option<StorageError> {
+        self.0.database.damage_record().first_error()
     }
 
     pub(crate) fn database(&self) -> &Database {
         &self.0.database
     }
 
-    fn with<T>(
+    fn with_view<T>(
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, StorageError>,
     ) -> Result<T, StorageError> {
         let (mut read, mut outcome) = (Some(read), None);
-        self.with_dyn(&mut |view| outcome = read.take().map(|read| read(view)))?;
+        self.with_view_dyn(&mut |view| outcome = read.take().map(|read| read(view)))?;
         outcome.expect("the closure is called exactly once")
     }
 
-    /// The body of [`StateReader::with`], which is not generic so that it is compiled only once.
-    fn with_dyn(&self, read: &mut dyn FnMut(&View<'_>)) -> Result<(), StorageError> {
+    /// The body of [`StateReader::with_view`]. This method is not generic, so it is compiled only once.
+    fn with_view_dyn(&self, read: &mut dyn FnMut(&View<'_>)) -> Result<(), StorageError> {
         let database = &self.0.database;
         let idle = lock(&self.0.idle).pop();
         let connection = match idle {
             Some(connection) => connection,
             None => database.connect_reader()?,
         };
-        let failed = |error: rusqlite::Error| database.error("read", &error);
+        let failed = |error: rusqlite::Error| database.classify_error("read", &error);
         run_cached(&connection, "BEGIN").map_err(failed)?;
         let view = View::new(database, &connection);
         read(&view);
-        // A result based on a failed read is invalid, and SQLite may have ended the transaction. Discard the
-        // connection.
+        // If any read failed, return its error instead of the closure's result. Do not reuse the connection,
+        // because SQLite may have ended its transaction.
         if let Some(error) = view.failed.into_inner() {
             return Err(error);
         }

@@ -1,7 +1,7 @@
 //! Retries writes while the disk rejects them, for example because it is full.
 //!
-//! The journal reports such errors immediately, because a cashier is waiting. Consensus data is instead
-//! retried until the write succeeds, so that the lane recovers automatically. A failed fsync is never
+//! The journal reports such errors immediately, because a cashier is waiting. Writes of consensus data are
+//! instead retried until they succeed, so that the lane recovers automatically. A failed fsync is never
 //! retried, because the data may already be lost.
 
 use std::sync::Arc;
@@ -39,8 +39,10 @@ impl WriteRetry {
         WriteRetry::default()
     }
 
-    /// Returns whether to retry after `error`, and sleeps briefly first if so. Retries are unlimited until
-    /// [`WriteRetry::give_up`] is called, because only a person can free space or repair the disk.
+    /// Returns whether to retry after `error`. Before returning `true`, it sleeps for the retry interval.
+    ///
+    /// Retries continue until [`WriteRetry::give_up`] is called, because it can take a long time for someone
+    /// to free space or repair the disk.
     pub async fn wait_to_retry(&self, error: &StorageError) -> bool {
         let is_retryable = matches!(
             error,

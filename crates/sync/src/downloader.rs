@@ -1,8 +1,8 @@
 //! Downloads head office's publications and applies them to the store while this lane is the leader.
 //!
 //! Invariants:
-//! - Each request asks for the publication after the last one recorded in the store's own state. Earlier
-//!   claims by head office or by a previous leader are not trusted.
+//! - Each request asks for the next publication after the last one that the store applied. That position
+//!   always comes from the store's own state, never from what head office or a previous leader reported.
 //! - Only one operation is in flight at a time: a request, a proposal or a pause.
 //! - Publications never delay the upload of sales, which runs in a separate task.
 //!
@@ -19,8 +19,8 @@ use providers::{SharedClock, SharedRandom, timeout};
 use tokio::sync::watch;
 use wire::HqPublication;
 
-use crate::uploader::backoff;
-use crate::{CommittedError, HqLink, HqLinkError, UploadStatus};
+use crate::uploader::backoff_delay;
+use crate::{CommittedStateError, HqLink, HqLinkError, UploadStatus};
 
 /// The interval for polling head office. Every batch acknowledgment also reports the latest publication, so
 /// polling matters only while nothing is being sold.
@@ -34,17 +34,16 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(12);
 pub trait PublicationSink: Send + Sync + 'static {
     /// Returns the store id and the number of the last applied publication, or `None` if this lane does not
     /// know its store yet.
-    fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedError>;
+    fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedStateError>;
     /// Proposes the publication that follows number `after` and waits until it is applied on this lane.
     /// Returns an error if the store refuses it.
     async fn apply_publication(
         &self,
         after: u64,
         publication: HqPublication,
-    ) -> Result<(), CommittedError>;
+    ) -> Result<(), CommittedStateError>;
 }
 
-/// The dependencies of a [`Downloader`].
 pub struct DownloaderDeps {
     pub sink: Arc<dyn PublicationSink>,
     pub link: Arc<dyn HqLink>,
@@ -70,7 +69,7 @@ pub struct Downloader {
     leading: bool,
     /// Whether the current operation is a pause that a new publication may interrupt.
     is_idle: bool,
-    /// The latest publication number announced by head office for which a request has been sent.
+    /// The latest publication number that head office had announced at the time of the last request.
     announced: u64,
     /// The number of consecutive failed attempts.
     failures: u32,
@@ -85,7 +84,7 @@ enum Event {
     },
     Applied {
         number: u64,
-        response: Result<(), CommittedError>,
+        response: Result<(), CommittedStateError>,
     },
     PauseElapsed,
 }
@@ -174,7 +173,7 @@ impl Downloader {
         if leading == self.leading {
             return;
         }
-        // Drop any operation from an earlier term, because its result is stale.
+        // Drop any operation started before the leadership change, because its result is stale.
         self.work = None;
         self.leading = leading;
         self.failures = 0;
@@ -203,12 +202,12 @@ impl Downloader {
             Err(error) => return self.on_failure(&error.to_string()),
         };
         let (link, clock) = (self.link.clone(), self.clock.clone());
-        self.start(async move {
+        self.start_operation(async move {
             let request = link.next_publication(store, after);
             let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, request).await;
-            let late =
+            let timeout_error =
                 || HqLinkError::Unreachable(format!("no response within {ATTEMPT_TIMEOUT:?}"));
-            let response = response.unwrap_or_else(|| Err(late()));
+            let response = response.unwrap_or_else(|| Err(timeout_error()));
             Event::Responded { after, response }
         });
     }
@@ -224,7 +223,8 @@ impl Downloader {
             }
             Ok(None) => {
                 self.failures = 0;
-                // A publication announced while the request was in flight may be newer than the response.
+                // If head office announced a new publication while the request was in flight, the response
+                // may be out of date, so ask again.
                 let is_newer = self.upload_status.borrow().published > self.announced;
                 if is_newer {
                     self.request_next()
@@ -239,15 +239,15 @@ impl Downloader {
     fn propose(&mut self, after: u64, publication: HqPublication) {
         let (sink, clock) = (self.sink.clone(), self.clock.clone());
         let number = publication.number;
-        self.start(async move {
+        self.start_operation(async move {
             let taken = sink.apply_publication(after, publication);
             let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, taken).await;
-            let late = || {
-                CommittedError(format!(
+            let timeout_error = || {
+                CommittedStateError(format!(
                     "no response from the store within {ATTEMPT_TIMEOUT:?}"
                 ))
             };
-            let response = response.unwrap_or_else(|| Err(late()));
+            let response = response.unwrap_or_else(|| Err(timeout_error()));
             Event::Applied { number, response }
         });
     }
@@ -262,21 +262,21 @@ impl Downloader {
             }
         }
         self.failures = self.failures.saturating_add(1);
-        let pause = backoff(self.failures, self.random.u64()).min(POLL_INTERVAL);
+        let pause = backoff_delay(self.failures, self.random.next_u64()).min(POLL_INTERVAL);
         self.pause(pause);
         self.is_idle = false;
     }
 
     fn pause(&mut self, pause: Duration) {
         let sleep = self.clock.sleep(pause);
-        self.start(async move {
+        self.start_operation(async move {
             sleep.await;
             Event::PauseElapsed
         });
         self.is_idle = true;
     }
 
-    fn start(&mut self, work: impl Future<Output = Event> + Send + 'static) {
+    fn start_operation(&mut self, work: impl Future<Output = Event> + Send + 'static) {
         assert!(
             self.work.is_none(),
             "only one operation is in flight at a time"

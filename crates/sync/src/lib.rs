@@ -12,6 +12,6 @@ mod uploader;
 pub use downloader::{Downloader, DownloaderDeps, PublicationSink};
 pub use link::{HqLink, HqLinkError};
 pub use uploader::{
-    BATCH_BYTES_MAX, CommittedError, CommittedState, StoreIdentity, UploadStatus, Uploader,
+    BATCH_BYTES_MAX, CommittedState, CommittedStateError, StoreIdentity, UploadStatus, Uploader,
     UploaderDeps,
 };

@@ -3,15 +3,15 @@
 use async_trait::async_trait;
 use ledger::StoreId;
 use wire::{
-    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqReceipt, HqReservationRequest,
-    HqReservationResponse,
+    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqReceipt,
+    HqReservationRequest, HqReservationResponse,
 };
 
 /// A connection to head office: HTTP in production, a simulated WAN in the simulator.
 #[async_trait]
 pub trait HqLink: Send + Sync + 'static {
     /// Returns head office's time in Unix milliseconds, if it is available.
-    async fn time_ms(&self) -> Option<u64> {
+    async fn fetch_time_ms(&self) -> Option<u64> {
         None
     }
 
@@ -29,19 +29,23 @@ pub trait HqLink: Send + Sync + 'static {
 
     /// Looks up a receipt from any store by its barcode, including the returns made in other stores. Returns
     /// `None` if no store has uploaded it.
-    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError>;
+    async fn fetch_receipt(
+        &self,
+        store: StoreId,
+        code: &str,
+    ) -> Result<Option<HqReceipt>, HqLinkError>;
 
     /// Asks head office to hold receipt lines for a return in this store. After an error the outcome is
     /// unknown, and it is safe to retry.
     async fn hold_return(
         &self,
         store: StoreId,
-        request: HoldReturn,
+        request: HoldReturnRequest,
     ) -> Result<HoldReturnResponse, HqLinkError>;
 
-    /// Sends a request about gift cards, points or coupons. An exchange request is a long poll and may take
-    /// several seconds.
-    async fn reservations(
+    /// Sends a request about gift cards, points or coupons. [`HqReservationRequest::Exchange`] is a long poll
+    /// and may take several seconds.
+    async fn request_reservations(
         &self,
         store: StoreId,
         request: HqReservationRequest,

@@ -26,7 +26,7 @@ use crate::{HqLink, HqLinkError};
 pub const BATCH_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// The number of entries read at a time while filling a batch.
-const READ_ENTRIES: usize = 100;
+const READ_PAGE_SIZE: usize = 100;
 
 /// How long new entries accumulate before they are sent, so that a busy store sends a few batches per second
 /// instead of one per scan.
@@ -44,8 +44,8 @@ const BACKOFF_MAX: Duration = Duration::from_secs(30);
 pub struct StoreIdentity {
     pub id: StoreId,
     pub name: String,
-    /// After a recovery, the store reuses global sequence numbers that head office may already have seen for
-    /// other entries, so head office's cursor may be ahead of the store.
+    /// The store's current epoch. A recovered store reuses global sequence numbers, so head office's cursor
+    /// may be ahead of the store's entries.
     pub epoch: Epoch,
 }
 
@@ -53,24 +53,27 @@ pub struct StoreIdentity {
 #[async_trait]
 pub trait CommittedState: Send + Sync + 'static {
     /// Returns the store's identity, or `None` if this lane does not know it yet.
-    fn store(&self) -> Result<Option<StoreIdentity>, CommittedError>;
+    fn store_identity(&self) -> Result<Option<StoreIdentity>, CommittedStateError>;
     /// Returns every lane ever admitted.
-    fn lanes(&self) -> Result<Vec<HqLane>, CommittedError>;
-    /// Returns the committed cursor, up to which head office is known to have all entries.
-    fn hq_cursor(&self) -> Result<u64, CommittedError>;
+    fn lanes(&self) -> Result<Vec<HqLane>, CommittedStateError>;
+    /// Returns the committed cursor. Head office is known to have all entries up to this point.
+    fn hq_cursor(&self) -> Result<u64, CommittedStateError>;
     /// Returns up to `limit` applied entries after the global sequence number `after`, in order.
-    fn entries_after(&self, after: u64, limit: usize) -> Result<Vec<(u64, Entry)>, CommittedError>;
+    fn entries_after(
+        &self,
+        after: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, Entry)>, CommittedStateError>;
     /// Proposes `ledger::Proposal::HqCursor` and waits until it is applied on this lane. Returns an error if
     /// the store refuses the cursor.
-    async fn move_cursor(&self, cursor: u64) -> Result<(), CommittedError>;
+    async fn advance_cursor(&self, cursor: u64) -> Result<(), CommittedStateError>;
 }
 
 /// An error reading the committed state or proposing a change to it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct CommittedError(pub String);
+pub struct CommittedStateError(pub String);
 
-/// The dependencies of an [`Uploader`].
 pub struct UploaderDeps {
     pub committed: Arc<dyn CommittedState>,
     pub link: Arc<dyn HqLink>,
@@ -123,7 +126,7 @@ enum Event {
         last: u64,
         response: Result<HqAck, HqLinkError>,
     },
-    CursorMoved(Result<(), CommittedError>),
+    CursorMoved(Result<(), CommittedStateError>),
     PauseElapsed,
 }
 
@@ -182,7 +185,7 @@ impl Uploader {
     fn apply(&mut self, event: Event) {
         match event {
             Event::Leading(leading) => self.set_leading(leading),
-            // An operation in flight checks for new entries when it completes.
+            // If an operation is already in flight, do nothing: new entries are picked up when it completes.
             Event::Applied if self.leading && self.work.is_none() => self.pause(BATCH_DELAY),
             Event::Applied => {}
             Event::Delivered {
@@ -224,7 +227,7 @@ impl Uploader {
         if leading == self.leading {
             return;
         }
-        // Drop any operation from an earlier term, because its result is stale.
+        // Drop any operation started before the leadership change, because its result is stale.
         self.work = None;
         self.leading = leading;
         self.failures = 0;
@@ -242,8 +245,8 @@ impl Uploader {
         }
     }
 
-    fn try_upload(&mut self) -> Result<(), CommittedError> {
-        let Some(store) = self.committed.store()? else {
+    fn try_upload(&mut self) -> Result<(), CommittedStateError> {
+        let Some(store) = self.committed.store_identity()? else {
             return Ok(());
         };
         let acknowledged = self.status.borrow().acknowledged;
@@ -267,7 +270,7 @@ impl Uploader {
         store: StoreIdentity,
         entries: Vec<HqEntry>,
         more: bool,
-    ) -> Result<(), CommittedError> {
+    ) -> Result<(), CommittedStateError> {
         let mut lanes = self.committed.lanes()?;
         lanes.retain(|lane| entries.iter().any(|e| e.entry.lane == lane.lane));
         self.more = more;
@@ -281,11 +284,11 @@ impl Uploader {
             entries,
         };
         let (link, clock) = (self.link.clone(), self.clock.clone());
-        self.start(async move {
+        self.start_operation(async move {
             let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, link.deliver(batch)).await;
-            let late =
+            let timeout_error =
                 || HqLinkError::Unreachable(format!("no response within {ATTEMPT_TIMEOUT:?}"));
-            let response = response.unwrap_or_else(|| Err(late()));
+            let response = response.unwrap_or_else(|| Err(timeout_error()));
             Event::Delivered {
                 sent,
                 last,
@@ -295,14 +298,21 @@ impl Uploader {
         Ok(())
     }
 
-    /// Returns the global sequence number up to which head office is known to have all entries.
-    fn confirmed_cursor(&self, sent: usize, last: u64, cursor: u64) -> Result<u64, CommittedError> {
-        let store = self.committed.store()?;
+    /// Returns the highest global sequence number that head office is known to have stored, along with all
+    /// earlier entries.
+    fn confirmed_cursor(
+        &self,
+        sent: usize,
+        last: u64,
+        cursor: u64,
+    ) -> Result<u64, CommittedStateError> {
+        let store = self.committed.store_identity()?;
         if store.is_none_or(|store| store.epoch.is_first()) {
             return Ok(cursor);
         }
-        // Head office's cursor may include entries from an earlier epoch, so trust only the batch just
-        // delivered or the store's committed cursor. Head office ignores any duplicates that are resent.
+        // After a recovery, head office's cursor may count entries from an earlier epoch. Cap it at the end
+        // of the batch just delivered, or at the store's committed cursor if the batch was empty. This may
+        // resend entries, which head office ignores.
         let known = match sent {
             0 => self.committed.hq_cursor()?,
             _ => last,
@@ -320,8 +330,8 @@ impl Uploader {
             status.acknowledged = Some(held);
             status.published = ack.published;
         });
-        // This happens once after head office is restored from a backup. Back off anyway, to avoid a tight
-        // loop if head office keeps accepting nothing.
+        // The cursor did not advance. This is expected once after head office is restored from a backup. Back
+        // off anyway, to avoid a tight loop if it keeps happening.
         if sent > 0 && before.is_some_and(|before| held <= before) {
             return self.on_failure(format!(
                 "head office has the store's entries up to {} and did not accept the {sent} \
@@ -334,15 +344,15 @@ impl Uploader {
 
     fn move_cursor(&mut self, cursor: u64) {
         let (committed, clock) = (self.committed.clone(), self.clock.clone());
-        self.start(async move {
-            let moved = committed.move_cursor(cursor);
+        self.start_operation(async move {
+            let moved = committed.advance_cursor(cursor);
             let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, moved).await;
-            let late = || {
-                CommittedError(format!(
+            let timeout_error = || {
+                CommittedStateError(format!(
                     "no response from the store within {ATTEMPT_TIMEOUT:?}"
                 ))
             };
-            Event::CursorMoved(response.unwrap_or_else(|| Err(late())))
+            Event::CursorMoved(response.unwrap_or_else(|| Err(timeout_error())))
         });
     }
 
@@ -366,19 +376,19 @@ impl Uploader {
         self.failures = self.failures.saturating_add(1);
         self.status
             .send_modify(|status| status.problem = Some(problem));
-        let pause = backoff(self.failures, self.random.u64());
+        let pause = backoff_delay(self.failures, self.random.next_u64());
         self.pause(pause);
     }
 
     fn pause(&mut self, pause: Duration) {
         let sleep = self.clock.sleep(pause);
-        self.start(async move {
+        self.start_operation(async move {
             sleep.await;
             Event::PauseElapsed
         });
     }
 
-    fn start(&mut self, work: impl Future<Output = Event> + Send + 'static) {
+    fn start_operation(&mut self, work: impl Future<Output = Event> + Send + 'static) {
         assert!(
             self.work.is_none(),
             "only one operation is in flight at a time"
@@ -387,13 +397,13 @@ impl Uploader {
     }
 
     /// Returns as many entries after `after` as fit in one batch, and whether the batch is full.
-    fn next_batch(&self, after: u64) -> Result<(Vec<HqEntry>, bool), CommittedError> {
+    fn next_batch(&self, after: u64) -> Result<(Vec<HqEntry>, bool), CommittedStateError> {
         let mut entries: Vec<HqEntry> = Vec::new();
         let mut bytes = 0;
         loop {
             let last = entries.last().map_or(after, |e| e.global);
-            let page = self.committed.entries_after(last, READ_ENTRIES)?;
-            let page_is_last = page.len() < READ_ENTRIES;
+            let page = self.committed.entries_after(last, READ_PAGE_SIZE)?;
+            let page_is_last = page.len() < READ_PAGE_SIZE;
             for (global, entry) in page {
                 if failpoints::is("uploader-skips-an-entry") && global.is_multiple_of(20) {
                     continue;
@@ -414,7 +424,7 @@ impl Uploader {
 
 /// Returns the delay after `failures` consecutive failures. It uses capped exponential backoff with jitter
 /// between 50% and 100%, so that the stores of a chain do not all retry at once.
-pub(crate) fn backoff(failures: u32, random: u64) -> Duration {
+pub(crate) fn backoff_delay(failures: u32, random: u64) -> Duration {
     let doublings = failures.saturating_sub(1).min(16);
     let whole = (BACKOFF_MIN * 2_u32.pow(doublings)).min(BACKOFF_MAX);
     let half_ms = u64::try_from(whole.as_millis() / 2).unwrap_or(u64::MAX);
@@ -428,7 +438,7 @@ mod tests {
     #[test]
     fn backoff_doubles_up_to_thirty_seconds() {
         let check = |failures, random, expected_ms: u64| {
-            let pause = backoff(failures, random);
+            let pause = backoff_delay(failures, random);
             assert_eq!(pause, Duration::from_millis(expected_ms), "{failures}");
         };
         check(1, 0, 250);

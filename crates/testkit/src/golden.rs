@@ -9,7 +9,7 @@ use serde_json::Value;
 
 /// Formats a sample as a golden file line, `name hex`. Panics if the sample does not round-trip.
 #[track_caller]
-pub fn line<T: PartialEq + Debug>(
+pub fn format_line<T: PartialEq + Debug>(
     name: &str,
     sample: &T,
     encode: impl Fn(&T) -> Vec<u8>,
@@ -21,7 +21,7 @@ pub fn line<T: PartialEq + Debug>(
 }
 
 /// Returns the serialized name of an enum value's variant.
-pub fn variant<T: Serialize>(value: &T) -> String {
+pub fn variant_name<T: Serialize>(value: &T) -> String {
     let text = match serde_json::to_value(value).expect("the value serializes to JSON") {
         Value::String(name) => Some(name),
         Value::Object(fields) => fields.keys().next().cloned(),
@@ -32,13 +32,13 @@ pub fn variant<T: Serialize>(value: &T) -> String {
 
 /// Asserts that there is a sample for every variant of an enum.
 #[track_caller]
-pub fn assert_complete<T: Serialize + DeserializeOwned>(samples: &[T]) {
-    let found: BTreeSet<String> = samples.iter().map(variant).collect();
-    assert_eq!(found, variants::<T>());
+pub fn assert_all_variants<T: Serialize + DeserializeOwned>(samples: &[T]) {
+    let found: BTreeSet<String> = samples.iter().map(variant_name).collect();
+    assert_eq!(found, variant_names::<T>());
 }
 
 /// Returns the names of all variants, parsed from serde's error for an unknown variant.
-fn variants<T: DeserializeOwned>() -> BTreeSet<String> {
+fn variant_names<T: DeserializeOwned>() -> BTreeSet<String> {
     let error = serde_json::from_value::<T>(Value::from("?")).err();
     let error = error.expect("no variant has this name").to_string();
     let names = error.strip_prefix("unknown variant `?`, expected ");

@@ -12,8 +12,8 @@ pub mod totals;
 
 use std::path::PathBuf;
 
-/// Returns the directory named by `LANEMESH_DATA`. If the variable is not set, prints `skipped` to standard
-/// error to say what is being skipped.
+/// Returns the directory named by `LANEMESH_DATA`. If the variable is not set, prints a notice to standard
+/// error. `skipped` describes what the test has to skip without the data.
 pub fn data_dir(skipped: &str) -> Option<PathBuf> {
     match std::env::var_os("LANEMESH_DATA") {
         Some(dir) if !dir.is_empty() => Some(PathBuf::from(dir)),

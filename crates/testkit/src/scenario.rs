@@ -4,14 +4,15 @@
 //!
 //! - `given`: the commands that set up the scenario, separated by `/`, in the syntax of [`crate::syntax`].
 //! - `when`: the command under test.
-//! - `check`: a code to run a price check on instead. `price` lists the rows expected in the result.
+//! - `check`: an item code. If set, the scenario runs a price check on this code instead of a command.
+//! - `price`: the rows expected in the result of the price check.
 //! - `then`: the expected events.
 //! - `refused`, `hint`: the expected refusal message and hint.
 //! - `cart`, `receipt`, `report`, `lane`: rows expected for the open sale, the last receipt, the period
 //!   totals and the lane. A row that starts with `!` must be absent.
 //! - `settings`: the store's settings, in the format of the settings file.
 //! - `end_to_end`: also run the scenario against a lane process. A lane process does not expose its period
-//!   totals, its drawer contents or, in training mode, its real register.
+//!   totals or its drawer contents. In training mode, it does not expose its real register either.
 //!
 //! Every scenario must have at least one expectation.
 
@@ -24,8 +25,8 @@ use model::{
 };
 use serde::Deserialize;
 
-use crate::syntax::show;
-use crate::totals::{assert_adds_up, assert_balances};
+use crate::syntax::format_event;
+use crate::totals::{assert_receipt_balances, assert_totals_add_up};
 
 /// The system that a scenario runs against.
 pub trait ScenarioTarget {
@@ -34,7 +35,6 @@ pub trait ScenarioTarget {
     /// Returns the price of one unit of the item with this code.
     fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal>;
     fn register(&self) -> Register;
-    /// Returns the open sale's current totals.
     fn totals(&self) -> Option<Totals>;
     /// Returns a description of a violated invariant, if there is one.
     fn invariant_violation(&self) -> Option<String>;
@@ -77,11 +77,11 @@ pub struct SaleScript {
 
 impl SaleScript {
     /// Adapts the scenario to another lane number. Scenarios are written for lane 3.
-    pub fn at_lane(&self, number: u32) -> SaleScript {
+    pub fn for_lane_number(&self, number: u32) -> SaleScript {
         let text_of = |text: &String| {
             let receipts = text.replace("3-0", &format!("{number}-0"));
-            let slips = receipts.replace("S3-", &format!("S{number}-"));
-            slips.replace("K3-", &format!("K{number}-"))
+            let tickets = receipts.replace("S3-", &format!("S{number}-"));
+            tickets.replace("K3-", &format!("K{number}-"))
         };
         let rows = |rows: &Vec<String>| rows.iter().map(text_of).collect();
         SaleScript {
@@ -130,15 +130,10 @@ pub fn run(scenario: &SaleScript, target: &mut dyn ScenarioTarget) -> Vec<String
     };
     match done {
         Ok(events) => {
-            let got = format_events(&events);
-            check_text(
-                &mut failures,
-                "then",
-                scenario.then.as_deref(),
-                &got.join(" / "),
-            );
+            let got = format_events(&events).join(" / ");
+            check_text(&mut failures, "then", scenario.then.as_deref(), &got);
             if scenario.refused.is_some() {
-                failures.push(format!("it was not refused: {}", got.join(" / ")));
+                failures.push(format!("it was not refused: {got}"));
             }
         }
         Err(refusal) => {
@@ -166,23 +161,23 @@ pub fn run(scenario: &SaleScript, target: &mut dyn ScenarioTarget) -> Vec<String
         }
     }
     failures.extend(target.invariant_violation());
+    check_state(&mut failures, scenario, target);
+    failures
+}
+
+/// Compares the cart, the last receipt, the report and the lane with the scenario's expectations.
+fn check_state(failures: &mut Vec<String>, scenario: &SaleScript, target: &dyn ScenarioTarget) {
     if !scenario.cart.is_empty() {
         let got = target.totals().map(|open| totals(&open));
-        check_rows(
-            &mut failures,
-            "cart",
-            &scenario.cart,
-            &got.unwrap_or_default(),
-        );
+        check_rows(failures, "cart", &scenario.cart, &got.unwrap_or_default());
     }
     let register = target.register();
     let got = register.last_receipt.as_deref().map(receipt);
     let got = got.unwrap_or_default();
-    check_rows(&mut failures, "receipt", &scenario.receipt, &got);
+    check_rows(failures, "receipt", &scenario.receipt, &got);
     let got = report(&register.period);
-    check_rows(&mut failures, "report", &scenario.report, &got);
-    check_rows(&mut failures, "lane", &scenario.lane, &state(&register));
-    failures
+    check_rows(failures, "report", &scenario.report, &got);
+    check_rows(failures, "lane", &scenario.lane, &register_rows(&register));
 }
 
 /// Formats events for comparison. Reservation events are omitted, because only a real lane journals them.
@@ -190,7 +185,7 @@ fn format_events(events: &[Event]) -> Vec<String> {
     events
         .iter()
         .filter(|event| !matches!(event, Event::Cart(CartEvent::ReservationsHeld { .. })))
-        .map(show)
+        .map(format_event)
         .collect()
 }
 
@@ -221,7 +216,7 @@ fn check_rows(failures: &mut Vec<String>, key: &str, expected: &[String], got: &
 }
 
 fn totals(totals: &Totals) -> Vec<String> {
-    assert_adds_up(totals);
+    assert_totals_add_up(totals);
     let mut rows = vec![
         format!("gross {}", totals.gross),
         format!("discount {}", totals.discount),
@@ -278,7 +273,7 @@ fn price(check: &PriceCheck) -> Vec<String> {
 }
 
 fn receipt(receipt: &Receipt) -> Vec<String> {
-    assert_balances(receipt);
+    assert_receipt_balances(receipt);
     let mut rows = totals(&receipt.totals);
     rows.push(format!("number {}", receipt.id));
     rows.push(format!("day {}", receipt.day));
@@ -293,13 +288,8 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
     );
     let certificate = &receipt.detail.terms.customer_snapshot.exemption;
     rows.extend(certificate.iter().map(|text| format!("certificate {text}")));
-    rows.extend(
-        receipt
-            .detail
-            .notes
-            .iter()
-            .map(|text| format!("note {text}")),
-    );
+    let notes = receipt.detail.notes.iter();
+    rows.extend(notes.map(|text| format!("note {text}")));
     rows.extend(receipt.detail.voids.iter().map(|of| {
         let (by, why) = (&of.reason.by, &of.reason.reason);
         format!("voids {} by {by}: {why}", of.receipt)
@@ -320,7 +310,7 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
     for line in &receipt.lines {
         let (number, detail) = (line.number, &line.detail);
         rows.push(format!("line {number}: {} {}", line.quantity, line.item));
-        if line.unreceipted().is_some() {
+        if line.unreceipted_return().is_some() {
             rows.push(format!("line {number} unreceipted"));
         }
         let serial = detail.marks.serial.iter();
@@ -331,7 +321,7 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
                 .iter()
                 .map(|note| format!("line {number} note {note}")),
         );
-        let best = line.past_best_before(&receipt.day);
+        let best = line.past_best_before_date(&receipt.day);
         rows.extend(best.map(|day| format!("line {number} past its best of {day}")));
         let loaded = detail.gift_card.iter();
         rows.extend(loaded.map(|card| format!("line {number} loaded onto {}", card.expose())));
@@ -350,8 +340,8 @@ fn report(tally: &Tally) -> Vec<String> {
     let mut rows = vec![
         format!("tax added {}", tally.tax_added),
         format!("tax included {}", tally.tax_included),
-        format!("cash {}", tally.cash()),
-        format!("set aside {}", tally.suspended_cash),
+        format!("cash {}", tally.expected_cash_minor()),
+        format!("suspended cash {}", tally.suspended_cash),
     ];
     for (name, sum) in [
         ("receipts", tally.receipts),
@@ -411,7 +401,7 @@ fn report(tally: &Tally) -> Vec<String> {
     rows
 }
 
-fn state(register: &Register) -> Vec<String> {
+fn register_rows(register: &Register) -> Vec<String> {
     let mut rows = Vec::new();
     match &register.cashier {
         Some(cashier) => rows.push(format!("{} is signed in", cashier.name)),
@@ -421,7 +411,7 @@ fn state(register: &Register) -> Vec<String> {
         Some(cart) => {
             rows.push(format!("a sale of {} lines", cart.live_lines().count()));
             let paid = cart
-                .paid()
+                .amount_paid()
                 .map_or("nothing".to_owned(), |paid| paid.to_string());
             rows.push(format!("paid {paid}"));
         }
@@ -459,7 +449,7 @@ fn state(register: &Register) -> Vec<String> {
     };
     rows.push("in training".to_owned());
     assert!(training.register.is_training && training.register.training.is_none());
-    let inner = state(&training.register);
+    let inner = register_rows(&training.register);
     rows.extend(inner.iter().map(|row| format!("training: {row}")));
     if let Some(receipt) = &training.register.last_receipt {
         assert!(receipt.detail.training);
@@ -469,7 +459,7 @@ fn state(register: &Register) -> Vec<String> {
 }
 
 /// Loads all scenarios, grouped by file name.
-pub fn files() -> Vec<(String, Vec<SaleScript>)> {
+pub fn load_all() -> Vec<(String, Vec<SaleScript>)> {
     let dir: PathBuf = [
         env!("CARGO_MANIFEST_DIR"),
         "..",

@@ -50,12 +50,12 @@ use model::{
 use money::{Currency, Money};
 
 /// Parses a terminal response to the latest request, or to the request named with `#`.
-pub fn terminal_response(register: &Register, text: &str) -> (u64, CardResponse) {
+pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardResponse) {
     let words: Vec<&str> = text.split_whitespace().collect();
     let named = words.iter().find_map(|word| word.strip_prefix('#'));
     let number = named.map(|number| number.parse().unwrap());
     let number = number.unwrap_or(register.cards.last_number);
-    let requested = register.cards.pending(number);
+    let requested = register.cards.pending_request(number);
     let requested = requested.map_or(Money::zero(Currency::USD), |open| {
         open.request.operation.amount()
     });
@@ -109,11 +109,8 @@ fn approves(number: u64, amount: Money, tip: Option<Money>) -> CardResponse {
     }
 }
 
-/// Parses the later outcome of an offline card payment.
-pub fn offline_charge_response(
-    register: &Register,
-    text: &str,
-) -> (OfflineCardPayment, CardResponse) {
+/// Parses the outcome of an offline card payment that is charged later.
+pub fn parse_offline_charge(register: &Register, text: &str) -> (OfflineCardPayment, CardResponse) {
     let words: Vec<&str> = text.split_whitespace().collect();
     let number: u64 = words[0].parse().unwrap();
     let stored = register.cards.uncharged[&number].clone();
@@ -166,8 +163,8 @@ pub fn command(text: &str) -> Command {
             },
             until: rest.first().map(|day| owned(day)),
         }),
-        ["resume", slip] => Command::Cart(CartCommand::Resume {
-            ticket: owned(slip),
+        ["resume", ticket] => Command::Cart(CartCommand::Resume {
+            ticket: owned(ticket),
         }),
         ["take", "over", lane] => Command::Cart(CartCommand::TakeOver {
             lane: line(lane),
@@ -464,7 +461,8 @@ fn unreceipted_return(code: &str, rest: &[&str]) -> Command {
     })
 }
 
-/// Parses a stock command. `rest` is an optional `lot L7`, followed by a reference, a reason or a store.
+/// Parses a stock command. `rest` may start with a lot, such as `lot L7`. The remaining words are a
+/// reference, a reason or a store.
 fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command {
     let (lot, rest) = match rest {
         ["lot", lot, rest @ ..] => (Some((*lot).to_owned()), rest),
@@ -520,8 +518,7 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
     })
 }
 
-/// Formats an event as a short string.
-pub fn show(event: &Event) -> String {
+pub fn format_event(event: &Event) -> String {
     match event {
         Event::Sale(SaleEvent::CartOpened {
             cart,
@@ -547,7 +544,7 @@ pub fn show(event: &Event) -> String {
                 "line {number}: {} {item} at {}",
                 line.quantity, line.unit_price
             );
-            match (line.unreceipted(), &line.detail.returned) {
+            match (line.unreceipted_return(), &line.detail.returned) {
                 (Some(unreceipted), Some(of)) => {
                     let from = unreceipted.from.key();
                     format!(
@@ -580,11 +577,11 @@ pub fn show(event: &Event) -> String {
             format!("line {line} now at {unit_price} by {by}: {why}")
         }
         Event::Cart(CartEvent::LineVoided { line, .. }) => format!("line {line} void"),
-        _ => show_cart(event),
+        _ => format_cart_event(event),
     }
 }
 
-fn show_cart(event: &Event) -> String {
+fn format_cart_event(event: &Event) -> String {
     match event {
         Event::Cart(CartEvent::AgeConfirmed { years, by, .. }) => {
             format!("age {years} seen by {by}")
@@ -613,7 +610,7 @@ fn show_cart(event: &Event) -> String {
                 format!(" as {:?}{until}, {} due", document.kind, document.due)
             });
             let document = document.unwrap_or_default();
-            format!("{ticket} put aside{document}, {} lines", open.lines.len())
+            format!("{ticket} suspended{document}, {} lines", open.lines.len())
         }
         Event::Sale(SaleEvent::Resumed { ticket, open, .. }) => {
             format!("{ticket} goes on, {} lines", open.lines.len())
@@ -642,11 +639,11 @@ fn show_cart(event: &Event) -> String {
             "receipt {}, total {}, change {}",
             receipt.id, receipt.totals.total, receipt.change
         ),
-        _ => show_pricing(event),
+        _ => format_pricing_event(event),
     }
 }
 
-fn show_pricing(event: &Event) -> String {
+fn format_pricing_event(event: &Event) -> String {
     match event {
         Event::Cart(CartEvent::TenderQuoted {
             tender,
@@ -679,23 +676,23 @@ fn show_pricing(event: &Event) -> String {
                 .iter()
                 .map(|(line, price)| format!(" {line}:{price}"));
             let prices: String = prices.collect();
-            format!("quoted anew by book {}{prices}: {before} is {due}", book.0)
+            format!("repriced by book {}{prices}: {before} is {due}", book.0)
         }
         Event::Cart(CartEvent::RefundMethodOverridden { reason, .. }) => {
             format!("money back otherwise by {}: {}", reason.by, reason.reason)
         }
-        _ => show_day(event),
+        _ => format_day_event(event),
     }
 }
 
-fn show_day(event: &Event) -> String {
+fn format_day_event(event: &Event) -> String {
     match event {
         Event::Drawer(DrawerEvent::DayOpened { day, .. }) => format!("day {day} open"),
         Event::Drawer(DrawerEvent::DayClosed {
             day,
             unreplicated_receipts,
             ..
-        }) => format!("day {day} closed, {unreplicated_receipts} unshared"),
+        }) => format!("day {day} closed, {unreplicated_receipts} unreplicated"),
         Event::Drawer(DrawerEvent::StoreClosed {
             day,
             lanes,
@@ -707,7 +704,7 @@ fn show_day(event: &Event) -> String {
             let lanes: String = lanes
                 .map(|lane| format!(", lane {} {:?}", lane.number, lane.status))
                 .collect();
-            format!("store closed {day} by {by}, {unreplicated_receipts} unshared{lanes}")
+            format!("store closed {day} by {by}, {unreplicated_receipts} unreplicated{lanes}")
         }
         Event::Drawer(DrawerEvent::DrawerOpened { float, by, .. }) => {
             format!("drawer of {by} with {float}")
@@ -740,11 +737,11 @@ fn show_day(event: &Event) -> String {
             "Z {number}: {} receipts, {}",
             report.receipts.count, report.receipts.amount
         ),
-        _ => show_payment(event),
+        _ => format_payment_event(event),
     }
 }
 
-fn show_payment(event: &Event) -> String {
+fn format_payment_event(event: &Event) -> String {
     match event {
         Event::Cart(CartEvent::TenderVoided { number, .. }) => {
             format!("tender {number} given back")
@@ -781,13 +778,13 @@ fn show_payment(event: &Event) -> String {
             format!(
                 "card {}{late} {}",
                 request.number,
-                show_card_response(response)
+                format_card_response(response)
             )
         }
         Event::Card(CardEvent::CardCharged {
             payment, response, ..
         }) => {
-            let (source, response) = (&payment.source, show_card_response(response));
+            let (source, response) = (&payment.source, format_card_response(response));
             format!(
                 "{} tender {} later {response}",
                 source.receipt, source.tender
@@ -799,11 +796,11 @@ fn show_payment(event: &Event) -> String {
             by,
             ..
         }) => format!("card {} left by {by}: {reason}", request.number),
-        _ => show_records(event),
+        _ => format_record_event(event),
     }
 }
 
-fn show_records(event: &Event) -> String {
+fn format_record_event(event: &Event) -> String {
     match event {
         Event::Stock(StockEvent::StockMoved {
             item,
@@ -854,11 +851,11 @@ fn show_records(event: &Event) -> String {
             by,
             ..
         }) => format!("customer {customer} erased by {by}: {reason}"),
-        _ => show_staff(event),
+        _ => format_staff_event(event),
     }
 }
 
-fn show_staff(event: &Event) -> String {
+fn format_staff_event(event: &Event) -> String {
     match event {
         Event::Session(SessionEvent::SignedIn { name, role, .. }) => {
             format!("{name} in as {role:?}")
@@ -880,7 +877,7 @@ fn show_staff(event: &Event) -> String {
             reason,
             ..
         }) => format!("{by} approved {command} for lane {lane}: {reason}"),
-        Event::Fiscal(FiscalEvent::Signing { event: what, .. }) => match what {
+        Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) => match signing {
             SigningEvent::Started { signer, .. } => format!("{signer} signs from now on"),
             SigningEvent::Ended => "nothing is signed from now on".to_owned(),
             SigningEvent::Signed { link } => {
@@ -894,12 +891,14 @@ fn show_staff(event: &Event) -> String {
         Event::Training(TrainingEvent::TrainingEnded { by, .. }) => {
             format!("training ended by {by}")
         }
-        Event::Training(TrainingEvent::Training { event }) => format!("TRAINING {}", show(event)),
+        Event::Training(TrainingEvent::Training { event }) => {
+            format!("TRAINING {}", format_event(event))
+        }
         other => format!("{other:?}"),
     }
 }
 
-fn show_card_response(response: &CardResponse) -> String {
+fn format_card_response(response: &CardResponse) -> String {
     match response {
         CardResponse::Approved { approval } if approval.charge_at.is_some() => {
             format!("read for {}", approval.amount)

@@ -7,8 +7,9 @@ fn sum(amounts: impl Iterator<Item = Money>) -> Money {
     amounts.fold(Money::zero(Currency::USD), |sum, amount| sum + amount)
 }
 
-/// Asserts that the totals equal the sums of their lines in every breakdown.
-pub fn assert_adds_up(totals: &Totals) {
+/// Asserts that each total equals the sum of its parts, whether it is broken down by line, by promotion or by
+/// tax.
+pub fn assert_totals_add_up(totals: &Totals) {
     let lines = &totals.lines;
     assert_eq!(totals.gross, sum(lines.iter().map(|l| l.extended)));
     assert_eq!(totals.discount, sum(lines.iter().map(|l| l.discount)));
@@ -29,7 +30,7 @@ pub fn assert_adds_up(totals: &Totals) {
     assert_eq!(totals.tax_added + totals.tax_included, tax);
     assert_eq!(tax, sum(totals.taxes.iter().map(|t| t.amount)));
     let net = sum(lines.iter().map(|l| l.net()));
-    let taxable = sum(lines.iter().map(|l| l.taxable()));
+    let taxable = sum(lines.iter().map(|l| l.taxable_amount()));
     assert_eq!(taxable, sum(totals.taxes.iter().map(|t| t.taxable)));
     for line in lines.iter().filter(|l| !l.tax_detail.parts.is_empty()) {
         assert_eq!(
@@ -50,8 +51,8 @@ pub fn assert_adds_up(totals: &Totals) {
 }
 
 /// Asserts that a receipt's tenders minus change equal its total, and that its lines match the priced lines.
-pub fn assert_balances(receipt: &Receipt) {
-    assert_adds_up(&receipt.totals);
+pub fn assert_receipt_balances(receipt: &Receipt) {
+    assert_totals_add_up(&receipt.totals);
     let tendered = sum(receipt.tenders.iter().map(|t| t.amount()));
     assert_eq!(tendered - receipt.change, receipt.totals.total);
     assert!(!receipt.change.is_negative());

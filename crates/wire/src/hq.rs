@@ -42,12 +42,12 @@ pub struct HqBatch {
 }
 
 /// Acknowledges that head office has durably stored all of the store's entries up to `cursor`. The next batch
-/// starts after it.
+/// starts after that cursor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqAck {
     pub cursor: u64,
-    /// The number of the latest publication for this store, or 0 if there is none. It saves the store from
-    /// polling.
+    /// The number of the latest publication for this store, or 0 if there is none. This lets the store notice
+    /// new publications without polling.
     pub published: u64,
 }
 
@@ -70,19 +70,19 @@ pub const HQ_TARGET_STORES_MAX: usize = 10_000;
 pub struct HqRecord(#[serde(with = "serde_bytes")] pub Vec<u8>);
 
 impl HqRecord {
-    pub fn of(record: &Record) -> Result<HqRecord, WireError> {
+    pub fn from_record(record: &Record) -> Result<HqRecord, WireError> {
         encode(record).map(HqRecord)
     }
 
     /// Decodes the record. Fails if it requires a later release.
-    pub fn record(&self) -> Result<Record, WireError> {
+    pub fn to_record(&self) -> Result<Record, WireError> {
         decode(&self.0)
     }
 }
 
 /// A request to publish reference data through head office.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HqPublish {
+pub struct HqPublishRequest {
     /// The author's display name.
     pub author: String,
     /// The target stores, or `None` for all stores.
@@ -95,7 +95,7 @@ pub struct HqPublish {
 pub struct HqPublication {
     pub number: u64,
     pub author: String,
-    /// The time of publication by head office's clock.
+    /// The time of publication, according to head office's clock.
     pub at_ms: u64,
     pub records: Vec<HqRecord>,
 }
@@ -103,7 +103,7 @@ pub struct HqPublication {
 /// The response to a store's request for its next publication.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqNextPublication {
-    /// The first publication for this store after the last one that it applied.
+    /// The next publication for this store, following the last one that the store applied.
     pub publication: Option<HqPublication>,
 }
 
@@ -112,9 +112,10 @@ pub struct HqNextPublication {
 pub struct HqReceipt {
     /// The journal entry that contains the receipt.
     pub entry: Entry,
-    /// The quantity of each line that was returned in stores other than the requesting one, in thousandths.
+    /// For each line, the quantity that was returned in other stores, in thousandths. Returns in the
+    /// requesting store are not included.
     pub returned_milli: BTreeMap<u32, i64>,
-    /// The amount that those stores refunded to each tender, in minor units. Tenders are numbered from 1.
+    /// The amount that other stores refunded to each tender, in minor units. Tenders are numbered from 1.
     pub refunded_minor: BTreeMap<u32, i64>,
 }
 
@@ -129,10 +130,10 @@ pub struct HqReceiptResponse {
 /// request can increase the hold but never reduces it. Head office releases the hold when it receives the
 /// entry that ends the sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HoldReturn {
+pub struct HoldReturnRequest {
     pub cart: CartId,
-    /// The requesting lane. Together with `after`, the last entry in its journal at the time, this lets head
-    /// office detect a delayed request that arrives after the sale has ended.
+    /// The requesting lane. `after` is the last entry in its journal at the time of the request. Head office
+    /// uses both to detect a delayed request whose sale has already ended.
     pub lane: LaneId,
     pub after: Seq,
     pub items: Vec<ReturnedQuantity>,
@@ -145,15 +146,16 @@ pub struct HoldReturnResponse {
     pub items: Vec<ReturnedQuantity>,
 }
 
-/// The maximum number of transfers per direction in one message.
+/// The maximum number of transfers that one message can list in each direction.
 pub const HQ_TRANSFERS_MAX: usize = 100;
-/// How long head office keeps an exchange request open while there are no transfers to report (a long poll).
+/// How long head office keeps an [`HqReservationRequest::Exchange`] request open while there are no transfers
+/// to report (a long poll).
 pub const HQ_LONG_POLL_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(8);
 
 /// A request about balances and coupons that are valid in all stores of a chain. All requests are idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HqReservationRequest {
-    /// Asks whether there are other stores.
+    /// Asks whether the chain has any stores other than the requesting one.
     Probe,
     /// Asks for this balance to be transferred from the other stores.
     RequestBalance(String),

@@ -19,7 +19,7 @@ pub enum Frame {
     Response { id: u64, response: LaneResponse },
 }
 
-// These are not generic, so that the codecs of all lane messages are compiled only in this crate.
+// These methods are not generic, so the serialization code for lane messages is compiled only in this crate.
 impl Frame {
     pub fn encode(&self) -> Result<Vec<u8>, WireError> {
         encode(self)
@@ -33,7 +33,7 @@ impl Frame {
 /// Returns the id of a request frame, even if this release does not know the kind of request. This allows
 /// replying with [`LaneResponse::Refused`] instead of letting the sender time out. Returns `None` for any
 /// other frame.
-pub fn request_id(frame: &[u8]) -> Option<u64> {
+pub fn peek_request_id(frame: &[u8]) -> Option<u64> {
     /// Decodes only the frame type and the id.
     #[derive(Deserialize)]
     enum FrameHeader {
@@ -63,7 +63,8 @@ pub enum LaneRequest {
     },
     Join(JoinRequest),
     /// Identifies the sender and asks whether it is still a member. This is the first request on every stream
-    /// between members, and the only one answered for a lane that has left or is in another epoch.
+    /// between members. If the sender has left the store or is in another epoch, this is the only request
+    /// that gets a response.
     Hello(Hello),
     /// Asks which incarnation of `lane` the peer considers active.
     WhichIncarnation {
@@ -78,7 +79,7 @@ pub enum LaneRequest {
     },
     /// Asks the peer to print a document.
     Print(ForwardedPrintJob),
-    /// Requests the peer's entries of `lane`'s journal, starting at `from`.
+    /// Requests the entries that the peer holds from `lane`'s journal, starting at `from`.
     Entries {
         lane: LaneId,
         from: Seq,
@@ -89,7 +90,7 @@ pub enum LaneRequest {
 pub enum LaneResponse {
     Raft(ByteBuf),
     Heads(Heads),
-    /// The entries are durable. `next` holds the next expected sequence number of each lane in the request.
+    /// The entries are durable. `next` holds the next expected sequence number for each lane in the request.
     Replicated {
         next: BTreeMap<LaneId, Seq>,
     },
@@ -102,7 +103,7 @@ pub enum LaneResponse {
     Contacts {
         known: Vec<LaneContact>,
     },
-    Welcome(Welcome),
+    Welcome(JoinWelcome),
     JoinRefused(JoinRefusal),
     /// The request was not understood or cannot be handled right now.
     Refused {
@@ -113,11 +114,13 @@ pub enum LaneResponse {
     Incarnation(Option<SeenIncarnation>),
     /// The approval request is being displayed.
     ApprovalShown,
-    /// The result of an approval. If it was not executed, `refused` holds a message for the approver.
+    /// The result of an approval. If the approved command was not executed, `refused` holds a message for the
+    /// approver.
     Approved {
         refused: Option<String>,
     },
-    /// The job is queued until it is printed. A duplicate of an earlier job gets the same response.
+    /// The job was accepted and stays queued until it is printed. A duplicate of an earlier job gets the same
+    /// response.
     PrintJobQueued,
     Entries(Vec<Entry>),
 }
@@ -128,8 +131,8 @@ pub struct ForwardedPrintJob {
     pub from: LaneId,
     /// The job number on the originating lane.
     pub number: u64,
-    /// The creation time by the originating lane's wall clock. Together with `number`, it uniquely identifies
-    /// the job.
+    /// The creation time, according to the originating lane's wall clock. Together with `number`, it uniquely
+    /// identifies the job.
     pub created_at_ms: u64,
     pub title: String,
     /// The encoded document, which this crate does not interpret.
@@ -151,14 +154,16 @@ pub struct Hello {
     pub lane: LaneId,
     pub epoch: Epoch,
     pub incarnation: Incarnation,
-    /// The nonce from the recipient's last response, or 0 if there was none. It proves that this incarnation
-    /// was alive after that response.
+    /// The nonce from the recipient's last response, or 0 if there was none. Echoing it proves that the
+    /// sending process was still running after that response.
     pub nonce: u64,
     /// The latest timestamp of the sender's hybrid logical clock.
     pub timestamp: Hlc,
-    /// The head of the sender's journal after this incarnation recorded its start, or `None` if the sender is
-    /// only probing. It is used to detect an incarnation that started from an old disk image while another
-    /// machine continued the journal.
+    /// The head of the sender's journal just after this incarnation journaled its startup, or `None` if the
+    /// sender is only probing.
+    ///
+    /// Peers use it to detect a process that started from an old disk image while another machine continued
+    /// the journal.
     pub started: Option<Head>,
 }
 
@@ -176,7 +181,7 @@ pub struct HelloResponse {
     /// The responding lane.
     pub lane: LaneId,
     pub epoch: Epoch,
-    pub verdict: Verdict,
+    pub verdict: MembershipVerdict,
     /// A value to echo in the next [`Hello`]. An incarnation never issues the same nonce twice.
     pub nonce: u64,
     /// The responding lane's applied log index.
@@ -190,24 +195,26 @@ pub struct HelloResponse {
     pub active: bool,
     /// The [`Hello::started`] value of the responding incarnation.
     pub started: Head,
-    /// The responder's time, unless it distrusts its clock or adopted the time from other machines.
+    /// The responder's current time. It is `None` if the responder distrusts its clock or got the time from
+    /// other machines.
     pub time: Option<TimeReport>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Verdict {
+pub enum MembershipVerdict {
     /// The sender is a member as far as the responder knows.
     Member,
     /// The sender has left the store. `reason` is a human-readable explanation.
     Left { reason: String },
-    /// The sender's disk was cloned, and the other incarnation stays active.
+    /// Two processes are running from clones of the same disk. The other one stays active, and the sender
+    /// must stop.
     Cloned,
     /// The sender's journal has forked from the store's, because a clone of its disk has been running. This
     /// is sent only in response to a [`Hello`] that includes `started`.
     Forked,
 }
 
-/// A lane and the addresses at which it was last reached.
+/// A lane and its last known addresses.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct LaneContact {
     pub peer: String,
@@ -230,7 +237,7 @@ pub struct JoinRequest {
 
 /// The information that a new member needs. It is sent over the authenticated, encrypted stream.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Welcome {
+pub struct JoinWelcome {
     pub store: StoreId,
     pub store_name: String,
     pub epoch: Epoch,
@@ -239,9 +246,9 @@ pub struct Welcome {
     pub number: u32,
     /// The store's members, starting with the responding lane.
     pub members: Vec<LaneContact>,
-    /// The URL and access token of head office.
+    /// The URL and access token for head office.
     pub hq: Option<(String, String)>,
-    /// Proves to the joining lane that the store also knows the code.
+    /// Proves to the joining lane that the store also knows the invitation code.
     #[serde(with = "serde_bytes")]
     pub proof: [u8; 32],
 }

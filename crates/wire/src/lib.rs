@@ -2,8 +2,8 @@
 //! CBOR.
 //!
 //! Every message starts with a format byte. After the first tagged release, lanes that are one release apart
-//! must stay compatible. Fields may only be added, and need a default. Anything that must not be sent until
-//! all lanes can read it is guarded by a [`ledger::Gate`]. A request of an unknown kind gets a
+//! must stay compatible. Existing fields must not change, and new fields need a default. A [`ledger::Gate`]
+//! holds back a new message or field until all lanes can read it. A request of an unknown kind gets a
 //! [`LaneResponse::Refused`] instead of being ignored. This crate performs no I/O.
 
 mod codec;
@@ -13,12 +13,14 @@ mod lanes;
 pub use codec::{MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, encode};
 pub use hq::{
     HQ_AUTHOR_CHARS_MAX, HQ_BATCH_ENTRIES_MAX, HQ_LONG_POLL_TIMEOUT, HQ_PUBLICATION_BYTES_MAX,
-    HQ_PUBLICATION_RECORDS_MAX, HQ_TARGET_STORES_MAX, HQ_TRANSFERS_MAX, HoldReturn,
+    HQ_PUBLICATION_RECORDS_MAX, HQ_TARGET_STORES_MAX, HQ_TRANSFERS_MAX, HoldReturnRequest,
     HoldReturnResponse, HqAck, HqBatch, HqEntry, HqLane, HqNextPublication, HqPublication,
-    HqPublish, HqReceipt, HqReceiptResponse, HqRecord, HqReservationRequest, HqReservationResponse,
+    HqPublishRequest, HqReceipt, HqReceiptResponse, HqRecord, HqReservationRequest,
+    HqReservationResponse,
 };
 pub use lanes::{
-    ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest, LaneContact,
-    LaneRequest, LaneResponse, SeenIncarnation, TimeReport, Verdict, Welcome, request_id,
+    ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest, JoinWelcome,
+    LaneContact, LaneRequest, LaneResponse, MembershipVerdict, SeenIncarnation, TimeReport,
+    peek_request_id,
 };
 pub use model::ReturnedQuantity;

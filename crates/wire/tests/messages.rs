@@ -13,13 +13,13 @@ use model::{ApprovalRequest, Approver, CartId, LocalTime};
 use proptest::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use testkit::golden::{assert_complete, line, variant};
+use testkit::golden::{assert_all_variants, format_line, variant_name};
 use wire::{
-    ForwardedPrintJob, Frame, HQ_BATCH_ENTRIES_MAX, Hello, HelloResponse, HoldReturn,
+    ForwardedPrintJob, Frame, HQ_BATCH_ENTRIES_MAX, Hello, HelloResponse, HoldReturnRequest,
     HoldReturnResponse, HqAck, HqBatch, HqEntry, HqLane, HqNextPublication, HqPublication,
-    HqPublish, HqReceipt, HqReceiptResponse, HqRecord, JoinRefusal, JoinRequest, LaneContact,
-    LaneRequest, LaneResponse, MESSAGE_BYTES_MAX, ReturnedQuantity, SeenIncarnation, Verdict,
-    WIRE_FORMAT, Welcome, WireError, decode, encode, request_id,
+    HqPublishRequest, HqReceipt, HqReceiptResponse, HqRecord, JoinRefusal, JoinRequest,
+    JoinWelcome, LaneContact, LaneRequest, LaneResponse, MESSAGE_BYTES_MAX, MembershipVerdict,
+    ReturnedQuantity, SeenIncarnation, WIRE_FORMAT, WireError, decode, encode, peek_request_id,
 };
 
 const LANE: LaneId = LaneId([0xa0; 16]);
@@ -131,18 +131,18 @@ const HEAD: Head = Head {
     hash: EntryHash([9; 32]),
 };
 
-fn verdicts() -> Vec<Verdict> {
+fn verdicts() -> Vec<MembershipVerdict> {
     let reason = "A manager took this lane out of the store.".to_owned();
     vec![
-        Verdict::Member,
-        Verdict::Left { reason },
-        Verdict::Cloned,
-        Verdict::Forked,
+        MembershipVerdict::Member,
+        MembershipVerdict::Left { reason },
+        MembershipVerdict::Cloned,
+        MembershipVerdict::Forked,
     ]
 }
 
 fn responses() -> Vec<LaneResponse> {
-    let welcome = Welcome {
+    let welcome = JoinWelcome {
         store: STORE,
         store_name: "Corner shop".to_owned(),
         epoch: Epoch::FIRST,
@@ -152,7 +152,7 @@ fn responses() -> Vec<LaneResponse> {
         hq: Some(("http://10.0.0.9:7800".to_owned(), "token".to_owned())),
         proof: [8; 32],
     };
-    let standing = |verdict| {
+    let hello_response = |verdict| {
         LaneResponse::Hello(HelloResponse {
             lane: LANE,
             epoch: EPOCH,
@@ -201,22 +201,22 @@ fn responses() -> Vec<LaneResponse> {
         LaneResponse::PrintJobQueued,
         LaneResponse::Entries(vec![entry()]),
     ];
-    responses.extend(verdicts().into_iter().map(standing));
+    responses.extend(verdicts().into_iter().map(hello_response));
     responses
 }
 
 /// Returns every frame with its name in the golden file.
 fn frames() -> Vec<(String, Frame)> {
-    let asks = requests().into_iter().map(|request| {
-        let name = format!("Request.{}", variant(&request));
+    let request_frames = requests().into_iter().map(|request| {
+        let name = format!("Request.{}", variant_name(&request));
         (name, Frame::Request { id: 1, request })
     });
-    let answers = responses().into_iter().map(|response| {
-        let name = format!("Response.{}", variant(&response));
+    let response_frames = responses().into_iter().map(|response| {
+        let name = format!("Response.{}", variant_name(&response));
         let id = u64::MAX;
         (name, Frame::Response { id, response })
     });
-    asks.chain(answers).collect()
+    request_frames.chain(response_frames).collect()
 }
 
 fn batch() -> HqBatch {
@@ -238,7 +238,7 @@ fn batch() -> HqBatch {
 
 fn records() -> Vec<HqRecord> {
     let promotions = Record::Promotions("schema = 1".to_owned());
-    vec![HqRecord::of(&promotions).unwrap()]
+    vec![HqRecord::from_record(&promotions).unwrap()]
 }
 
 fn next() -> HqNextPublication {
@@ -267,7 +267,7 @@ fn hq_lines() -> [String; 7] {
         cursor: 70_000,
         published: 7,
     };
-    let publish = HqPublish {
+    let publish = HqPublishRequest {
         author: "Ada".to_owned(),
         stores: Some(vec![STORE]),
         records: records(),
@@ -280,7 +280,7 @@ fn hq_lines() -> [String; 7] {
     let found = HqReceiptResponse {
         receipt: Some(Box::new(receipt)),
     };
-    let hold = HoldReturn {
+    let hold = HoldReturnRequest {
         cart: CartId {
             lane: LANE,
             number: 17,
@@ -321,16 +321,19 @@ fn reservation_lines() -> Vec<String> {
             received: transfers(),
         },
     ];
-    assert_complete(&requests);
+    assert_all_variants(&requests);
     let response = HqReservationResponse {
         has_other_stores: true,
         is_elsewhere: true,
         outgoing: transfers(),
         incoming: transfers(),
     };
-    let lines = requests
-        .iter()
-        .map(|request| golden_line(&format!("HqRightsRequest.{}", variant(request)), request));
+    let lines = requests.iter().map(|request| {
+        golden_line(
+            &format!("HqRightsRequest.{}", variant_name(request)),
+            request,
+        )
+    });
     lines.chain([golden_line("HqRights", &response)]).collect()
 }
 
@@ -339,14 +342,14 @@ fn golden_line<T: Serialize + DeserializeOwned + PartialEq + Debug>(
     message: &T,
 ) -> String {
     let write = |message: &T| encode(message).unwrap();
-    line(name, message, write, |bytes| decode(bytes).unwrap())
+    format_line(name, message, write, |bytes| decode(bytes).unwrap())
 }
 
 #[test]
 fn messages() {
-    assert_complete(&requests());
-    assert_complete(&responses());
-    assert_complete(&verdicts());
+    assert_all_variants(&requests());
+    assert_all_variants(&responses());
+    assert_all_variants(&verdicts());
     let frames = frames();
     let lines = frames.iter().map(|(name, frame)| golden_line(name, frame));
     let text: String = lines.chain(hq_lines()).chain(reservation_lines()).collect();
@@ -381,8 +384,8 @@ fn rejects_excessive_nesting() {
     let mut bytes = vec![WIRE_FORMAT];
     bytes.extend(b"\xa1\x67Request\xa2\x62id\x07\x61x");
     let nested = |depth: usize| [bytes.clone(), vec![0x81; depth], vec![0]].concat();
-    assert_eq!(request_id(&nested(3)), Some(7));
-    assert_eq!(request_id(&nested(MESSAGE_BYTES_MAX / 2)), None);
+    assert_eq!(peek_request_id(&nested(3)), Some(7));
+    assert_eq!(peek_request_id(&nested(MESSAGE_BYTES_MAX / 2)), None);
 }
 
 #[test]
@@ -473,7 +476,7 @@ fn an_unknown_record_does_not_affect_the_others() {
     }
     let read: HqNextPublication = decode(&encode(&message).unwrap()).unwrap();
     let records = read.publication.unwrap().records;
-    let readable: Vec<bool> = records.iter().map(|r| r.record().is_ok()).collect();
+    let readable: Vec<bool> = records.iter().map(|r| r.to_record().is_ok()).collect();
     assert_eq!(readable, [true, false]);
 }
 
@@ -482,7 +485,7 @@ fn extracts_the_id_of_an_unknown_request() {
     let check = |frame: &later::Frame, understood: bool, id: Option<u64>| {
         let bytes = encode(frame).unwrap();
         assert_eq!(decode::<Frame>(&bytes).is_ok(), understood);
-        assert_eq!(request_id(&bytes), id);
+        assert_eq!(peek_request_id(&bytes), id);
     };
     let heads = later::Request::Heads;
     check(
@@ -500,9 +503,13 @@ fn extracts_the_id_of_an_unknown_request() {
     check(&later::Frame::Tell { id: 9 }, false, None);
     for (name, frame) in frames() {
         let expected = name.starts_with("Request").then_some(1);
-        assert_eq!(request_id(&encode(&frame).unwrap()), expected, "{name}");
+        assert_eq!(
+            peek_request_id(&encode(&frame).unwrap()),
+            expected,
+            "{name}"
+        );
     }
-    assert_eq!(request_id(b"\x01garbage"), None);
+    assert_eq!(peek_request_id(b"\x01garbage"), None);
 }
 
 proptest! {
@@ -512,7 +519,7 @@ proptest! {
         // Random bytes may happen to be a valid message. This only checks that decoding does not panic.
         let _ = decode::<Frame>(&bytes);
         let _ = decode::<HqBatch>(&bytes);
-        let _ = request_id(&bytes);
+        let _ = peek_request_id(&bytes);
     }
 
     #[test]
@@ -526,7 +533,7 @@ proptest! {
         let at = at.index(bytes.len());
         bytes[at] = to;
         let _ = decode::<Frame>(&bytes);
-        let _ = request_id(&bytes);
+        let _ = peek_request_id(&bytes);
     }
 
     #[test]

@@ -27,7 +27,7 @@ pub struct AuthArgs {
 
 impl AuthArgs {
     /// Returns a client that is authorized to change the store.
-    pub async fn client(&self, dir: &Path) -> anyhow::Result<LaneClient> {
+    pub async fn authorized_client(&self, dir: &Path) -> anyhow::Result<LaneClient> {
         let client = LaneClient::from_dir(dir)?;
         let manager = |number: &str| {
             let pin = pin::read(self.pin.pin_file.as_deref())?;
@@ -39,7 +39,7 @@ impl AuthArgs {
             Authorization::Token(token.trim().to_owned())
         } else if let Some(number) = &self.manager {
             manager(number)?
-        } else if refusal(&client).await?.is_none() {
+        } else if authorization_error(&client).await?.is_none() {
             return Ok(client);
         } else if std::io::stdin().is_terminal() {
             eprint!("Manager's number: ");
@@ -51,8 +51,8 @@ impl AuthArgs {
                 "only a manager may do this: add --manager NUMBER --pin-file FILE, or --token-file FILE"
             );
         };
-        let client = client.authorized(authorization);
-        match refusal(&client).await? {
+        let client = client.with_authorization(authorization);
+        match authorization_error(&client).await? {
             None => Ok(client),
             Some(_) if self.token_file.is_some() => {
                 bail!("this token is unknown or revoked: issue one with `lanemesh token`")
@@ -62,8 +62,8 @@ impl AuthArgs {
     }
 }
 
-async fn refusal(client: &LaneClient) -> anyhow::Result<Option<String>> {
-    match client.json("/v1/author").await {
+async fn authorization_error(client: &LaneClient) -> anyhow::Result<Option<String>> {
+    match client.get_json("/v1/author").await {
         Ok(_) => Ok(None),
         Err(ClientError::Failed {
             status: StatusCode::FORBIDDEN,
@@ -73,7 +73,8 @@ async fn refusal(client: &LaneClient) -> anyhow::Result<Option<String>> {
     }
 }
 
-/// Reduces a lane's refusal to its message. The lane is evidently running, so no other context is needed.
+/// Converts a client error for display. If the lane refused the request, only the lane's message is kept,
+/// since the connection itself worked.
 pub fn into_user_error(error: ClientError) -> anyhow::Error {
     match error {
         ClientError::Failed { message, .. } => anyhow!(message),
@@ -108,7 +109,7 @@ impl CredentialArgs {
             .map_err(into_user_error)?;
         response["ok"] = Value::Bool(true);
         let text = response["secret"].as_str().unwrap_or("Revoked.").to_owned();
-        Ok(Report::done(text, response))
+        Ok(Report::success(text, response))
     }
 }
 
@@ -144,7 +145,7 @@ pub fn badge(args: &BadgeArgs) -> anyhow::Result<Report> {
         .credential
         .run(&format!("/v1/employees/{}/badge", args.number), &[])?;
     if let Some(file) = &args.out {
-        std::fs::write(file, devices::badge_pdf(&args.number, &report.text))
+        std::fs::write(file, devices::render_badge_pdf(&args.number, &report.text))
             .with_context(|| format!("cannot write {}: issue the badge again", file.display()))?;
     }
     Ok(report)

@@ -55,7 +55,7 @@ async fn change(args: &EmployeeArgs) -> anyhow::Result<Report> {
             new_pin_file,
         } => {
             let old = pin::read(old.pin_file.as_deref())?;
-            let new = pin::read_named("new PIN", new_pin_file.as_deref())?;
+            let new = pin::read_with_label("new PIN", new_pin_file.as_deref())?;
             let changed = client.change_pin(&employee, &old, &new).await;
             (changed, format!("Changed the PIN of employee {employee}."))
         }
@@ -75,7 +75,7 @@ async fn change(args: &EmployeeArgs) -> anyhow::Result<Report> {
         }
         other => other.into(),
     })?;
-    Ok(Report::done(
+    Ok(Report::success(
         text,
         json!({ "ok": true, "employee": employee }),
     ))

@@ -5,5 +5,5 @@ use audit::ExportArgs;
 use crate::report::Report;
 
 pub fn run(args: &ExportArgs) -> anyhow::Result<Report> {
-    Ok(Report::done("", audit::export(args)?))
+    Ok(Report::success("", audit::export(args)?))
 }

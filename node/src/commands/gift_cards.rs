@@ -7,8 +7,10 @@ use crate::production::SystemRandom;
 use crate::report::Report;
 
 pub fn run(count: u16) -> Report {
-    let numbers: Vec<String> = (0..count).map(|_| number(SystemRandom.u64())).collect();
-    Report::done(
+    let numbers: Vec<String> = (0..count)
+        .map(|_| number(SystemRandom.next_u64()))
+        .collect();
+    Report::success(
         numbers.join("\n"),
         json!({ "ok": true, "numbers": numbers }),
     )

@@ -49,7 +49,7 @@ pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
 
 fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<Report> {
     if args.until_stdin_closes {
-        super::close_with_stdin();
+        super::shut_down_on_stdin_eof();
     }
     let _log = log_to_files(dir, "hq");
     super::runtime()?.block_on(async {
@@ -73,6 +73,6 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
         }
         super::shutdown_requested().await;
         running.shutdown().await;
-        Ok(Report::done("Closed.", json!({ "ok": true })))
+        Ok(Report::success("Closed.", json!({ "ok": true })))
     })
 }

@@ -4,7 +4,7 @@ use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use catalog::{ColumnMap, ColumnUse, ImportSummary};
+use catalog::{ColumnMap, ColumnMapping, ImportSummary};
 use clap::Args;
 use devices::Bitmap;
 use serde_json::Value;
@@ -43,12 +43,14 @@ pub struct ImportArgs {
 }
 
 pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
-    let bytes = read_content(&args.file)?;
-    let kind = args.kind.clone().or_else(|| kind_of(&args.file));
+    let bytes = read_import_file(&args.file)?;
+    let kind = args.kind.clone().or_else(|| infer_toml_kind(&args.file));
     let to_propose = args.map.as_deref().filter(|file| !file.exists());
-    let map = serde_json::to_string(&read_map(args.map.as_deref().filter(|file| file.exists()))?)?;
+    let map = serde_json::to_string(&read_column_map(
+        args.map.as_deref().filter(|file| file.exists()),
+    )?)?;
     let runtime = super::runtime()?;
-    let client = runtime.block_on(args.auth.client(&args.dir))?;
+    let client = runtime.block_on(args.auth.authorized_client(&args.dir))?;
     let send = |dry_run: bool| {
         let mut options = vec![
             ("map", map.as_str()),
@@ -56,17 +58,19 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
         ];
         options.extend(kind.as_deref().map(|kind| ("kind", kind)));
         let mut meter = ProgressMeter::default();
-        let report = runtime
-            .block_on(client.import_with(&options, bytes.clone(), &mut |done| meter.show(done)));
+        let report =
+            runtime.block_on(
+                client.import_with_options(&options, bytes.clone(), &mut |done| meter.show(done)),
+            );
         meter.clear();
         report
     };
     let dry_run = args.dry_run || to_propose.is_some();
     if !dry_run && !args.yes && std::io::stdin().is_terminal() {
-        confirm(&args.file, &send(true)?)?;
+        confirm_large_import(&args.file, &send(true)?)?;
     }
     let report = send(dry_run)?;
-    let mut text = describe(
+    let mut text = describe_import(
         &args.file,
         &report,
         if dry_run {
@@ -91,17 +95,17 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     })
 }
 
-fn summary_of(report: &Value) -> ImportSummary {
+fn parse_summary(report: &Value) -> ImportSummary {
     serde_json::from_value(report["summary"].clone()).unwrap_or_default()
 }
 
 /// Asks the user to confirm if the import would change many records or clear any field.
-pub fn confirm(file: &Path, preview: &Value) -> anyhow::Result<()> {
-    let summary = summary_of(preview);
+pub fn confirm_large_import(file: &Path, preview: &Value) -> anyhow::Result<()> {
+    let summary = parse_summary(preview);
     if summary.changed >= CONFIRM_THRESHOLD || !summary.cleared.is_empty() {
         eprint!(
             "{}\nGo ahead? [y/N] ",
-            describe(file, preview, "would take effect")
+            describe_import(file, preview, "would take effect")
         );
         let mut answer = String::new();
         std::io::stdin().read_line(&mut answer)?;
@@ -110,7 +114,7 @@ pub fn confirm(file: &Path, preview: &Value) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub fn read_map(file: Option<&Path>) -> anyhow::Result<ColumnMap> {
+pub fn read_column_map(file: Option<&Path>) -> anyhow::Result<ColumnMap> {
     let Some(file) = file else {
         return Ok(ColumnMap::new());
     };
@@ -120,14 +124,14 @@ pub fn read_map(file: Option<&Path>) -> anyhow::Result<ColumnMap> {
 
 /// Writes the detected column mapping to a file that the user can correct and reuse.
 fn propose_map(file: &Path, report: &Value) -> anyhow::Result<String> {
-    let mut columns: Vec<ColumnUse> = serde_json::from_value(report["columns"].clone())?;
+    let mut columns: Vec<ColumnMapping> = serde_json::from_value(report["columns"].clone())?;
     let mut seen = std::collections::BTreeSet::new();
     columns.retain(|used| seen.insert(used.column.clone()));
     let mut map =
         "# Column = field: item_id, description, price, gtin, department, tax, stock … An empty \
      field ignores the column.\n"
             .to_owned();
-    for ColumnUse {
+    for ColumnMapping {
         column,
         field,
         example,
@@ -170,7 +174,7 @@ fn summary_text(summary: &ImportSummary) -> String {
 
 /// Reads a file for import. If a settings file refers to a logo file next to it, the logo's contents are
 /// inlined.
-pub fn read_content(file: &Path) -> anyhow::Result<Vec<u8>> {
+pub fn read_import_file(file: &Path) -> anyhow::Result<Vec<u8>> {
     let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
     let Some(settings) = std::str::from_utf8(&bytes)
         .ok()
@@ -191,7 +195,8 @@ pub fn read_content(file: &Path) -> anyhow::Result<Vec<u8>> {
         std::fs::read(&path).with_context(|| format!("cannot read the logo {}", path.display()))?;
     let logo = Bitmap::from_png(&logo)
         .with_context(|| format!("cannot use {} as the logo", path.display()))?;
-    // Replace within the line, so that errors elsewhere in the file keep their line numbers.
+    // Replace the value without moving any lines, so that errors elsewhere in the file keep their line
+    // numbers.
     let lines = settings.split_inclusive('\n').map(|line| {
         if line.trim_start().starts_with(LOGO_SETTING) {
             line.replacen(&name, &logo.to_base64(), 1)
@@ -204,7 +209,7 @@ pub fn read_content(file: &Path) -> anyhow::Result<Vec<u8>> {
 
 /// Infers the kind of a TOML file: only promotion files have a `schema` key. Returns `None` for CSV files,
 /// whose kind is inferred from their header.
-pub fn kind_of(file: &Path) -> Option<String> {
+pub fn infer_toml_kind(file: &Path) -> Option<String> {
     let name = file
         .file_name()?
         .to_str()
@@ -224,8 +229,9 @@ pub fn kind_of(file: &Path) -> Option<String> {
     )
 }
 
-/// Describes the result of importing a file. `done` says what happened to its valid rows.
-pub fn describe(file: &Path, report: &Value, done: &str) -> String {
+/// Describes the result of importing a file. `outcome` is a phrase such as "took effect" that says what
+/// happened to the valid rows.
+pub fn describe_import(file: &Path, report: &Value, outcome: &str) -> String {
     let count = report["problem_count"].as_u64().unwrap_or(0);
     let kind = report["kind"].as_str().unwrap_or("records");
     // Promotions and settings take effect as a whole file.
@@ -236,26 +242,26 @@ pub fn describe(file: &Path, report: &Value, done: &str) -> String {
     let mut text = match report["version"].as_u64() {
         Some(version @ 1..) => {
             format!(
-                "{}: {subject} {done} (book version {version}).",
+                "{}: {subject} {outcome} (book version {version}).",
                 file.display()
             )
         }
-        _ if report["imported"] == 0 => format!("{}: nothing {done}.", file.display()),
-        _ => format!("{}: {subject} {done}.", file.display()),
+        _ if report["imported"] == 0 => format!("{}: nothing {outcome}.", file.display()),
+        _ => format!("{}: {subject} {outcome}.", file.display()),
     };
-    text += &summary_text(&summary_of(report));
+    text += &summary_text(&parse_summary(report));
     if let Some(ignored) = report["ignored_columns"].as_array()
         && !ignored.is_empty()
     {
         let names: Vec<&str> = ignored.iter().filter_map(Value::as_str).collect();
         text.push_str(&format!("\nIgnored columns: {}.", names.join(", ")));
     }
-    if let Some(letters) = report["missing_characters"]
+    if let Some(characters) = report["missing_characters"]
         .as_str()
-        .filter(|letters| !letters.is_empty())
+        .filter(|characters| !characters.is_empty())
     {
         text.push_str(&format!(
-            "\nReceipts cannot show {letters}: install fonts with these characters on the \
+            "\nReceipts cannot show {characters}: install fonts with these characters on the \
              lane's computer, such as fonts-noto-core and fonts-noto-cjk, and restart the \
              lane."
         ));

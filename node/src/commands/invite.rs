@@ -1,4 +1,4 @@
-//! `lanemesh invite`: generates a code with which a new lane can join.
+//! `lanemesh invite`: generates a code that a new lane can use to join the store.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use crate::report::Report;
 
 pub fn run(dir: &Path, auth: &AuthArgs) -> anyhow::Result<Report> {
     let invitation = super::runtime()?.block_on(async {
-        auth.client(dir)
+        auth.authorized_client(dir)
             .await?
             .invite()
             .await
@@ -27,5 +27,5 @@ pub fn run(dir: &Path, auth: &AuthArgs) -> anyhow::Result<Report> {
         "valid_minutes": invitation.valid_minutes,
         "addresses": invitation.addresses,
     });
-    Ok(Report::done(text, json))
+    Ok(Report::success(text, json))
 }

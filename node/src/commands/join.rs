@@ -54,14 +54,14 @@ pub fn run(args: JoinArgs) -> anyhow::Result<Report> {
         "lane": identity.lane,
         "number": identity.number,
     });
-    Ok(Report::done(text, json))
+    Ok(Report::success(text, json))
 }
 
 /// Joins the store and leaves the data directory ready to run.
 pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
-    super::check_name(&args.lane_name)?;
+    super::reject_card_data(&args.lane_name)?;
     let code = InvitationCode::parse(&args.code)?;
-    prepare(args)?;
+    prepare_data_dir(args)?;
     let peers = &args.network.peers;
     let known_lanes = peers
         .iter()
@@ -92,7 +92,7 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
 }
 
 /// Prepares the data directory for a new lane.
-fn prepare(args: &JoinArgs) -> anyhow::Result<()> {
+fn prepare_data_dir(args: &JoinArgs) -> anyhow::Result<()> {
     let disk: SharedDisk = Arc::new(FileDisk::new(&args.dir)?);
     if disk.read(LANE_FILE)?.is_none() {
         return Ok(());

@@ -38,14 +38,14 @@ pub struct LaneArgs {
 
 pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     if args.until_stdin_closes || args.supervised {
-        super::close_with_stdin();
+        super::shut_down_on_stdin_eof();
     }
     let runtime = super::runtime()?;
     if args.window && !args.supervised {
         return runtime.block_on(supervisor::run(args, json));
     }
     let _log = log_to_files(&args.dir, "lane");
-    let needs_setup = args.window && first_run::is_empty(&args.dir);
+    let needs_setup = args.window && first_run::has_no_lane(&args.dir);
     let mut running = None;
     if !needs_setup {
         let started = runtime.block_on(start_lane(&args.dir, &args.options));
@@ -59,7 +59,7 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         super::shutdown_requested().await;
         server.close().await;
     });
-    Ok(Report::done("Closed.", json!({ "ok": true })))
+    Ok(Report::success("Closed.", json!({ "ok": true })))
 }
 
 fn announce(running: &RunningLane, json: bool) {

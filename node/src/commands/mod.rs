@@ -32,7 +32,7 @@ use tokio::sync::watch;
 
 /// Rejects a name that contains card data. Names are journaled, and someone may have swiped a card into the
 /// input.
-fn check_name(name: &str) -> anyhow::Result<()> {
+fn reject_card_data(name: &str) -> anyhow::Result<()> {
     anyhow::ensure!(
         !catalog::contains_card_data(name),
         "that name looks like a payment card number, which is never stored: choose another"
@@ -40,17 +40,16 @@ fn check_name(name: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Creates the async runtime for a command.
 pub fn runtime() -> anyhow::Result<Runtime> {
     Runtime::new().context("cannot start the async runtime")
 }
 
-/// Becomes true when stdin is closed. Only initialized after [`close_with_stdin`] has been called.
+/// Becomes true when stdin is closed. Only initialized after [`shut_down_on_stdin_eof`] has been called.
 static STDIN_ENDED: OnceLock<watch::Receiver<bool>> = OnceLock::new();
 
 /// Makes [`shutdown_requested`] also complete when stdin is closed, so that this process shuts down cleanly
 /// if its parent dies.
-pub fn close_with_stdin() {
+pub fn shut_down_on_stdin_eof() {
     let (ended, seen) = watch::channel(false);
     if STDIN_ENDED.set(seen).is_err() {
         return;
@@ -71,7 +70,8 @@ async fn stdin_ended() {
     }
 }
 
-/// Completes on Ctrl-C or SIGTERM, or when stdin is closed if [`close_with_stdin`] was called.
+/// Completes on Ctrl-C or SIGTERM. Also completes when stdin is closed, if [`shut_down_on_stdin_eof`] was
+/// called.
 pub async fn shutdown_requested() {
     tokio::select! {
         () = signal_received() => {}

@@ -20,11 +20,11 @@ pub struct PinArg {
 
 /// Reads a PIN from the first line of `file`. Without a file, prompts for it if stdin is a terminal.
 pub fn read(file: Option<&Path>) -> anyhow::Result<Pin> {
-    read_named("PIN", file)
+    read_with_label("PIN", file)
 }
 
 /// Like [`read`], but uses `name` in the prompt and in errors.
-pub fn read_named(name: &str, file: Option<&Path>) -> anyhow::Result<Pin> {
+pub fn read_with_label(name: &str, file: Option<&Path>) -> anyhow::Result<Pin> {
     match file {
         Some(file) if file == Path::new(STANDARD_INPUT) => {
             let mut text = String::new();

@@ -60,30 +60,37 @@ async fn printer(args: &PrinterArgs) -> anyhow::Result<Report> {
         args.report_z.map(|number| json!({ "report-z": number })),
     ];
     for job in requests.into_iter().flatten() {
-        client.print(&job).await.map_err(refused)?;
+        client.print(&job).await.map_err(into_print_error)?;
     }
     if let Some(number) = args.cancel {
-        client.cancel_print_job(number).await.map_err(refused)?;
+        client
+            .cancel_print_job(number)
+            .await
+            .map_err(into_print_error)?;
     }
     let mut text = String::new();
     let mut sent = Value::Null;
     if let Some(lane) = args.redirect {
-        let to = client.redirect_print_jobs(lane).await.map_err(refused)?;
+        let to = client
+            .redirect_print_jobs(lane)
+            .await
+            .map_err(into_print_error)?;
         text = format!("{}\n", to.localize(Language::English));
         sent = serde_json::to_value(&to)?;
     }
-    let view = client.json("/v1/printer").await?;
+    let view = client.get_json("/v1/printer").await?;
     let mut json = view.clone();
     json["ok"] = Value::Bool(true);
     if !sent.is_null() {
         json["sent"] = sent;
     }
     text.push_str(&describe(&view));
-    Ok(Report::done(text, json))
+    Ok(Report::success(text, json))
 }
 
-/// Reduces a lane's refusal to print to its message, so that it is not reported as an unreachable lane.
-fn refused(error: ClientError) -> anyhow::Error {
+/// Converts a client error for display. If the lane refused to print, only its message is kept, so that the
+/// lane is not reported as unreachable.
+fn into_print_error(error: ClientError) -> anyhow::Error {
     match error {
         ClientError::Failed { status, message }
             if status == StatusCode::NOT_FOUND || status == StatusCode::CONFLICT =>
@@ -102,7 +109,7 @@ fn describe(view: &Value) -> String {
                 .to_owned()
         }
         (Some(name), None) => format!("The printer {name} is ready."),
-        (Some(name), Some(why)) => format!("The printer {name} is not printing: {why}."),
+        (Some(name), Some(reason)) => format!("The printer {name} is not printing: {reason}."),
     };
     let jobs = view["jobs"].as_array().map_or(&[][..], Vec::as_slice);
     for job in jobs {

@@ -31,7 +31,7 @@ pub use price::{PriceArgs, price};
 use replay::PromotionsTryArgs;
 
 /// The maximum number of problems and findings in the text output. `--json` lists all of them.
-const SHOWN_MAX: usize = 40;
+const PROBLEMS_SHOWN_MAX: usize = 40;
 
 #[derive(Debug, Subcommand)]
 pub enum PromotionsCommand {
@@ -98,8 +98,8 @@ fn settings(path: &Path) -> anyhow::Result<Settings> {
         .with_context(|| format!("{} is not a settings file", path.display()))
 }
 
-/// Returns the store's time zone from its settings, or else the first zone named by a promotion, or else this
-/// computer's.
+/// Returns the time zone from the store's settings. Without settings, uses the first zone that a promotion
+/// specifies, or else this computer's zone.
 fn zone(settings: Option<&Settings>, file: &PromotionFile) -> anyhow::Result<TimeZone> {
     let named = file
         .promotions
@@ -166,7 +166,7 @@ fn book(path: &Path, currency: Currency) -> anyhow::Result<Compiled> {
 
 fn problems_report(path: &Path, problems: &[PromotionFileProblem]) -> Report {
     let mut text = format!("{} cannot be used:", path.display());
-    for problem in problems.iter().take(SHOWN_MAX) {
+    for problem in problems.iter().take(PROBLEMS_SHOWN_MAX) {
         text.push_str(&format!("\n  {problem}"));
     }
     Report {
@@ -176,7 +176,7 @@ fn problems_report(path: &Path, problems: &[PromotionFileProblem]) -> Report {
     }
 }
 
-fn line_of(number: u32, item: &Item, quantity: Quantity) -> BasketLine {
+fn basket_line(number: u32, item: &Item, quantity: Quantity) -> BasketLine {
     BasketLine {
         brand: item.brand.clone(),
         floor: item.selling.floor,
@@ -192,29 +192,33 @@ fn line_of(number: u32, item: &Item, quantity: Quantity) -> BasketLine {
     }
 }
 
-/// Reads the column `item` and the column named by `value` from a CSV file. `what` names the file in error
-/// messages.
-fn read_item_column(path: &Path, what: &str, value: &str) -> anyhow::Result<Vec<(ItemId, String)>> {
+/// Reads the column `item` and the column named by `value` from a CSV file. `file_label` identifies the file
+/// in error messages.
+fn read_item_column(
+    path: &Path,
+    file_label: &str,
+    value: &str,
+) -> anyhow::Result<Vec<(ItemId, String)>> {
     let mut rows = csv::ReaderBuilder::new()
         .trim(csv::Trim::All)
         .from_path(path)
         .with_context(|| format!("cannot read {}", path.display()))?;
     let headers = rows.headers();
-    let headers = headers.with_context(|| format!("the {what} has no header"))?;
+    let headers = headers.with_context(|| format!("the {file_label} has no header"))?;
     let column = |name: &str| {
         let place = headers.iter().position(|title| title == name);
-        place.with_context(|| format!("the {what} has no column '{name}'"))
+        place.with_context(|| format!("the {file_label} has no column '{name}'"))
     };
     let (item, value) = (column("item")?, column(value)?);
     let read = rows.records().zip(1_u32..).map(|(row, number)| {
-        let row = row.with_context(|| format!("row {number} of the {what} cannot be read"))?;
+        let row =
+            row.with_context(|| format!("row {number} of the {file_label} cannot be read"))?;
         let cell = |place| row.get(place).unwrap_or_default().to_owned();
         Ok((ItemId(cell(item)), cell(value)))
     });
     read.collect()
 }
 
-/// Reads the cost of each item.
 fn costs(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<ItemId, Money>> {
     let rows = read_item_column(path, "cost file", "cost")?.into_iter();
     let costs = rows.zip(1_u32..).map(|((item, text), number)| {
@@ -252,7 +256,7 @@ fn run_check(args: &PromotionsCheckArgs) -> anyhow::Result<Report> {
             findings.len()
         ),
     };
-    for finding in findings.iter().take(SHOWN_MAX) {
+    for finding in findings.iter().take(PROBLEMS_SHOWN_MAX) {
         text.push_str(&format!("\n  {finding}"));
     }
     Ok(Report {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use clap::Args;
-use lane::{PinCheck, RecoverySurvey, SurveyedLane, confirm_recovery, survey};
+use lane::{PinCheck, RecoverySurvey, SurveyedLane, confirm_recovery, survey_recovery};
 use lane_http::pins;
 use model::Pin;
 use serde_json::json;
@@ -46,14 +46,14 @@ async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
     let site = LaneEnvironment::open(&args.dir, args.moved.into(), &args.network)
         .await
         .context("`lanemesh recover` needs the data directory of a lane that is not running")?;
-    let found = survey(&site.providers, Duration::from_secs(args.wait)).await;
+    let found = survey_recovery(&site.providers, Duration::from_secs(args.wait)).await;
     site.mesh.shutdown().await;
     let found = found?;
     let shown = describe(&found);
-    let can_ask = !json && std::io::stdin().is_terminal();
+    let can_prompt = !json && std::io::stdin().is_terminal();
     if !args.yes {
         eprintln!("{shown}");
-        if !can_ask {
+        if !can_prompt {
             return Ok(Report {
                 text: "Nothing was changed. Add --yes to continue.".to_owned(),
                 json: json!({ "ok": false, "confirmed": false, "survey": found }),
@@ -66,14 +66,14 @@ async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
     }
     let by = match (&args.manager, found.needs_manager) {
         (Some(manager), _) => Some(manager.clone()),
-        (None, true) if can_ask => Some(prompt("Manager's number: ")?),
+        (None, true) if can_prompt => Some(prompt("Manager's number: ")?),
         (None, _) => None,
     };
     let pin = match &by {
         Some(_) => super::pin::read(args.pin.pin_file.as_deref())?,
         None => Pin(String::new()),
     };
-    let pin_check: PinCheck = Arc::new(pins::matches);
+    let pin_check: PinCheck = Arc::new(pins::verify_pin);
     let by = by.as_deref().map(|number| (number, &pin));
     let identity = confirm_recovery(&site.providers, &pin_check, by)?;
     let text = format!(
@@ -87,7 +87,7 @@ async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
         "epoch": identity.epoch.number,
         "survey": found,
     });
-    Ok(Report::done(text, json))
+    Ok(Report::success(text, json))
 }
 
 fn prompt(question: &str) -> anyhow::Result<String> {

@@ -41,7 +41,7 @@ async fn retire(dir: &Path, args: &RetireArgs) -> anyhow::Result<Report> {
         )
     })?;
     let pin = super::pin::read(args.pin.pin_file.as_deref())?;
-    let retired = client.retire(lane.lane, &args.manager, &pin.0).await;
+    let retired = client.retire_lane(lane.lane, &args.manager, &pin.0).await;
     retired.map_err(|error| match error {
         ClientError::Failed { status, message } if status == StatusCode::CONFLICT => {
             anyhow!(message)
@@ -59,5 +59,5 @@ async fn retire(dir: &Path, args: &RetireArgs) -> anyhow::Result<Report> {
         "number": lane.number,
         "name": lane.name,
     });
-    Ok(Report::done(text, json))
+    Ok(Report::success(text, json))
 }

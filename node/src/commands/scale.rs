@@ -32,11 +32,11 @@ pub fn run(args: &ScaleArgs) -> anyhow::Result<Report> {
         match line.parse::<ScaleLoad>() {
             Ok(load) => scale.set_load(load),
             Err(_) if line.trim().is_empty() => {}
-            Err(why) => eprintln!("{why}\n{USAGE}"),
+            Err(error) => eprintln!("{error}\n{USAGE}"),
         }
     }
     let weighed = scale.request_count();
-    Ok(Report::done(
+    Ok(Report::success(
         format!("Served {weighed} weight requests. Closed."),
         json!({ "ok": true, "requests": weighed }),
     ))

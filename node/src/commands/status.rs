@@ -19,7 +19,7 @@ pub fn run(dir: &Path) -> anyhow::Result<Report> {
         "lane_name": view.lane_name,
         "status": view.status,
     });
-    Ok(Report::done(describe(&view), json))
+    Ok(Report::success(describe(&view), json))
 }
 
 fn describe(view: &LaneView) -> String {
@@ -76,7 +76,7 @@ fn describe(view: &LaneView) -> String {
             "printer {} · {} jobs queued{}\n",
             printer.name.as_deref().unwrap_or("none"),
             printer.waiting,
-            (printer.error.as_ref()).map_or(String::new(), |why| format!(": {why}")),
+            (printer.error.as_ref()).map_or(String::new(), |error| format!(": {error}")),
         ));
     }
     for warning in &status.warnings {

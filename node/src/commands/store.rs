@@ -30,7 +30,7 @@ pub enum StoreCommand {
         /// The first lane's name.
         #[arg(long, default_value = "Lane 1")]
         lane_name: String,
-        /// The URL of head office, such as http://hq.example:7800.
+        /// The URL of head office, such as `http://hq.example:7800`.
         #[arg(long, requires = "hq_token_file")]
         hq: Option<String>,
         /// The file that contains head office's token, as written by `lanemesh hq`.
@@ -68,7 +68,7 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
         "store_name": identity.store_name,
         "lane": identity.lane,
     });
-    Ok(Report::done(text, json))
+    Ok(Report::success(text, json))
 }
 
 /// Creates a store and its first lane.
@@ -79,8 +79,8 @@ pub fn create(
     hq_url: Option<String>,
     hq_token: Option<String>,
 ) -> anyhow::Result<Identity> {
-    super::check_name(&name)?;
-    super::check_name(&lane_name)?;
+    super::reject_card_data(&name)?;
+    super::reject_card_data(&lane_name)?;
     let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
     if disk.read(LANE_FILE)?.is_some() {
         bail!(
@@ -93,9 +93,9 @@ pub fn create(
     }
     let identity = Identity {
         format: 1,
-        store: StoreId(SystemRandom.id()),
+        store: StoreId(SystemRandom.next_id()),
         store_name: name,
-        lane: LaneId(SystemRandom.id()),
+        lane: LaneId(SystemRandom.next_id()),
         lane_name,
         number: 1,
         node: FOUNDER_NODE,

@@ -76,7 +76,7 @@ fn start(args: &TerminalArgs, script: PaymentScript) -> anyhow::Result<Simulator
         return Simulator::start(args.port, script).with_context(listen_error);
     };
     let (simulator, config) =
-        adyen::simulate(args.port, "POI-1", script).with_context(listen_error)?;
+        adyen::start_simulated_terminal(args.port, "POI-1", script).with_context(listen_error)?;
     // Never overwrite an existing file, which may contain a real key.
     std::fs::File::create_new(file)
         .with_context(|| format!("cannot create {}: specify a new file", file.display()))?
@@ -106,12 +106,12 @@ pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
                     if let TerminalMode::Payments(mode) = mode {
                         *behavior.lock().unwrap_or_else(PoisonError::into_inner) = mode;
                     }
-                    printer.line(
+                    printer.print_line(
                         json!({ "mode": line.trim() }),
                         &format!("From now on: {}", line.trim()),
                     );
                 }
-                Err(why) => printer.line(json!({ "unknown_command": line.trim() }), &why),
+                Err(error) => printer.print_line(json!({ "unknown_command": line.trim() }), &error),
             }
         }
     });
@@ -129,7 +129,7 @@ pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
     });
     let charges = simulator.charges();
     let text = format!("{} charges. Closed.", charges.len());
-    Ok(Report::done(
+    Ok(Report::success(
         text,
         json!({ "ok": true, "charges": charges.len() }),
     ))
@@ -147,7 +147,7 @@ impl EventCursor {
     fn poll(&mut self, simulator: &Simulator, printer: EventPrinter) {
         let shown = simulator.displayed_texts();
         for text in shown.iter().skip(self.shown) {
-            printer.line(json!({ "display": text }), &format!("Display: {text}"));
+            printer.print_line(json!({ "display": text }), &format!("Display: {text}"));
         }
         self.shown = shown.len();
         let charges = simulator.charges();
@@ -160,12 +160,12 @@ impl EventCursor {
                     ("charged", "charged")
                 };
                 let value = json!({ name: amount, "payment": number });
-                printer.line(value, &format!("Payment {number}: {amount} {words}"));
+                printer.print_line(value, &format!("Payment {number}: {amount} {words}"));
             }
             if charge.reversed && !self.reversed.contains(number) {
                 self.reversed.push(number.clone());
                 let value = json!({ "reversed": amount, "payment": number });
-                printer.line(value, &format!("Payment {number}: {amount} reversed"));
+                printer.print_line(value, &format!("Payment {number}: {amount} reversed"));
             }
         }
         self.charges = charges.len();
@@ -185,10 +185,10 @@ impl EventPrinter {
             "The simulated terminal is listening. Start a lane with --terminal \
              POI-1@{address}\n{USAGE}\nPress Ctrl-C to stop."
         );
-        self.line(json!({ "listening": address }), &text);
+        self.print_line(json!({ "listening": address }), &text);
     }
 
-    fn line(self, value: Value, text: &str) {
+    fn print_line(self, value: Value, text: &str) {
         // Ignore write errors, which mean that the reader has closed our output.
         let _ = if self.json {
             writeln!(std::io::stderr(), "{value}")

@@ -6,6 +6,6 @@ use crate::report::Report;
 
 pub fn run(args: &VerifyArgs) -> anyhow::Result<Report> {
     let findings = audit::verify(args)?;
-    let (text, json) = (findings.text(), findings.json());
+    let (text, json) = (findings.to_text(), findings.to_json());
     Ok(Report::from_check(findings.is_ok(), text, json))
 }

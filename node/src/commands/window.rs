@@ -24,9 +24,10 @@ use crate::production::{SystemRandom, log_to_files};
 use crate::report::Report;
 use link::WindowRequest;
 
-const RECONNECT_EVERY: Duration = Duration::from_millis(20);
-/// The time that the first frame waits for the lane, so that it can show the sale instead of "Starting".
-const FIRST_UPDATE_LIMIT: Duration = Duration::from_secs(3);
+const RECONNECT_INTERVAL: Duration = Duration::from_millis(20);
+/// The maximum time to wait for the lane before drawing the first frame. Waiting lets that frame show the
+/// sale instead of "Starting".
+const FIRST_UPDATE_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct WindowArgs {
@@ -45,7 +46,7 @@ pub struct WindowArgs {
 
 pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
     if args.until_stdin_closes {
-        super::close_with_stdin();
+        super::shut_down_on_stdin_eof();
     } else if !args.dir.is_dir() {
         let dir = args.dir.display();
         anyhow::bail!("there is no lane in {dir}: set one up with `lanemesh lane {dir} --window`");
@@ -61,7 +62,7 @@ pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
         None
     };
     show(&super::runtime()?, args, announce)?;
-    Ok(Report::done("", json!({ "ok": true })))
+    Ok(Report::success("", json!({ "ok": true })))
 }
 
 /// Shows the window on this thread until it is closed. See [`ui::run`] for the `on_frame` callback.
@@ -95,11 +96,13 @@ pub fn show(
             super::stdin_ended().await;
             ui::close(&context);
         });
-        let characters = SystemRandom.id().map(|byte| char::from(b'a' + byte % 26));
+        let characters = SystemRandom
+            .next_id()
+            .map(|byte| char::from(b'a' + byte % 26));
         Box::new(RemoteLane {
             id_prefix: characters.iter().collect(),
             requests,
-            first: updates.recv_timeout(FIRST_UPDATE_LIMIT).ok(),
+            first: updates.recv_timeout(FIRST_UPDATE_TIMEOUT).ok(),
             updates,
         })
     };
@@ -107,13 +110,16 @@ pub fn show(
 }
 
 fn demo_employees() -> Vec<DemoEmployee> {
-    let employee = |person: demo::sample::Person| DemoEmployee {
+    let employee = |person: demo::sample::SampleEmployee| DemoEmployee {
         id: person.number,
         name: person.name,
         role: person.role,
         pin: person.pin,
     };
-    demo::sample::people().into_iter().map(employee).collect()
+    demo::sample::employees()
+        .into_iter()
+        .map(employee)
+        .collect()
 }
 
 struct RemoteLane {
@@ -125,20 +131,20 @@ struct RemoteLane {
 }
 
 impl LanePort for RemoteLane {
-    fn submit(&mut self, ticket: RequestId, command: Command) {
-        let id = Some(format!("{}{ticket}", self.id_prefix));
+    fn submit(&mut self, request_id: RequestId, command: Command) {
+        let id = Some(format!("{}{request_id}", self.id_prefix));
         // Sending cannot fail, because the relay task outlives this port.
         let _ = self.requests.send(WindowRequest::Command(
-            ticket,
+            request_id,
             CommandRequest { id, command },
         ));
     }
 
-    fn query(&mut self, ticket: RequestId, query: Query) {
-        let _ = self.requests.send(WindowRequest::Query(ticket, query));
+    fn send_query(&mut self, request_id: RequestId, query: Query) {
+        let _ = self.requests.send(WindowRequest::Query(request_id, query));
     }
 
-    fn poll(&mut self) -> Vec<Update> {
+    fn poll_updates(&mut self) -> Vec<Update> {
         self.first
             .take()
             .into_iter()
@@ -159,7 +165,7 @@ struct Relay {
 impl Relay {
     async fn run(mut self) {
         while self.run_connection().await.is_err() && !self.queue.is_closed() {
-            tokio::time::sleep(RECONNECT_EVERY).await;
+            tokio::time::sleep(RECONNECT_INTERVAL).await;
         }
     }
 
@@ -174,8 +180,8 @@ impl Relay {
             tokio::select! {
                 request = self.queue.recv() => {
                     let Some(request) = request else { return Ok(()) };
-                    let (WindowRequest::Command(ticket, _) | WindowRequest::Query(ticket, _)) = request;
-                    writer.send(&*self.unanswered.entry(ticket).or_insert(request)).await?;
+                    let (WindowRequest::Command(request_id, _) | WindowRequest::Query(request_id, _)) = request;
+                    writer.send(&*self.unanswered.entry(request_id).or_insert(request)).await?;
                 }
                 update = reader.receive() => self.deliver(update?),
             }

@@ -3,9 +3,10 @@
 //! Two processes with the same key and journal would act as one lane with two conflicting histories. To
 //! detect a copy, the lane records the identity of the file `lane.key`: its inode number and creation time.
 //! Copying creates a new file, whereas moving the directory within its file system does not. Device numbers
-//! are ignored, because some machines reassign them on every boot. A directory counts as a copy only if every
-//! available attribute differs, so that a file system without stable inode numbers never keeps a lane from
-//! selling.
+//! are ignored, because some machines reassign them on every boot.
+//!
+//! A directory counts as a copy only if every available attribute differs. Some file systems have unstable
+//! inode numbers, and a false alarm would keep a lane from selling.
 //!
 //! A block-level clone of the whole disk cannot be detected here. The lane's peers detect that case.
 
@@ -75,7 +76,7 @@ struct FileIdentity {
 }
 
 impl FileIdentity {
-    fn of(metadata: &Metadata) -> FileIdentity {
+    fn from_metadata(metadata: &Metadata) -> FileIdentity {
         let created = metadata.created().ok();
         let created = created.and_then(|created| created.duration_since(UNIX_EPOCH).ok());
         FileIdentity {
@@ -85,7 +86,8 @@ impl FileIdentity {
         }
     }
 
-    /// Returns whether at least one attribute is known for both files, and all such attributes differ.
+    /// Returns whether the files differ in every attribute that is known for both. Returns `false` if no
+    /// attribute is known for both.
     fn is_different_file(self, other: FileIdentity) -> bool {
         let differ = |a: Option<u64>, b: Option<u64>| a.zip(b).map(|(a, b)| a != b);
         let comparisons = [
@@ -116,9 +118,9 @@ pub fn check(dir: &Path, disk: &SharedDisk, dir_check: DirCheck) -> Result<(), D
         source,
     };
     let metadata = std::fs::metadata(dir.join(KEY_FILE)).map_err(failed)?;
-    let found = FileIdentity::of(&metadata);
+    let found = FileIdentity::from_metadata(&metadata);
     let bound = disk.read(BINDING_FILE)?;
-    // An unreadable record proves nothing, so it is overwritten.
+    // A binding file that cannot be parsed is no evidence of a copy, so it is overwritten.
     let bound = bound.and_then(|bytes| serde_json::from_slice::<FileIdentity>(&bytes).ok());
     match bound {
         Some(bound) if dir_check == DirCheck::Original && bound.is_different_file(found) => {

@@ -32,16 +32,16 @@ impl Discovery for CombinedDiscovery {
         }
     }
 
-    async fn next(&self) -> Option<DiscoveredLane> {
+    async fn next_lane(&self) -> Option<DiscoveredLane> {
         let Some(mdns) = &self.mdns else {
-            return self.known.next().await;
+            return self.known.next_lane().await;
         };
         tokio::select! {
-            found = self.known.next() => found,
-            found = mdns.next() => match found {
+            found = self.known.next_lane() => found,
+            found = mdns.next_lane() => match found {
                 Some(found) => Some(found),
                 // If mDNS has stopped, continue with the known addresses only.
-                None => self.known.next().await,
+                None => self.known.next_lane().await,
             },
         }
     }

@@ -7,22 +7,23 @@ use tracing_appender::rolling::{Builder, Rotation};
 use tracing_subscriber::EnvFilter;
 
 /// The number of daily log files to keep.
-const FILES_KEPT: usize = 14;
-/// Logs our crates at `info` and libraries at `warn`, unless `LANEMESH_LOG` is set. Names match by prefix, so
-/// `lane` also covers `lane_http` and `lanemesh`.
+const LOG_FILES_MAX: usize = 14;
+/// The log filter used when `LANEMESH_LOG` is not set. It logs our crates at `info` and libraries at `warn`.
+/// Names match by prefix, so `lane` also covers `lane_http` and `lanemesh`.
 const DEFAULT_FILTER: &str =
     "warn,lane=info,consensus=info,storage=info,mesh=info,sync=info,hq=info";
 
 /// Sends this process's log to `<dir>/logs/<name>.<date>.log`. The guard flushes the log when dropped. If the
 /// directory is not writable, prints one warning and runs without a log.
 pub fn to_files(dir: &Path, name: &str) -> Option<WorkerGuard> {
-    // The appender would also create the directory, but only after complaining that it is missing.
+    // Create the directory first. The appender would create it too, but would also print an error saying that
+    // it is missing.
     let made = std::fs::create_dir_all(dir.join("logs"));
     let appender = Builder::new()
         .rotation(Rotation::DAILY)
         .filename_prefix(name)
         .filename_suffix("log")
-        .max_log_files(FILES_KEPT)
+        .max_log_files(LOG_FILES_MAX)
         .build(dir.join("logs"))
         .map_err(|error| error.to_string());
     let appender = match made.map_err(|error| error.to_string()).and(appender) {

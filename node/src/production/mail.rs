@@ -70,7 +70,8 @@ impl Mailer for SmtpMailer {
             .map_err(|error| MailError::Unreachable(error.to_string()))?;
         sent.map(drop)
             .map_err(|error| match error.status().map(u16::from) {
-                // These replies reject only this message (RFC 5321, 4.2.3).
+                // These SMTP reply codes reject only this message, so the server is still usable (RFC 5321,
+                // 4.2.3).
                 Some(450..=452 | 501 | 550..=556) => MailError::Rejected(error.to_string()),
                 _ => MailError::Unreachable(error.to_string()),
             })

@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use api::{API_FILE, ApiAddress, TOKEN_FILE};
+use api::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 use clap::Args;
 use devices::printer::PrinterAddress;
 use devices::scale::ScaleAddress;
@@ -47,14 +47,13 @@ pub use signer::KeyFileSigner;
 pub use terminal::{NexoTerminal, TerminalAddress};
 
 /// The version of this software.
-pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
+pub const RELEASE_VERSION: &str = env!("CARGO_PKG_VERSION");
 
 const KEY_FILE: &str = "lane.key";
 const HQ_TOKEN_FILE: &str = "hq-token";
 /// The file that stores the last port used, so that a lane keeps its address across restarts.
 const PORT_FILE: &str = "port";
 
-/// The system clock.
 pub struct SystemClock {
     started: Instant,
     /// The runtime whose timer is used for sleeping. It is stored because workers sleep on their own threads.
@@ -77,7 +76,7 @@ impl Clock for SystemClock {
         since.map_or(0, |d| u64::try_from(d.as_millis()).unwrap_or(u64::MAX))
     }
 
-    fn monotonic(&self) -> Duration {
+    fn monotonic_time(&self) -> Duration {
         self.started.elapsed()
     }
 
@@ -201,7 +200,8 @@ async fn follow_unplug_file(mesh: Weak<Mesh>, file: PathBuf) {
     }
 }
 
-/// Listens on the requested port. By default, uses the last port if it is free, or else any port.
+/// Starts the mesh on the requested port. If no port was requested, reuses the previous port if it is free,
+/// or else picks any free port.
 async fn start_mesh(
     key: &LaneKey,
     disk: &SharedDisk,
@@ -281,7 +281,7 @@ pub struct RunningLane {
     api: AbortHandle,
 }
 
-fn scale_at(at: ScaleAddress) -> Arc<dyn Scale> {
+fn open_scale(at: ScaleAddress) -> Arc<dyn Scale> {
     Arc::new(ToledoScale(at))
 }
 
@@ -294,11 +294,11 @@ pub async fn start_lane(dir: &Path, options: &LaneOptions) -> Result<RunningLane
         .then(|| KeyFileSigner::open(disk, random.as_ref()));
     let signer = signer.transpose()?;
     let signer = signer.map(|signer| Arc::new(signer) as Arc<dyn Signer>);
-    start_on(env, dir, options, signer).await
+    start_lane_with(env, dir, options, signer).await
 }
 
 /// Starts the lane in an open data directory, with the given signing device.
-async fn start_on(
+async fn start_lane_with(
     env: LaneEnvironment,
     dir: &Path,
     options: &LaneOptions,
@@ -329,15 +329,15 @@ async fn start_on(
         discovery: env.discovery as Arc<dyn Discovery>,
         hq,
         hq_token,
-        pin_check: Arc::new(pins::matches),
-        release: RELEASE.to_owned(),
+        pin_check: Arc::new(pins::verify_pin),
+        release: RELEASE_VERSION.to_owned(),
         log_limits: LogLimits::default(),
         timeouts: test_overrides::apply()?,
         supports: ledger::CLUSTER_VERSION,
         terminal,
         printer,
         mailer: Some(Arc::new(mail::SmtpMailer(disk.clone()))),
-        scale: options.scale.clone().map(scale_at),
+        scale: options.scale.clone().map(open_scale),
         signer,
     })
     .await?;
@@ -356,7 +356,7 @@ async fn start_on(
         pid: std::process::id(),
     };
     let api_address = serde_json::to_vec(&api_address).expect("plain data always encodes");
-    disk.write(API_FILE, &api_address)?;
+    disk.write(API_ADDRESS_FILE, &api_address)?;
     Ok(RunningLane {
         lane,
         dir: dir.to_owned(),
@@ -371,7 +371,7 @@ impl RunningLane {
     pub async fn close(self) {
         self.lane.close().await;
         self.api.abort();
-        if let Err(error) = self.lane.providers().disk.remove(API_FILE) {
+        if let Err(error) = self.lane.providers().disk.remove(API_ADDRESS_FILE) {
             tracing::warn!(%error, "cannot remove the API address file");
         }
         self.mesh.shutdown().await;
@@ -392,7 +392,7 @@ fn api_token(disk: &SharedDisk) -> Result<String, DiskError> {
     {
         return Ok(token.trim().to_owned());
     }
-    let token = hex::encode([SystemRandom.id(), SystemRandom.id()].concat());
+    let token = hex::encode([SystemRandom.next_id(), SystemRandom.next_id()].concat());
     disk.write(TOKEN_FILE, token.as_bytes())?;
     Ok(token)
 }
@@ -402,7 +402,6 @@ fn read_hq_token(disk: &SharedDisk) -> Result<Option<String>, DiskError> {
     Ok(bytes.and_then(|bytes| Some(String::from_utf8(bytes).ok()?.trim().to_owned())))
 }
 
-/// Saves head office's token in a lane's data directory.
 pub fn save_hq_token(disk: &SharedDisk, token: &str) -> Result<(), DiskError> {
     disk.write(HQ_TOKEN_FILE, token.as_bytes())
 }

@@ -32,7 +32,7 @@ impl EscposPrinter {
     pub fn new(at: &PrinterAddress) -> EscposPrinter {
         let (jobs, queue) = mpsc::channel();
         let printer = Printer::new(at.clone(), PrinterTimeouts::default());
-        std::thread::spawn(move || work(printer, &queue));
+        std::thread::spawn(move || process_jobs(printer, &queue));
         EscposPrinter {
             name: at.to_string(),
             jobs,
@@ -41,7 +41,7 @@ impl EscposPrinter {
 }
 
 /// Processes print jobs until the lane closes.
-fn work(mut printer: Printer, queue: &mpsc::Receiver<Job>) {
+fn process_jobs(mut printer: Printer, queue: &mpsc::Receiver<Job>) {
     // Failures to send a result are ignored, because they only occur while the lane is closing.
     while let Ok(job) = queue.recv() {
         match job {

@@ -5,7 +5,8 @@ use futures::future::BoxFuture;
 use lane::{SignRequest, Signer};
 use providers::{DiskError, Random, SharedDisk};
 
-/// Like all files in the data directory, it is readable only by the lane.
+/// The file that holds the signing key. Like all files in the data directory, it is readable only by the
+/// lane's user.
 const KEY_FILE: &str = "signing.key";
 
 /// A signer that signs immediately, using a key stored in a file.
@@ -27,7 +28,7 @@ impl KeyFileSigner {
                 "cannot read the signing key; generating a new one"
             );
         }
-        let mut secret = [0; SoftwareSigner::SECRET_BYTES];
+        let mut secret = [0; SoftwareSigner::SECRET_KEY_LEN];
         random.fill(&mut secret);
         disk.write(KEY_FILE, &secret)?;
         Ok(KeyFileSigner(SoftwareSigner::new(&secret)))

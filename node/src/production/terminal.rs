@@ -11,7 +11,7 @@ use lane::{CardTerminal, DeliveryState, Identity};
 use model::{CardRequest, CardResponse, LocalTime, OfflineCardPayment};
 use tokio::sync::oneshot;
 
-use super::RELEASE;
+use super::RELEASE_VERSION;
 
 /// The name and address of a lane's terminal, written as `NAME@ADDRESS:PORT`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,7 +64,8 @@ impl NexoTerminal {
     ) -> NexoTerminal {
         let settings = TerminalSettings {
             address: at.address,
-            // Include the lane id, because a lane that rejoins numbers its requests from 1 again.
+            // Include the lane id to keep requests unique, because a lane that rejoins the store restarts its
+            // request numbers at 1.
             sale_id: format!("{}-{}", lane.number, lane.lane.short()),
             poi_id: at.name.clone(),
             connect_timeout: Duration::from_secs(3),
@@ -93,12 +94,12 @@ impl NexoTerminal {
 /// Runs a terminal request on its own thread. Returns `fallback` if the thread ends without a result.
 fn spawn_request<T: Send + 'static>(
     fallback: T,
-    ask: impl FnOnce() -> T + Send + 'static,
+    request: impl FnOnce() -> T + Send + 'static,
 ) -> BoxFuture<'static, T> {
     let (sender, response) = oneshot::channel();
     std::thread::spawn(move || {
         // The receiver is gone if the lane is closing. The lane then queries the outcome at its next start.
-        let _ = sender.send(ask());
+        let _ = sender.send(request());
     });
     Box::pin(async move { response.await.unwrap_or(fallback) })
 }
@@ -120,14 +121,16 @@ impl CardTerminal for NexoTerminal {
 
     fn send_request(
         &self,
-        ask: &CardRequest,
-        reach: DeliveryState,
+        request: &CardRequest,
+        delivery: DeliveryState,
         style: TerminalPreferences,
     ) -> BoxFuture<'static, CardResponse> {
-        let (terminal, ask) = (self.terminal.with_preferences(style), ask.clone());
-        spawn_request(thread_ended(), move || match reach {
-            DeliveryState::NotSent => terminal.execute(&ask, &iso_8601(ask.at), RELEASE),
-            DeliveryState::MaybeSent => terminal.recover_outcome(&ask),
+        let (terminal, request) = (self.terminal.with_preferences(style), request.clone());
+        spawn_request(thread_ended(), move || match delivery {
+            DeliveryState::NotSent => {
+                terminal.execute_request(&request, &iso_8601(request.at), RELEASE_VERSION)
+            }
+            DeliveryState::MaybeSent => terminal.recover_outcome(&request),
         })
     }
 
@@ -135,22 +138,22 @@ impl CardTerminal for NexoTerminal {
         self.terminal.prompt()
     }
 
-    fn show(&self, rows: Vec<String>) -> BoxFuture<'static, bool> {
+    fn show_text(&self, rows: Vec<String>) -> BoxFuture<'static, bool> {
         let terminal = self.display.clone();
-        spawn_request(false, move || terminal.show(&rows).is_ok())
+        spawn_request(false, move || terminal.show_to_customer(&rows).is_ok())
     }
 
-    fn charge(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
+    fn charge_offline(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
         let (terminal, stored) = (self.quick.clone(), stored.clone());
         spawn_request(thread_ended(), move || {
-            terminal.charge_stored_card(&stored, &iso_8601(stored.at), RELEASE)
+            terminal.charge_stored_card(&stored, &iso_8601(stored.at), RELEASE_VERSION)
         })
     }
 
-    fn abort(&self, number: u64) {
+    fn abort_request(&self, number: u64) {
         let terminal = self.terminal.clone();
         std::thread::spawn(move || {
-            if let Err(error) = terminal.cancel(number) {
+            if let Err(error) = terminal.cancel_request(number) {
                 tracing::warn!(%error, "cannot send the abort request to the card terminal");
             }
         });

@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 #[derive(Debug, Default)]
 struct Charge {
     minor: i64,
-    /// The terminal that made the charge and the time in milliseconds, or `None` if no terminal made it.
+    /// The terminal that made the charge, and when it did so, in milliseconds. `None` if no terminal made the
+    /// charge.
     origin: Option<(String, u64)>,
     is_reversed: bool,
     /// The receipts that record this charge or refund, with their amounts.
@@ -34,8 +35,8 @@ impl Charges {
         charge.receipts.push((receipt.to_owned(), minor.abs()));
     }
 
-    /// Describes each charge that was neither reversed nor recorded on exactly one receipt with the right
-    /// amount.
+    /// Describes each incorrect charge. A correct charge is either reversed or recorded on exactly one
+    /// receipt with the right amount.
     pub fn mismatches(&self) -> Vec<String> {
         let wrong = self.0.iter().filter_map(|(transaction, charge)| {
             let is_right = match &charge.receipts[..] {
@@ -68,18 +69,18 @@ mod tests {
 
     #[test]
     fn a_charge_must_be_on_one_receipt_or_reversed() {
-        let check = |made: bool, taken_back: bool, receipts: &[i64], is_right: bool| {
+        let check = |made: bool, reversed: bool, receipts: &[i64], is_right: bool| {
             let mut charges = Charges::default();
             if made {
                 charges.record_charge("T", 500, "terminal", 1);
             }
-            if taken_back {
+            if reversed {
                 charges.record_reversal("T");
             }
             for minor in receipts {
                 charges.record_receipt("T", *minor, "R");
             }
-            let case = format!("{made} {taken_back} {receipts:?}");
+            let case = format!("{made} {reversed} {receipts:?}");
             assert_eq!(charges.mismatches().is_empty(), is_right, "{case}");
         };
         check(true, false, &[500], true);

@@ -1,11 +1,10 @@
-//! Keeps one account for each limited resource that customers can claim: a gift card, store credit, points,
-//! the refund of a receipt line, a limited offer, a voucher or a suspended cart.
+//! Keeps one account for each limited resource that customers can claim, such as a gift card, store credit,
+//! points, a refundable receipt line, a limited offer, a voucher or a suspended cart.
 //!
 //! The accounts check the store from the outside. They record only what customers handed over and received,
-//! at the moment a lane responded. They never use a journal, the order in which the store committed its
-//! entries, or the product's own reservation rules. Any amount paid out beyond a resource's balance is an
-//! overpayment, and the store may raise an overspending exception only for a resource that really was
-//! overspent.
+//! at the moment a lane responded. They do not rely on journals, the store's commit order or the product's
+//! own reservation rules. Any amount paid out beyond a resource's balance is an overpayment. The store may
+//! raise an overspending exception only for a resource that really was overspent.
 //!
 //! A lane executes a command at some unknown moment between the request and the response. That uncertainty is
 //! resolved in favor of the party being checked; see [`Favor`].
@@ -23,20 +22,20 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::customers::ReturnSource;
-use crate::fixtures::{CREDIT_LIMIT_MINOR, LIMITS};
+use crate::fixtures::{CREDIT_LIMIT_MINOR, LIMITED_OFFERS};
 use crate::scenario::{Cents, Scenario};
 use charges::Charges;
 use receipts::ReceiptHistory;
-pub use receipts::{resources_spent, resources_touched};
+pub use receipts::{affected_resources, spent_resources};
 
 /// A resource that can be spent only once, or only up to its balance.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TrackedResource {
-    /// The balance is in cents.
+    /// A gift card. The balance is in cents.
     GiftCard(String),
-    /// The balance is in cents.
+    /// Store credit. The balance is in cents.
     StoreCredit(String),
-    /// The balance is in points.
+    /// A customer's loyalty points. The balance is in points.
     Points(CustomerId),
     /// A receipt line that can be refunded. The balance is in thousandths of a unit.
     Line(ReturnSource),
@@ -45,7 +44,7 @@ pub enum TrackedResource {
     Voucher(String),
     /// A single-use coupon, identified by its serial number.
     Coupon(String),
-    /// The balance is the customer's remaining credit limit, in cents.
+    /// A customer's charge account. The balance is the credit still available, in cents.
     OnAccount(CustomerId),
     /// A suspended cart, identified by its ticket number. It can be resumed once.
     SuspendedCart(String),
@@ -56,7 +55,9 @@ impl TrackedResource {
     fn initial_balance(&self) -> i64 {
         match self {
             TrackedResource::Offer(promotion, _) => {
-                let limit = LIMITS.iter().find(|limit| limit.promotion == *promotion);
+                let limit = LIMITED_OFFERS
+                    .iter()
+                    .find(|limit| limit.promotion == *promotion);
                 limit.map_or(0, |limit| i64::from(limit.times))
             }
             TrackedResource::Voucher(_) | TrackedResource::Coupon(_) => 1,
@@ -66,7 +67,7 @@ impl TrackedResource {
     }
 
     /// The identifiers that an exception message must contain to refer to this resource.
-    fn names(&self) -> Vec<String> {
+    fn identifiers(&self) -> Vec<String> {
         match self {
             TrackedResource::StoreCredit(number) => {
                 vec![model::BearerCode::from(number.as_str()).store_credit_label()]
@@ -103,7 +104,7 @@ impl TrackedResource {
             }
             _ => false,
         };
-        is_masked || self.names().iter().all(is_named)
+        is_masked || self.identifiers().iter().all(is_named)
     }
 }
 
@@ -182,15 +183,15 @@ struct Excess {
 struct Account(Vec<Entry>);
 
 impl Account {
-    /// Sums the payouts that exceeded the balance at the time. `first` is the initial balance.
-    fn excess(&self, first: i64, favor: Favor) -> Excess {
+    /// Sums the payouts that exceeded the balance at the time they were made.
+    fn excess(&self, initial_balance: i64, favor: Favor) -> Excess {
         let mut entries: Vec<_> = self
             .0
             .iter()
             .filter_map(|entry| entry.position(favor))
             .collect();
         entries.sort_by_key(|(at, _)| *at);
-        let (mut held, mut excess) = (first, Excess::default());
+        let (mut held, mut excess) = (initial_balance, Excess::default());
         for (_, change) in entries {
             match change {
                 Change::Added(units) => held += units,
@@ -207,17 +208,19 @@ impl Account {
     }
 }
 
-/// An entry's position in the order of its account.
+/// An entry's position when the entries in an account are sorted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Position {
     First,
-    /// Of two entries at the same instant, the one that helps the favored party comes first.
+    /// The entry happened at this instant. The flag breaks ties, so that an entry that helps the favored
+    /// party sorts first.
     At(Instant, bool),
     Last,
 }
 
 impl Entry {
-    /// Returns the position that helps the favored party most, or `None` if ignoring the entry helps most.
+    /// Returns the position for this entry that most benefits the favored party, along with the entry's
+    /// change. Returns `None` if that party is better off without the entry.
     fn position(&self, favor: Favor) -> Option<(Position, Change)> {
         let helps = matches!(self.change, Change::Added(_)) == (favor == Favor::Store);
         let place = match (&self.response, helps) {
@@ -278,7 +281,7 @@ struct Inner {
     accounts: BTreeMap<TrackedResource, Account>,
     history: ReceiptHistory,
     charges: Charges,
-    /// The time at which each cart was paid with points that the store had reserved.
+    /// When points were tendered, for each cart that was paid with reserved points.
     points_tendered: BTreeMap<model::CartId, ObservedResponse>,
     /// Whether customer accounts have a credit limit.
     has_credit_limits: bool,
@@ -305,7 +308,6 @@ impl Accounts {
         charges.record_charge(transaction, minor, terminal, at_ms);
     }
 
-    /// Records that a terminal reversed a charge.
     pub fn record_reversal(&self, transaction: &str) {
         self.lock().charges.record_reversal(transaction);
     }
@@ -320,7 +322,7 @@ impl Accounts {
     }
 
     /// Returns the resources whose total payouts exceed their total funding, regardless of order.
-    pub fn overdrawn(&self) -> Vec<TrackedResource> {
+    pub fn overdrawn_resources(&self) -> Vec<TrackedResource> {
         let all = self.balances().into_iter();
         all.filter_map(|(resource, left)| (left < 0).then_some(resource))
             .collect()
@@ -353,8 +355,8 @@ impl Accounts {
         self.lock().record_receipt(receipt, Some(&response));
     }
 
-    /// Records the receipts in the store's ledger that no customer received, because the lane completed them
-    /// but crashed before responding.
+    /// Records receipts that are in the store's ledger but never reached a customer. This happens when a lane
+    /// completes a sale and crashes before responding.
     pub fn record_unacknowledged(&self, receipts: &[Receipt]) {
         let mut inner = self.lock();
         for receipt in receipts {
@@ -366,30 +368,30 @@ impl Accounts {
 
     /// Records that a customer received a ticket for a suspended cart.
     pub fn record_suspend(&self, ticket: &str, response: ObservedResponse) {
-        let basket = TrackedResource::SuspendedCart(ticket.to_owned());
+        let resource = TrackedResource::SuspendedCart(ticket.to_owned());
         self.lock()
-            .add(basket, Change::Added(1), ticket, Some(&response));
+            .add(resource, Change::Added(1), ticket, Some(&response));
     }
 
     /// Records that a lane was asked to resume a cart.
     pub fn begin_resume(&self, ticket: &str) {
         let change = Change::PaidOut { units: 1, minor: 0 };
-        let basket = TrackedResource::SuspendedCart(ticket.to_owned());
-        self.lock().add(basket, change, ticket, None);
+        let resource = TrackedResource::SuspendedCart(ticket.to_owned());
+        self.lock().add(resource, change, ticket, None);
     }
 
     /// Records a lane's response to a resume request. `paid` is the cash already paid on the cart, or `None`
     /// if the lane refused.
     pub fn finish_resume(&self, ticket: &str, paid: Option<(i64, ObservedResponse)>) {
         let mut inner = self.lock();
-        let basket = TrackedResource::SuspendedCart(ticket.to_owned());
-        let account = inner.accounts.entry(basket.clone()).or_default();
+        let resource = TrackedResource::SuspendedCart(ticket.to_owned());
+        let account = inner.accounts.entry(resource.clone()).or_default();
         if let Some(begun) = account.0.iter().position(|entry| entry.response.is_none()) {
             account.0.remove(begun);
         }
         if let Some((minor, response)) = paid {
             inner.add(
-                basket,
+                resource,
                 Change::PaidOut { units: 1, minor },
                 ticket,
                 Some(&response),
@@ -491,45 +493,22 @@ mod tests {
             assert_eq!(excess, expected, "{happened:?}");
         };
         let loaded = (Change::Added(2000), Some((1, 1)));
-        check(&[loaded, (PAID_OUT, Some((2, 2)))], [0, 0]);
-        check(
-            &[loaded, (PAID_OUT, Some((2, 2))), (PAID_OUT, Some((3, 3)))],
-            [2000, 2000],
-        );
-        // A later load does not cover an earlier payout.
+        let paid = (PAID_OUT, Some((2, 2)));
+        check(&[loaded, paid], [0, 0]);
+        check(&[loaded, paid, (PAID_OUT, Some((3, 3)))], [2000, 2000]);
+        // Loading the card later does not make up for an earlier overpayment.
         let later = (Change::Added(2000), Some((4, 4)));
         check(
-            &[
-                loaded,
-                (PAID_OUT, Some((2, 2))),
-                (PAID_OUT, Some((3, 3))),
-                later,
-            ],
+            &[loaded, paid, (PAID_OUT, Some((3, 3))), later],
             [2000, 2000],
         );
         // The card was loaded concurrently with the payout, or at an unknown time.
-        check(
-            &[
-                (Change::Added(2000), Some((1, 5))),
-                (PAID_OUT, Some((2, 2))),
-            ],
-            [0, 2000],
-        );
-        check(
-            &[(Change::Added(2000), None), (PAID_OUT, Some((2, 2)))],
-            [0, 2000],
-        );
-        check(
-            &[loaded, (PAID_OUT, Some((2, 2))), (PAID_OUT, None)],
-            [0, 2000],
-        );
+        check(&[(Change::Added(2000), Some((1, 5))), paid], [0, 2000]);
+        check(&[(Change::Added(2000), None), paid], [0, 2000]);
+        check(&[loaded, paid, (PAID_OUT, None)], [0, 2000]);
         // A forfeited amount is not a payout.
         check(
-            &[
-                loaded,
-                (PAID_OUT, Some((2, 2))),
-                (Change::Forfeited(2000), Some((3, 3))),
-            ],
+            &[loaded, paid, (Change::Forfeited(2000), Some((3, 3)))],
             [0, 0],
         );
         check(

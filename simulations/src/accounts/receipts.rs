@@ -7,17 +7,17 @@ use model::{Line, LineTotal, Receipt, Tender};
 
 use super::{Change, Inner, ObservedResponse, TrackedResource};
 use crate::checks::EarnedPoints;
-use crate::fixtures::{COUPON, LIMITS, tax_millionths};
+use crate::fixtures::{COUPON_CODE, LIMITED_OFFERS, tax_rate_millionths};
 
 /// Data from past receipts that is needed to process later returns.
 #[derive(Default)]
 pub struct ReceiptHistory {
-    /// The ids of all recorded receipts.
     receipts: BTreeSet<String>,
     earned: BTreeMap<String, EarnedPoints>,
-    /// The returned quantity of each line in thousandths, keyed by receipt.
+    /// The quantity returned from each line, in thousandths of a unit, keyed by receipt.
     returned: BTreeMap<String, BTreeMap<u32, i64>>,
-    /// For each receipt and limited offer, the number of redemptions not yet returned, and the customer.
+    /// The number of redemptions that have not been undone by a return, and the customer who made them. Keyed
+    /// by receipt id and promotion.
     offers: BTreeMap<(String, &'static str), (i64, Option<CustomerId>)>,
 }
 
@@ -29,7 +29,7 @@ impl ReceiptHistory {
 
 /// The refund for a return line, in cents.
 fn refund_minor(line: &Line, total: &LineTotal) -> i64 {
-    let is_included = tax_millionths(&line.item.0).1;
+    let is_included = tax_rate_millionths(&line.item.0).1;
     let tax = if is_included { 0 } else { total.tax.minor() };
     let paid = total.extended.minor() - total.discount.minor() + total.deposit.minor() + tax;
     paid.abs()
@@ -60,13 +60,15 @@ fn spent(tender: &Tender) -> Option<(TrackedResource, i64)> {
     }
 }
 
-/// Returns the resources that a receipt draws on, which are the ones its exceptions may refer to.
-pub fn resources_spent(receipt: &Receipt) -> Vec<TrackedResource> {
+/// Returns the resources that a receipt spends. An exception about the receipt may refer only to these
+/// resources.
+pub fn spent_resources(receipt: &Receipt) -> Vec<TrackedResource> {
     let tenders = receipt.tenders.iter().filter_map(spent);
     let spent = tenders
         .filter(|(_, units)| *units > 0)
         .map(|(resource, _)| resource);
-    // If a return reaches the store before the original sale, the sale is what completes the conflict.
+    // Include sold lines too. If the store applies duplicate returns before the original sale, it raises the
+    // exception on the sale.
     let lines = receipt
         .lines
         .iter()
@@ -74,7 +76,7 @@ pub fn resources_spent(receipt: &Receipt) -> Vec<TrackedResource> {
             Some((of, number, _)) => TrackedResource::Line((of.to_string(), number)),
             None => TrackedResource::Line((receipt.id.to_string(), line.number)),
         });
-    let offers = LIMITS
+    let offers = LIMITED_OFFERS
         .iter()
         .filter(|limit| redemptions(limit.promotion, receipt).1 > 0)
         .map(|limit| {
@@ -128,8 +130,8 @@ impl Inner {
                 } else {
                     Change::Added(-units)
                 };
-                // Points are spent when they are tendered, so a later return may reverse points that are
-                // already gone.
+                // Date the payout from when the points were tendered, because that is when they are spent. A
+                // return after that moment may reverse points that are already gone.
                 let handed = self
                     .points_tendered
                     .get(&receipt.cart)
@@ -139,13 +141,13 @@ impl Inner {
                 self.add(resource, change, &receipt.id, response.as_ref());
             }
         }
-        if let Some(earned) = EarnedPoints::of(receipt) {
+        if let Some(earned) = EarnedPoints::from_receipt(receipt) {
             let points = TrackedResource::Points(earned.customer.clone());
             self.add(points, Change::Added(earned.points), &receipt.id, response);
             self.history.earned.insert(receipt.id.to_string(), earned);
         }
         for coupon in coupons(receipt) {
-            let (minor, _) = redemptions(COUPON, receipt);
+            let (minor, _) = redemptions(COUPON_CODE, receipt);
             let change = Change::PaidOut { units: 1, minor };
             self.add(coupon, change, &receipt.id, response);
         }
@@ -165,7 +167,8 @@ impl Inner {
         self.add(resource, Change::Added(units), &receipt.id, response);
     }
 
-    /// Records a return: pays out the refund, forfeits the points earned and releases any limited offers.
+    /// Records a return. This pays out the refund, takes back the points earned on the items, and releases
+    /// their redemptions of limited offers.
     fn record_return(
         &mut self,
         (of, number): (&str, u32),
@@ -185,17 +188,18 @@ impl Inner {
         let returned = self.history.returned.entry(of.to_owned()).or_default();
         *returned.entry(number).or_default() += units;
         if let Some(earned) = self.history.earned.get_mut(of) {
-            let points = earned.reverse(returned);
+            let points = earned.reverse_for_returns(returned);
             let resource = TrackedResource::Points(earned.customer.clone());
             self.add(resource, Change::Forfeited(points), &receipt.id, response);
         }
-        for limit in &LIMITS {
+        for limit in &LIMITED_OFFERS {
             let mut parts = total.promotions.iter();
             let offer = (of.to_owned(), limit.promotion);
             let kept = self.history.offers.get_mut(&offer);
             let kept = kept.filter(|_| parts.any(|part| part.promotion == limit.promotion));
             if let Some((times, customer)) = kept {
-                // It is unknown which units had the offer, so assume that the returned ones did.
+                // We don't know which units were discounted by the offer, so assume that the returned units
+                // were.
                 let back = (*times).min((units + 999) / 1000);
                 *times -= back;
                 let customer = customer.clone().filter(|_| !limit.is_store_wide);
@@ -207,7 +211,7 @@ impl Inner {
 
     /// Records a receipt's redemptions of limited offers.
     fn record_offers(&mut self, receipt: &Receipt, response: Option<&ObservedResponse>) {
-        for limit in &LIMITS {
+        for limit in &LIMITED_OFFERS {
             let (minor, units) = redemptions(limit.promotion, receipt);
             let customer = receipt.customer.clone();
             // A per-customer limit does not apply to anonymous customers.
@@ -229,7 +233,7 @@ impl Inner {
 }
 
 /// Describes every resource that a receipt adds to or draws on.
-pub fn resources_touched(receipt: &Receipt) -> Vec<String> {
+pub fn affected_resources(receipt: &Receipt) -> Vec<String> {
     let loaded = receipt
         .lines
         .iter()
@@ -240,7 +244,7 @@ pub fn resources_touched(receipt: &Receipt) -> Vec<String> {
         .iter()
         .filter_map(spent)
         .map(|(resource, _)| resource);
-    let all: BTreeSet<TrackedResource> = resources_spent(receipt)
+    let all: BTreeSet<TrackedResource> = spent_resources(receipt)
         .into_iter()
         .chain(loaded)
         .chain(tendered)

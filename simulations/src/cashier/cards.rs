@@ -18,7 +18,7 @@ use crate::store::SimProcess;
 
 /// How often to poll for the terminal's response.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// More entries than one card request can produce.
+/// An upper bound on the journal entries that one card request can produce.
 const ENTRIES_MAX: usize = 100;
 const BYTES_MAX: usize = 1024 * 1024;
 
@@ -54,34 +54,45 @@ fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
 }
 
 impl SimCashier {
-    /// Waits for the result of the card request that the lane journaled at sequence number `asked`.
-    pub(super) async fn wait_for_card_result(&self, number: u64, asked: u64) -> CommandOutput {
+    /// Waits for the result of the card request that the lane journaled at `request_seq`.
+    pub(super) async fn wait_for_card_result(
+        &self,
+        number: u64,
+        request_seq: u64,
+    ) -> CommandOutput {
         loop {
             sleep(POLL_INTERVAL).await;
             let process = self.slot.process();
-            let answered =
-                process.filter(|p| p.lane.working_register().cards.pending(number).is_none());
-            if let Some(result) = answered.and_then(|process| events_after(&process, asked)) {
+            let answered = process.filter(|p| {
+                p.lane
+                    .working_register()
+                    .cards
+                    .pending_request(number)
+                    .is_none()
+            });
+            if let Some(result) = answered.and_then(|process| events_after(&process, request_seq)) {
                 return result;
             }
         }
     }
 
-    /// Returns a serial number for a single-use voucher or coupon. Some numbers duplicate another customer's.
+    /// Returns a serial number for a single-use voucher or coupon. Sometimes this reuses another customer's
+    /// number.
     fn serial_number(&mut self) -> String {
         let new = format!("{}-{}", self.slot.name, self.commands);
-        self.store.customers.serial_number(&mut self.rng, new)
+        self.store.customers.pick_serial_number(&mut self.rng, new)
     }
 
-    /// Presents a coupon, for some customers.
+    /// Sometimes presents a coupon.
     pub(super) async fn maybe_present_coupon(&mut self) {
         let permille = self.store.scenario.workload.credit_permille;
-        if !self.store.scenario.all_tenders || !self.has_cart || !self.rng.chance(permille) {
+        if !self.store.scenario.all_tenders || !self.has_cart || !self.rng.chance_permille(permille)
+        {
             return;
         }
-        let code = format!("{}:{}", fixtures::COUPON, self.serial_number());
+        let code = format!("{}:{}", fixtures::COUPON_CODE, self.serial_number());
         let command = Command::Pricing(PricingCommand::Coupon { code });
-        match self.request(command.clone()).await {
+        match self.send_command(command.clone()).await {
             Ok(done) => self.track(&done),
             Err(Refusal::CouponUsed { .. } | Refusal::DuplicateCoupon { .. }) => {}
             Err(refusal) => self.report_refusal(&command, &refusal),
@@ -89,7 +100,7 @@ impl SimCashier {
     }
 
     /// Randomly picks a card or voucher tender, or neither.
-    pub(super) fn card_or_voucher(&mut self) -> Option<Command> {
+    pub(super) fn pick_card_or_voucher(&mut self) -> Option<Command> {
         if !self.store.scenario.all_tenders {
             return None;
         }

@@ -13,11 +13,11 @@ use crate::fixtures;
 
 /// The opening float, in cents.
 const FLOAT_MINOR: i64 = 10_000;
-/// The largest single pay-in or pay-out, in cents.
-const MOVED_MINOR_MAX: u64 = 5_000;
+/// The largest amount that can be paid into or out of the drawer at once, in cents.
+const CASH_MOVEMENT_MINOR_MAX: u64 = 5_000;
 /// Bill and coin denominations in cents, largest first.
 const DENOMINATIONS: [i64; 10] = [10_000, 5_000, 2_000, 1_000, 500, 100, 25, 10, 5, 1];
-/// More business days than any simulation uses.
+/// An upper bound on the number of business days in a simulation.
 const DAYS_MAX: u32 = 28;
 
 /// The cash that a cashier has handled.
@@ -38,8 +38,9 @@ impl CashTracker {
         }
     }
 
-    /// Leaves the tendered cash in the drawer when the sale continues at another lane.
-    pub(super) fn leave_paid(&mut self) {
+    /// Resets the amount of cash tendered when the sale moves to another lane. The cash itself stays in this
+    /// drawer.
+    pub(super) fn reset_tendered_cash(&mut self) {
         self.paid = 0;
     }
 
@@ -116,16 +117,16 @@ impl SimCashier {
     }
 
     /// Performs a random drawer operation.
-    pub(super) async fn random_drawer_operation(&mut self) {
+    pub(super) async fn run_random_drawer_operation(&mut self) {
         let Some(balance) = self.cash.drawer else {
             return self.open_drawer().await;
         };
-        let some = self.rng.between(1, MOVED_MINOR_MAX) as i64;
+        let some = self.rng.between(1, CASH_MOVEMENT_MINOR_MAX) as i64;
         let reason = "change from the bank".to_owned();
         match self.rng.between(1, 7) {
-            // Sometimes drop the entire balance.
+            // Sometimes remove all of the cash in one cash drop.
             1 if balance > 0 => {
-                let amount = format_amount(if self.rng.chance(300) {
+                let amount = format_amount(if self.rng.chance_permille(300) {
                     balance
                 } else {
                     some.min(balance)
@@ -139,16 +140,16 @@ impl SimCashier {
             2 => {
                 let amount = format_amount(some);
                 let command = Command::Drawer(DrawerCommand::PayIn { amount, reason });
-                self.expect_approved(fixtures::SUPERVISOR, command).await;
+                self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
             }
             3 if balance >= some => {
                 let amount = format_amount(some);
                 let command = Command::Drawer(DrawerCommand::PayOut { amount, reason });
-                self.expect_approved(fixtures::SUPERVISOR, command).await;
+                self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
             }
             4 => {
                 let command = Command::Drawer(DrawerCommand::NoSale { reason });
-                self.expect_approved(fixtures::SUPERVISOR, command).await;
+                self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
             }
             5 => {
                 self.count_drawer().await;
@@ -156,7 +157,7 @@ impl SimCashier {
             }
             6 => {
                 self.count_drawer().await;
-                self.next_day().await;
+                self.start_next_day().await;
                 self.open_drawer().await;
             }
             _ => {}
@@ -196,17 +197,23 @@ impl SimCashier {
     }
 
     /// Has a manager close the business day and run the Z report, then has a supervisor open the next day.
-    async fn next_day(&mut self) {
+    async fn start_next_day(&mut self) {
         if self.cash.days > 0 {
-            self.expect_approved(fixtures::MANAGER, Command::Drawer(DrawerCommand::CloseDay))
-                .await;
-            self.expect_approved(fixtures::MANAGER, Command::Drawer(DrawerCommand::ReportZ))
-                .await;
+            self.expect_approved(
+                fixtures::MANAGER_ID,
+                Command::Drawer(DrawerCommand::CloseDay),
+            )
+            .await;
+            self.expect_approved(
+                fixtures::MANAGER_ID,
+                Command::Drawer(DrawerCommand::ReportZ),
+            )
+            .await;
         }
         let next = (self.cash.days + 1).min(DAYS_MAX);
         let day = Some(format!("2031-01-{next:02}"));
         let opened = self.expect_approved(
-            fixtures::SUPERVISOR,
+            fixtures::SUPERVISOR_ID,
             Command::Drawer(DrawerCommand::OpenDay { day }),
         );
         if opened.await.is_some() {

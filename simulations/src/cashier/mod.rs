@@ -32,13 +32,13 @@ use tokio::time::{Instant, sleep};
 
 use crate::baskets;
 use crate::checks::Check;
-use crate::customers::{JournalEnds, JournalPosition, ReturnSource, Visit};
+use crate::customers::{JournalPosition, ReturnSource, SimJournalHeads, Visit};
 use crate::fixtures::{self, is_merchandise};
 use crate::random::SimRng;
 use crate::scenario::{Range, WorkloadSpec};
 use crate::store::{AcknowledgedSale, LaneSlot, SimProcess, Store};
 use drawer::CashTracker;
-use requests::approved;
+use requests::with_approval;
 
 /// How often a waiting cashier polls the lane.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -46,7 +46,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const RESUME_PERMILLE: u64 = 500;
 /// The time between customers on a normal day, in milliseconds.
 const NEXT_CUSTOMER_MS: (u64, u64) = (6_000, 48_000);
-/// The time between scans, in milliseconds, except in bursts.
+/// The time between scans, in milliseconds. Scans in a burst have no delay.
 const NEXT_ITEM_MS: (u64, u64) = (1_200, 10_800);
 
 pub struct SimCashier {
@@ -58,16 +58,16 @@ pub struct SimCashier {
     commands: u64,
     /// The acknowledged lines of the open cart.
     lines: BTreeMap<u32, (ItemId, Quantity)>,
-    /// The return lines of the open cart, each with its original receipt line and its quantity in
-    /// thousandths.
+    /// The return lines in the open cart. Each holds the original receipt line and the quantity, in
+    /// thousandths of a unit.
     returns: BTreeMap<u32, (ReturnSource, i64)>,
     has_cart: bool,
     /// The customer attached to the open cart.
     customer: Option<CustomerId>,
     /// Whether the open cart is partly paid.
     is_paying: bool,
-    /// The lane's journal heads when payment began.
-    heads_at_payment: JournalEnds,
+    /// The lane's journal heads at the time payment began.
+    heads_at_payment: SimJournalHeads,
     /// The number of coupons on the open cart.
     coupons: usize,
     /// Whether the current customer is scripted. Other customers never use a scripted customer's resources.
@@ -90,7 +90,7 @@ impl SimCashier {
     ) -> SimCashier {
         let queue = (!slot.is_clone()).then(|| store.customers.open_queue(&slot.name));
         SimCashier {
-            process: slot.watch(),
+            process: slot.watch_process(),
             store,
             slot,
             rng,
@@ -101,7 +101,7 @@ impl SimCashier {
             has_cart: false,
             customer: None,
             is_paying: false,
-            heads_at_payment: JournalEnds::new(),
+            heads_at_payment: SimJournalHeads::new(),
             coupons: 0,
             is_scripted: false,
             printed: None,
@@ -112,7 +112,7 @@ impl SimCashier {
     }
 
     /// Works until the store closes, then finishes the open sale and counts the drawer.
-    pub async fn work(mut self) {
+    pub async fn run_shift(mut self) {
         self.wait_for_catalog().await;
         if self.slot.is_clone() {
             return self.work_on_clone().await;
@@ -125,16 +125,16 @@ impl SimCashier {
         while !*self.closing.borrow() {
             match self.next_visit().await {
                 Some(Visit::Resume(ticket)) => self.resume(*ticket).await,
-                Some(Visit::Return(goods)) => self.serve_return_only(&goods).await,
-                Some(Visit::Scripted(errand)) => self.serve_scripted(errand).await,
+                Some(Visit::Return(items)) => self.serve_return_only(&items).await,
+                Some(Visit::Scripted(request)) => self.serve_scripted(request).await,
                 Some(Visit::Takeover(free)) => self.take_over_sale(free).await,
                 None if self
                     .rng
-                    .chance(self.store.scenario.workload.takeovers_permille) =>
+                    .chance_permille(self.store.scenario.workload.takeovers_permille) =>
                 {
-                    self.interrupted_sale().await
+                    self.run_interrupted_sale().await
                 }
-                None => self.sale().await,
+                None => self.ring_up_sale().await,
             }
             self.between_customers().await;
         }
@@ -143,14 +143,14 @@ impl SimCashier {
     }
 
     async fn sign_in(&mut self) {
-        let employee = EmployeeId::from(*self.rng.pick(&fixtures::CASHIERS));
+        let employee = EmployeeId::from(*self.rng.pick(&fixtures::CASHIER_IDS));
         let pin = Pin(fixtures::PIN.to_owned());
         self.expect_ok(Command::Session(SessionCommand::SignIn { employee, pin }))
             .await;
     }
 
-    /// Waits for the next customer. Returns `None` for an ordinary sale, or the visit of a customer who comes
-    /// from another lane or has a suspend ticket.
+    /// Waits for the next customer. Returns a visit if the customer comes from another lane or has a suspend
+    /// ticket, or `None` for an ordinary sale.
     async fn next_visit(&mut self) -> Option<Visit> {
         let normal_ms = self.random_delay(NEXT_CUSTOMER_MS);
         let queue = self.queue.as_mut()?;
@@ -159,7 +159,7 @@ impl SimCashier {
             visit = queue.recv() => return visit,
             () = sleep(normal_ms) => {}
         }
-        if self.rng.chance(RESUME_PERMILLE) {
+        if self.rng.chance_permille(RESUME_PERMILLE) {
             let ticket = self.store.customers.take_ticket(&mut self.rng)?;
             Some(Visit::Resume(Box::new(ticket)))
         } else {
@@ -176,10 +176,10 @@ impl SimCashier {
         if self.has_cart {
             return;
         }
-        if self.rng.chance(drawer_permille) {
-            self.random_drawer_operation().await;
+        if self.rng.chance_permille(drawer_permille) {
+            self.run_random_drawer_operation().await;
         }
-        if self.rng.chance(cashier_changes_permille) {
+        if self.rng.chance_permille(cashier_changes_permille) {
             self.expect_ok(Command::Session(SessionCommand::SignOut))
                 .await;
             self.sign_in().await;
@@ -190,7 +190,7 @@ impl SimCashier {
     async fn work_on_clone(&mut self) {
         self.reset_cloned_register().await;
         while !*self.closing.borrow() {
-            self.sale().await;
+            self.ring_up_sale().await;
             self.pause(NEXT_CUSTOMER_MS).await;
         }
     }
@@ -222,16 +222,16 @@ impl SimCashier {
         }
     }
 
-    /// Resets the register state that a clone inherited from the original's disk. Some of these commands may
-    /// be refused.
+    /// Resets the register state that a clone inherited from the original lane's disk. The lane may refuse
+    /// some of the commands that this sends.
     async fn reset_cloned_register(&mut self) {
         let reason = "this is not the customer's register".to_owned();
-        let void = approved(
-            fixtures::SUPERVISOR,
+        let void = with_approval(
+            fixtures::SUPERVISOR_ID,
             Command::Cart(CartCommand::VoidCart { reason }),
         );
         let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: EmployeeId::from(fixtures::CASHIERS[0]),
+            employee: EmployeeId::from(fixtures::CASHIER_IDS[0]),
             pin: Pin(fixtures::PIN.to_owned()),
         });
         for command in [
@@ -239,13 +239,13 @@ impl SimCashier {
             Command::Tender(TenderCommand::TenderCash { amount: None }),
             sign_in,
         ] {
-            drop(self.request(command).await);
+            drop(self.send_command(command).await);
         }
     }
 
-    async fn sale(&mut self) {
+    async fn ring_up_sale(&mut self) {
         self.lines.clear();
-        if self.rng.chance(300) && !self.has_cart {
+        if self.rng.chance_permille(300) && !self.has_cart {
             let reference = Some(format!("{}/{}", self.slot.name, self.commands));
             self.expect_ok(Command::Cart(CartCommand::OpenCart { reference }))
                 .await;
@@ -256,24 +256,24 @@ impl SimCashier {
             returns_permille,
             ..
         } = self.store.scenario.workload;
-        if !self.slot.is_clone() && self.rng.chance(returns_permille) {
+        if !self.slot.is_clone() && self.rng.chance_permille(returns_permille) {
             self.start_return().await;
-            if self.has_cart && self.rng.chance(500) {
+            if self.has_cart && self.rng.chance_permille(500) {
                 return self.finish().await;
             }
         }
         self.maybe_identify_customer().await;
-        for pieces in baskets::next(&mut self.rng, scans) {
+        for pieces in baskets::next_quantities(&mut self.rng, scans) {
             self.scan(pieces).await;
-            if self.rng.chance(corrections_permille) {
-                if self.rng.chance(500) {
+            if self.rng.chance_permille(corrections_permille) {
+                if self.rng.chance_permille(500) {
                     self.change_quantity().await
                 } else {
-                    self.void_a_line().await
+                    self.void_random_line().await
                 }
             }
             // Occasionally scan in a burst, with no pause before the next item.
-            if self.rng.chance(700) {
+            if self.rng.chance_permille(700) {
                 self.pause(NEXT_ITEM_MS).await;
             }
         }
@@ -285,10 +285,10 @@ impl SimCashier {
         self.finish().await;
     }
 
-    /// Sometimes sends the same customer to another lane at the same time.
+    /// Sometimes has the current customer also show up at another lane at the same time.
     fn maybe_send_to_another_lane(&mut self, visit: impl FnOnce() -> Visit) {
         let twice = self.store.scenario.workload.duplicates_permille;
-        if self.rng.chance(twice) {
+        if self.rng.chance_permille(twice) {
             let customers = &self.store.customers;
             customers.send_to_another_lane(&self.slot.name, &mut self.rng, visit());
         }
@@ -297,13 +297,13 @@ impl SimCashier {
     /// Randomly decides whether to suspend the open cart.
     fn should_suspend(&mut self) -> bool {
         let permille = self.store.scenario.workload.suspends_permille;
-        self.has_cart && !self.slot.is_clone() && self.rng.chance(permille)
+        self.has_cart && !self.slot.is_clone() && self.rng.chance_permille(permille)
     }
 
     /// Finishes the sale: the customer either pays or abandons the cart.
     async fn finish(&mut self) {
         let walks_away = self.store.scenario.workload.abandoned_carts_permille;
-        if self.rng.chance(walks_away) || self.lines.is_empty() {
+        if self.rng.chance_permille(walks_away) || self.lines.is_empty() {
             self.void_sale().await;
         }
         if self.has_cart && !self.lines.is_empty() {
@@ -320,7 +320,7 @@ impl SimCashier {
         if self.has_cart {
             let reason = "the customer left".to_owned();
             self.expect_approved(
-                fixtures::SUPERVISOR,
+                fixtures::SUPERVISOR_ID,
                 Command::Cart(CartCommand::VoidCart { reason }),
             )
             .await;
@@ -329,12 +329,12 @@ impl SimCashier {
 
     /// Scans a random item, using the quantity from a real basket if there is one.
     async fn scan(&mut self, pieces: Option<u32>) {
-        let (code, quantity) = fixtures::pick(&mut self.rng, pieces);
+        let (code, quantity) = fixtures::pick_scan(&mut self.rng, pieces);
         let scan = Command::Item(ItemCommand::Scan {
             code: code.clone(),
             quantity,
         });
-        match self.request(scan.clone()).await {
+        match self.send_command(scan.clone()).await {
             Ok(done) => self.track(&done),
             Err(Refusal::AgeCheck { .. }) => {
                 let years = fixtures::AGE_MIN;
@@ -348,7 +348,7 @@ impl SimCashier {
     }
 
     async fn change_quantity(&mut self) {
-        if let Some(line) = self.any_line() {
+        if let Some(line) = self.pick_line() {
             let quantity = self.rng.between(1, 9).to_string();
             let reason = None;
             self.expect_ok(Command::Line(LineCommand::SetQuantity {
@@ -360,19 +360,19 @@ impl SimCashier {
         }
     }
 
-    async fn void_a_line(&mut self) {
-        if let Some(line) = self.any_line() {
+    async fn void_random_line(&mut self) {
+        if let Some(line) = self.pick_line() {
             self.expect_ok(Command::Line(LineCommand::VoidLine { line }))
                 .await;
         }
     }
 
-    fn any_line(&mut self) -> Option<u32> {
-        let goods = self
+    fn pick_line(&mut self) -> Option<u32> {
+        let items = self
             .lines
             .iter()
             .filter(|(_, (item, _))| is_merchandise(&item.0));
-        let sold = goods.map(|(number, _)| *number);
+        let sold = items.map(|(number, _)| *number);
         let sold = sold.filter(|number| !self.returns.contains_key(number));
         let lines: Vec<u32> = sold.collect();
         (!lines.is_empty()).then(|| *self.rng.pick(&lines))
@@ -384,7 +384,7 @@ impl SimCashier {
         }
     }
 
-    fn record_receipt(&mut self, receipt: Receipt, seq: Seq, held: &JournalEnds) {
+    fn record_receipt(&mut self, receipt: Receipt, seq: Seq, held: &SimJournalHeads) {
         let printed: BTreeMap<u32, (ItemId, Quantity)> = receipt
             .lines
             .iter()
@@ -411,7 +411,7 @@ impl SimCashier {
         self.printed = Some(receipt.clone());
         self.store.timeline.record_replicas(&self.slot.name, held);
         let sale = AcknowledgedSale { lane, seq, receipt };
-        self.store.acknowledge(&self.slot.name, sale);
+        self.store.record_sale(&self.slot.name, sale);
     }
 
     /// Updates the cashier's copy of the cart from an acknowledged response.

@@ -16,7 +16,7 @@ use super::SimCashier;
 use super::cards::card_request_number;
 use super::reservations::lacks_reservation;
 use crate::checks::Check;
-use crate::customers::{JournalEnds, JournalPosition};
+use crate::customers::{JournalPosition, SimJournalHeads};
 use crate::fixtures;
 
 /// The time between the tenders of a split payment, in milliseconds.
@@ -25,7 +25,7 @@ const NEXT_TENDER_MS: (u64, u64) = (600, 12_000);
 const TENDERS_MAX: usize = 20;
 
 /// The fraction of loyalty customers who sign up during the sale.
-const NEW_PERMILLE: u64 = 150;
+const SIGN_UP_PERMILLE: u64 = 150;
 
 /// The result of submitting a tender.
 pub(super) enum TenderOutcome {
@@ -35,17 +35,17 @@ pub(super) enum TenderOutcome {
     Refused(Refusal),
 }
 
-pub(super) fn cash(amount: Option<&str>) -> Command {
+pub(super) fn cash_tender(amount: Option<&str>) -> Command {
     Command::Tender(TenderCommand::TenderCash {
         amount: amount.map(str::to_owned),
     })
 }
 
-pub(super) fn paid_with(with: PaymentMethod) -> Command {
+pub(super) fn tender_command(with: PaymentMethod) -> Command {
     Command::Tender(TenderCommand::Tender { with, amount: None })
 }
 
-/// Returns a tender for new store credit. The lane assigns its number.
+/// Returns a payment method that issues new store credit. The lane assigns the credit's number.
 fn new_store_credit() -> PaymentMethod {
     PaymentMethod::StoreCredit {
         number: String::new(),
@@ -53,8 +53,8 @@ fn new_store_credit() -> PaymentMethod {
 }
 
 impl SimCashier {
-    /// Returns whether customers use non-cash tenders at this lane. They don't at a clone, which will soon be
-    /// stopped.
+    /// Returns whether customers use non-cash tenders at this lane. They pay only cash at a cloned lane,
+    /// because it will soon be stopped.
     fn uses_credit(&self) -> bool {
         !self.slot.is_clone()
     }
@@ -62,13 +62,13 @@ impl SimCashier {
     /// Attaches a loyalty customer to some sales.
     pub(super) async fn maybe_identify_customer(&mut self) {
         let permille = self.store.scenario.workload.loyalty_permille;
-        if self.customer.is_some() || !self.uses_credit() || !self.rng.chance(permille) {
+        if self.customer.is_some() || !self.uses_credit() || !self.rng.chance_permille(permille) {
             return;
         }
-        let customer = if self.rng.chance(NEW_PERMILLE) {
+        let customer = if self.rng.chance_permille(SIGN_UP_PERMILLE) {
             self.sign_up_customer().await
         } else {
-            Some(CustomerId::from(*self.rng.pick(&fixtures::CUSTOMERS)))
+            Some(CustomerId::from(*self.rng.pick(&fixtures::CUSTOMER_IDS)))
         };
         if let Some(customer) = customer {
             self.expect_ok(Command::Customer(CustomerCommand::SetCustomer { customer }))
@@ -93,47 +93,48 @@ impl SimCashier {
     /// Sometimes sells a gift card or takes a payment on account.
     pub(super) async fn maybe_buy_credit(&mut self) {
         let permille = self.store.scenario.workload.credit_permille;
-        if !self.uses_credit() || !self.rng.chance(permille) {
+        if !self.uses_credit() || !self.rng.chance_permille(permille) {
             return;
         }
-        let command = if self.customer.is_some() && self.rng.chance(500) {
+        let command = if self.customer.is_some() && self.rng.chance_permille(500) {
             Command::Tender(TenderCommand::PayAccount { amount: None })
         } else {
             fixtures::gift_card_sale(&format!("G-{}-{}", self.slot.name, self.commands))
         };
-        match self.request(command.clone()).await {
+        match self.send_command(command.clone()).await {
             Ok(done) => self.track(&done),
             Err(Refusal::NothingOwed) => {}
             Err(refusal) => self.report_refusal(&command, &refusal),
         }
     }
 
-    /// Chooses the tenders that the customer tries before paying the rest in cash, in reverse order.
+    /// Chooses the tenders that the customer tries before paying the rest in cash. The list is in reverse
+    /// order, so that the caller can pop from it.
     fn choose_tenders(&mut self) -> Vec<Command> {
         let permille = self.store.scenario.workload.credit_permille;
-        let has_credit = self.uses_credit() && self.rng.chance(permille);
+        let has_credit = self.uses_credit() && self.rng.chance_permille(permille);
         if self.is_paying {
             return Vec::new();
         }
         if !self.returns.is_empty() {
             // Store credit is only issued when the cart contains nothing but returns.
             let only_returns = self.returns.len() == self.lines.len();
-            let note = (only_returns && has_credit).then(new_store_credit);
-            return note.map(paid_with).into_iter().collect();
+            let store_credit = (only_returns && has_credit).then(new_store_credit);
+            return store_credit.map(tender_command).into_iter().collect();
         }
         let mut tenders = match self.rng.between(1, 10) {
-            1 | 2 => vec![cash(Some("0.50"))],
-            3..=5 => vec![cash(Some("1000.00"))],
+            1 | 2 => vec![cash_tender(Some("0.50"))],
+            3..=5 => vec![cash_tender(Some("1000.00"))],
             _ => Vec::new(),
         };
         if has_credit {
-            let other = self.card_or_voucher();
-            tenders.extend(other.or_else(|| self.credit().map(paid_with)));
+            let other = self.pick_card_or_voucher();
+            tenders.extend(other.or_else(|| self.pick_credit_method().map(tender_command)));
         }
         tenders
     }
 
-    fn credit(&mut self) -> Option<PaymentMethod> {
+    fn pick_credit_method(&mut self) -> Option<PaymentMethod> {
         let customer = self.customer.as_ref();
         match self.rng.between(1, 4) {
             1 if customer.is_some() => Some(PaymentMethod::Points),
@@ -146,13 +147,13 @@ impl SimCashier {
     pub(super) async fn pay(&mut self) {
         let mut tenders = self.choose_tenders();
         for _ in 0..TENDERS_MAX {
-            let rest = cash(None);
+            let rest = cash_tender(None);
             let command = tenders.pop().unwrap_or_else(|| rest.clone());
             let held = self.journal_heads();
             if !self.is_paying {
                 self.heads_at_payment.clone_from(&held);
             }
-            match self.tender(&command, &held).await {
+            match self.submit_tender(&command, &held).await {
                 TenderOutcome::PaidInFull => return,
                 TenderOutcome::Partial if command == rest => break,
                 TenderOutcome::Partial => {
@@ -171,7 +172,7 @@ impl SimCashier {
                     };
                 }
                 TenderOutcome::Refused(Refusal::RefundFirst { tender, .. }) => {
-                    tenders.extend(self.refund_tender_for(&tender).await.map(paid_with));
+                    tenders.extend(self.refund_tender_for(&tender).await.map(tender_command));
                 }
                 TenderOutcome::Refused(refusal)
                     if self.is_expected_refusal(&command, &refusal, &held) => {}
@@ -182,8 +183,12 @@ impl SimCashier {
         self.report_violation(Check::ReceiptMatchesCart, message);
     }
 
-    /// Submits one tender. `held` is the lane's journal heads before the request.
-    pub(super) async fn tender(&mut self, command: &Command, held: &JournalEnds) -> TenderOutcome {
+    /// Submits one tender. `held` contains the lane's journal heads from before the request.
+    pub(super) async fn submit_tender(
+        &mut self,
+        command: &Command,
+        held: &SimJournalHeads,
+    ) -> TenderOutcome {
         self.begin_returns();
         let done = match self.request_with_reservation(command).await {
             Ok(done) => done,
@@ -203,7 +208,7 @@ impl SimCashier {
     pub(super) async fn await_outcome(
         &mut self,
         done: CommandOutput,
-        held: &JournalEnds,
+        held: &SimJournalHeads,
     ) -> TenderOutcome {
         let done = match card_request_number(&done) {
             None => done,
@@ -230,8 +235,8 @@ impl SimCashier {
         }
     }
 
-    /// Returns the tender to use when refunding a payment of the given kind. If the original gift card is
-    /// unavailable, has a manager approve a cash refund and returns `None`.
+    /// Returns the payment method for refunding a tender of the given type. If the original gift card is
+    /// unavailable, this asks a manager to approve a cash refund and returns `None`.
     async fn refund_tender_for(&mut self, tender: &str) -> Option<PaymentMethod> {
         let with = match tender {
             "card" => Some(PaymentMethod::Card { tip: None }),
@@ -240,14 +245,14 @@ impl SimCashier {
             "store-credit" => Some(new_store_credit()),
             _ => {
                 let mut receipts = self.returns.values().map(|((receipt, _), _)| receipt);
-                let number = receipts.find_map(|receipt| self.store.card_that_paid(receipt));
+                let number = receipts.find_map(|receipt| self.store.gift_card_for_receipt(receipt));
                 number.map(|number| PaymentMethod::GiftCard { number })
             }
         };
         if with.is_none() {
             let reason = "the card is lost".to_owned();
             let command = Command::Return(ReturnCommand::OverrideRefundMethod { reason });
-            self.expect_approved(fixtures::MANAGER, command).await;
+            self.expect_approved(fixtures::MANAGER_ID, command).await;
         }
         with
     }
@@ -266,7 +271,7 @@ impl SimCashier {
         &self,
         refused: &Command,
         refusal: &Refusal,
-        held: &JournalEnds,
+        held: &SimJournalHeads,
     ) -> bool {
         let Command::Tender(TenderCommand::Tender { with, .. }) = refused else {
             return false;
@@ -295,7 +300,8 @@ impl SimCashier {
                 | Refusal::InsufficientCredit { .. },
             ) => {
                 let wrong = self.store.customers.check_credit_refusal(number, held);
-                // Disk corruption may hide the balance.
+                // A lane with a corrupted disk may be unable to read the balance, so don't report its
+                // refusal.
                 self.report_if_some(Check::Credit, wrong.filter(|_| !self.slot.may_be_stopped()));
                 true
             }

@@ -22,7 +22,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 impl SimCashier {
     /// Executes a command that must succeed. A refusal is a violation.
     pub(super) async fn expect_ok(&mut self, command: Command) -> Option<CommandOutput> {
-        match self.request(command.clone()).await {
+        match self.send_command(command.clone()).await {
             Ok(done) => {
                 self.track(&done);
                 Some(done)
@@ -40,20 +40,22 @@ impl SimCashier {
         by: &str,
         command: Command,
     ) -> Option<CommandOutput> {
-        let command = approved(by, command);
+        let command = with_approval(by, command);
         self.expect_ok(command).await
     }
 
-    /// Returns the head of each journal that the lane holds, or an empty map if the lane is not running.
+    /// Returns the lane's journal heads: the head of every journal that it has a copy of. The map is empty if
+    /// the lane is not running.
     pub(super) fn journal_heads(&self) -> BTreeMap<LaneId, Head> {
         let Some(process) = self.slot.process() else {
             return BTreeMap::new();
         };
         let mut heads = process.lane.journal().heads();
-        // A replica may arrive before the entry that admits its lane.
+        // A peer's journal may be replicated before that peer is admitted to the store, so skip unknown
+        // lanes.
         if let Ok(lanes) = process
             .lane
-            .read(|tables| ledger::StoreView::new(tables).lanes())
+            .read_committed(|tables| ledger::StoreView::new(tables).lanes())
         {
             let own = process.lane.identity().lane;
             heads.retain(|id, _| *id == own || lanes.iter().any(|known| known.lane == *id));
@@ -80,11 +82,14 @@ impl SimCashier {
     pub(super) fn report_violation(&self, check: Check, message: String) {
         self.store
             .timeline
-            .violation(check, &self.slot.name, message);
+            .record_violation(check, &self.slot.name, message);
     }
 
     /// Sends a command and retries until the lane responds, even across restarts.
-    pub(super) async fn request(&mut self, command: Command) -> Result<CommandOutput, Refusal> {
+    pub(super) async fn send_command(
+        &mut self,
+        command: Command,
+    ) -> Result<CommandOutput, Refusal> {
         self.commands += 1;
         self.requested_at = Instant::now();
         let request = CommandRequest {
@@ -93,7 +98,7 @@ impl SimCashier {
         };
         let mut lost_response: Option<CommandOutput> = None;
         loop {
-            match self.attempt(&request).await {
+            match self.try_send(&request).await {
                 Some(Ok(done)) => {
                     if lost_response.as_ref().is_some_and(|before| *before != done) {
                         let what = format!(
@@ -103,9 +108,9 @@ impl SimCashier {
                         self.report_violation(Check::Idempotent, what);
                     }
                     self.check_dates(&done);
-                    // Occasionally drop the response between the lane and its window.
+                    // Occasionally simulate a response that is lost on its way from the lane to the UI.
                     let lost_permille = self.store.scenario.workload.lost_responses_permille;
-                    if lost_response.is_none() && self.rng.chance(lost_permille) {
+                    if lost_response.is_none() && self.rng.chance_permille(lost_permille) {
                         lost_response = Some(done);
                         continue;
                     }
@@ -117,7 +122,7 @@ impl SimCashier {
                 })) => {
                     let day = day.to_string();
                     let command = Command::Session(SessionCommand::ConfirmDate { day, time });
-                    self.attempt(&CommandRequest { id: None, command }).await;
+                    self.try_send(&CommandRequest { id: None, command }).await;
                     sleep(RETRY_DELAY).await;
                 }
                 Some(Err(LaneProblem::Refused { refusal, .. })) => return Err(refusal),
@@ -125,7 +130,8 @@ impl SimCashier {
                     sleep(POLL_INTERVAL).await
                 }
                 Some(Err(LaneProblem::Stopped { .. })) if self.slot.may_be_stopped() => {
-                    self.store.count(|counts| counts.rejected_commands += 1);
+                    self.store
+                        .update_counters(|counts| counts.rejected_commands += 1);
                     sleep(POLL_INTERVAL).await;
                 }
                 Some(Err(LaneProblem::Stopped { message })) => {
@@ -138,47 +144,47 @@ impl SimCashier {
         }
     }
 
-    /// Checks that no event is dated more than a month off. No scenario starts a clock more than a day off,
-    /// so such a date must come from a broken clock.
+    /// Checks that every event is dated within a month of the true time. In every scenario, clocks start
+    /// within a day of the true time, so a larger error means that the lane trusted a broken clock.
     fn check_dates(&self, done: &CommandOutput) {
         for at in done.events.iter().filter_map(ledger::event_time) {
-            if at.unix_ms.abs_diff(crate::clock::START_MS) > 30 * 86_400_000 {
+            if at.unix_ms.abs_diff(crate::clock::START_UNIX_MS) > 30 * 86_400_000 {
                 self.report_violation(Check::MonotonicTime, format!("an event is dated {at}"));
             }
         }
     }
 
     /// Sends the request once. Returns `None` if the process exited before its response was received.
-    async fn attempt(&mut self, request: &CommandRequest) -> Option<api::CommandResult> {
+    async fn try_send(&mut self, request: &CommandRequest) -> Option<api::CommandResult> {
         let running = self.process.wait_for(Option::is_some).await.ok()?.clone();
         let SimProcess { lane, run, .. } = running?;
-        let asked_at = Instant::now();
-        let answer = tokio::select! {
+        let sent_at = Instant::now();
+        let response = tokio::select! {
             biased;
             _ = self.process.changed() => return None,
-            answer = lane.command(request.clone()) => answer,
+            response = lane.execute(request.clone()) => response,
         };
         if !self.slot.is_current_incarnation(run) {
             return None;
         }
-        let held = asked_at.elapsed();
-        self.store.count(|counts| {
+        let held = sent_at.elapsed();
+        self.store.update_counters(|counts| {
             counts.commands += 1;
             let held_ms = u64::try_from(held.as_millis()).unwrap_or(u64::MAX);
             counts.latency_ms_max = counts.latency_ms_max.max(held_ms);
         });
         if held > Duration::from_millis(self.store.scenario.expect.latency_max.0)
-            && !self.slot.was_stalled_since(asked_at)
+            && !self.slot.was_stalled_since(sent_at)
         {
-            let what = format!("{:?} blocked for {held:?}", request.command);
-            self.report_violation(Check::NeverBlocked, what);
+            let message = format!("{:?} blocked for {held:?}", request.command);
+            self.report_violation(Check::NeverBlocked, message);
         }
-        Some(answer)
+        Some(response)
     }
 }
 
 /// Wraps a command in the approval of the employee `by`.
-pub(super) fn approved(by: &str, command: Command) -> Command {
+pub(super) fn with_approval(by: &str, command: Command) -> Command {
     Command::Session(SessionCommand::Approved {
         employee: EmployeeId::from(by),
         pin: Pin(fixtures::PIN.to_owned()),

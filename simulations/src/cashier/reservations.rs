@@ -7,7 +7,7 @@ use model::{Command, PricingCommand, Receipt, Refusal, SessionCommand};
 use tokio::time::sleep;
 
 use super::SimCashier;
-use super::requests::approved;
+use super::requests::with_approval;
 use crate::checks::Check;
 use crate::customers::JournalPosition;
 use crate::fixtures;
@@ -38,45 +38,47 @@ fn is_unconfirmed(refusal: &Refusal) -> bool {
 }
 
 impl SimCashier {
-    /// Sends a command that may need a reservation, retrying or asking a manager to accept the risk as the
-    /// refusal suggests.
+    /// Sends a command that may need a reservation. Depending on the refusal, this retries the command or
+    /// asks a manager to accept the offline risk.
     pub(super) async fn request_with_reservation(
         &mut self,
         command: &Command,
     ) -> Result<CommandOutput, Refusal> {
-        let mut answer = self.request(command.clone()).await;
+        let mut response = self.send_command(command.clone()).await;
         for _ in 0..2 {
-            if let Err(Refusal::NotConfirmed { .. }) = answer {
+            if let Err(Refusal::NotConfirmed { .. }) = response {
                 sleep(RETRY_DELAY).await;
-                answer = self.request(command.clone()).await;
+                response = self.send_command(command.clone()).await;
             }
         }
-        if let Err(Refusal::RiskNeeded { .. }) = answer
+        if let Err(Refusal::RiskNeeded { .. }) = response
             && self.store.scenario.allows_offline_risk
         {
             let at_risk = Command::Session(SessionCommand::AtRisk {
                 command: Box::new(command.clone()),
                 reason: "a regular".to_owned(),
             });
-            answer = self.request(approved(fixtures::MANAGER, at_risk)).await;
+            response = self
+                .send_command(with_approval(fixtures::MANAGER_ID, at_risk))
+                .await;
         }
-        if let Err(refusal) = &answer
+        if let Err(refusal) = &response
             && lacks_reservation(refusal)
         {
             self.store
                 .timeline
-                .note(&self.slot.name, format!("refuses: {refusal}"));
-            let is_healthy = !self.store.timeline.had_fault_within(RECOVERY_MS)
+                .record_event(&self.slot.name, format!("refuses: {refusal}"));
+            let is_healthy = !self.store.timeline.had_fault_within_ms(RECOVERY_MS)
                 && self.store.lost_lanes().is_empty()
                 && self.store.clone_statuses().is_empty();
             if is_healthy && is_unconfirmed(refusal) {
                 self.report_refusal(command, refusal);
             }
         }
-        answer
+        response
     }
 
-    /// Removes the returns and coupons that the lane cannot accept from the cart.
+    /// Removes the cart's returns and coupons after the lane has refused them.
     pub(super) async fn remove_refused_lines(&mut self) {
         self.void_returns().await;
         for _ in 0..self.coupons {
@@ -92,7 +94,7 @@ impl SimCashier {
             let held = &self.heads_at_payment;
             let wrong = store
                 .redemptions
-                .add(receipt, place, held, &store.customers);
+                .record_receipt(receipt, place, held, &store.customers);
             self.report_if_some(Check::Limits, wrong);
         }
     }

@@ -6,12 +6,13 @@ use model::{
 };
 
 use super::SimCashier;
-use super::requests::approved;
+use super::requests::with_approval;
 use crate::checks::Check;
-use crate::customers::{JournalEnds, JournalPosition, ReturnSource, ReturnedItems, Visit};
+use crate::customers::{JournalPosition, ReturnSource, ReturnedItems, SimJournalHeads, Visit};
 use crate::fixtures;
 
-/// Returns the original receipt id, line number and quantity in thousandths of each return line on a receipt.
+/// Lists the return lines on a receipt as (original receipt id, original line number, quantity in thousandths
+/// of a unit).
 fn returned(receipt: &Receipt) -> Vec<(String, u32, i64)> {
     let lines = receipt.lines.iter();
     let returned = lines.filter_map(|line| {
@@ -22,7 +23,7 @@ fn returned(receipt: &Receipt) -> Vec<(String, u32, i64)> {
 }
 
 impl SimCashier {
-    /// Returns part of an earlier purchase. The customer may then buy something else.
+    /// Starts a return for part of an earlier purchase. The customer may then buy something else.
     pub(super) async fn start_return(&mut self) {
         let Some(sale) = self.store.random_recent_sale(&mut self.rng) else {
             return;
@@ -36,8 +37,8 @@ impl SimCashier {
         }
         let line = *self.rng.pick(&sold);
         let pieces = line.quantity.pieces().unwrap_or(1);
-        let some = self.rng.between(1, pieces.max(1).unsigned_abs());
-        let goods = ReturnedItems {
+        let count = self.rng.between(1, pieces.max(1).unsigned_abs());
+        let items = ReturnedItems {
             receipt: sale.receipt.id.to_string(),
             at: JournalPosition {
                 lane: sale.lane,
@@ -45,42 +46,42 @@ impl SimCashier {
             },
             line: line.number,
             sold_milli: line.quantity.milli(),
-            quantity: (pieces > 1 && self.rng.chance(700)).then(|| some.to_string()),
+            quantity: (pieces > 1 && self.rng.chance_permille(700)).then(|| count.to_string()),
         };
-        self.maybe_send_to_another_lane(|| Visit::Return(goods.clone()));
-        self.add_return(&goods).await;
+        self.maybe_send_to_another_lane(|| Visit::Return(items.clone()));
+        self.add_return(&items).await;
     }
 
     /// Serves a customer who only wants to return items.
-    pub(super) async fn serve_return_only(&mut self, goods: &ReturnedItems) {
-        self.add_return(goods).await;
+    pub(super) async fn serve_return_only(&mut self, items: &ReturnedItems) {
+        self.add_return(items).await;
         if self.has_cart {
             self.finish().await;
         }
     }
 
-    async fn add_return(&mut self, goods: &ReturnedItems) {
+    async fn add_return(&mut self, items: &ReturnedItems) {
         let command = Command::Return(ReturnCommand::Return {
-            receipt: goods.receipt.clone(),
-            line: goods.line,
-            quantity: goods.quantity.clone(),
+            receipt: items.receipt.clone(),
+            line: items.line,
+            quantity: items.quantity.clone(),
             reason: "the customer does not like it".to_owned(),
-            restock: self.rng.chance(700),
+            restock: self.rng.chance_permille(700),
             serial: None,
         });
-        let command = approved(fixtures::SUPERVISOR, command);
+        let command = with_approval(fixtures::SUPERVISOR_ID, command);
         let held = self.journal_heads();
-        match self.request(command.clone()).await {
+        match self.send_command(command.clone()).await {
             Ok(done) => self.track(&done),
             Err(Refusal::UnknownReceipt { .. }) => {
-                let wrong = goods.at.is_in(&held).then(|| {
-                    let receipt = &goods.receipt;
+                let wrong = items.at.is_covered_by(&held).then(|| {
+                    let receipt = &items.receipt;
                     format!("receipt {receipt} is unknown to a lane that has its journal entry")
                 });
                 self.report_if_some(Check::ReturnedOnce, wrong);
             }
             Err(Refusal::AlreadyReturned { .. }) => {
-                let wrong = self.check_already_returned(goods);
+                let wrong = self.check_already_returned(items);
                 self.report_if_some(Check::ReturnedOnce, wrong);
             }
             Err(refusal) => self.report_refusal(&command, &refusal),
@@ -89,15 +90,16 @@ impl SimCashier {
 
     /// Checks a lane's claim that these items were already returned. Returns an error message if the claim is
     /// unjustified.
-    fn check_already_returned(&self, goods: &ReturnedItems) -> Option<String> {
-        let of = (goods.receipt.clone(), goods.line);
-        let asked = goods.quantity.as_ref();
-        // A request without a quantity returns everything that is left, so any remainder is enough.
-        let milli = asked.map_or(1, |pieces| 1000 * pieces.parse().unwrap_or(0));
-        let in_basket = self.returns.values().filter(|(source, _)| *source == of);
-        let in_basket = in_basket.map(|(_, milli)| milli).sum();
+    fn check_already_returned(&self, items: &ReturnedItems) -> Option<String> {
+        let of = (items.receipt.clone(), items.line);
+        let requested = items.quantity.as_ref();
+        // A request without a quantity asks to return everything that is left. It should succeed if anything
+        // remains, so check it with the smallest possible quantity.
+        let milli = requested.map_or(1, |pieces| 1000 * pieces.parse().unwrap_or(0));
+        let in_cart = self.returns.values().filter(|(source, _)| *source == of);
+        let in_cart = in_cart.map(|(_, milli)| milli).sum();
         let customers = &self.store.customers;
-        customers.check_return_refusal(&of, milli, in_basket, goods.sold_milli)
+        customers.check_return_refusal(&of, milli, in_cart, items.sold_milli)
     }
 
     /// Marks the cart's returns as in flight, because another lane may be refunding the same lines
@@ -108,7 +110,7 @@ impl SimCashier {
         }
     }
 
-    /// Clears the in-flight mark after the lane did not refund the cart's returns.
+    /// Records that the cart's returns are no longer in flight, because the lane did not refund them.
     pub(super) fn abort_returns(&self) {
         for (of, milli) in self.returns.values() {
             self.store.customers.abort_return(of, *milli);
@@ -131,13 +133,13 @@ impl SimCashier {
         self.report_if_some(Check::ReturnedOnce, wrong);
     }
 
-    /// Records and checks the returns on a receipt. `held` is the lane's journal heads at the time of the
-    /// request.
+    /// Records and checks the returns on a receipt. `held` contains the lane's journal heads at the time of
+    /// the request.
     pub(super) fn record_returns(
         &self,
         receipt: &Receipt,
         place: JournalPosition,
-        held: &JournalEnds,
+        held: &SimJournalHeads,
     ) {
         let customers = &self.store.customers;
         for (of, line, milli) in returned(receipt) {

@@ -7,8 +7,8 @@ use model::{
 use tokio::time::{Instant, sleep_until};
 
 use super::SimCashier;
-use super::payment::{TenderOutcome, cash, paid_with};
-use super::requests::approved;
+use super::payment::{TenderOutcome, cash_tender, tender_command};
+use super::requests::with_approval;
 use crate::fixtures;
 use crate::scenario::ScriptedAction;
 use crate::script::ScriptedRequest;
@@ -36,7 +36,7 @@ impl SimCashier {
         };
         self.is_scripted = false;
         if let Some(number) = number {
-            // The script may have ended.
+            // The receiver is gone if the script has ended.
             drop(done.send(number));
         }
     }
@@ -53,7 +53,7 @@ impl SimCashier {
     /// Submits a tender and returns whether the lane accepted it.
     pub(super) async fn try_tender(&mut self, tender: Command) -> bool {
         !matches!(
-            self.tender(&tender, &self.journal_heads()).await,
+            self.submit_tender(&tender, &self.journal_heads()).await,
             TenderOutcome::Refused(_)
         )
     }
@@ -77,7 +77,7 @@ impl SimCashier {
                 Some(customer.0)
             }
             ScriptedAction::Resume => {
-                self.try_tender(cash(Some("9.60"))).await;
+                self.try_tender(cash_tender(Some("9.60"))).await;
                 let Event::Sale(SaleEvent::Suspended { ticket, .. }) = self
                     .expect_ok(Command::Cart(CartCommand::Suspend))
                     .await?
@@ -93,10 +93,10 @@ impl SimCashier {
             }
             ScriptedAction::Refund | ScriptedAction::Coupon => None,
         };
-        self.try_tender(cash(None)).await;
+        self.try_tender(cash_tender(None)).await;
         if let (ScriptedAction::Reuse, Some(number)) = (action, number.clone()) {
             self.scan_eggs(12).await;
-            self.try_tender(paid_with(PaymentMethod::GiftCard { number }))
+            self.try_tender(tender_command(PaymentMethod::GiftCard { number }))
                 .await;
             self.expect_ok(Command::Cart(CartCommand::Suspend)).await;
         }
@@ -116,29 +116,29 @@ impl SimCashier {
             ScriptedAction::Redeem | ScriptedAction::Reuse => (
                 5,
                 None,
-                paid_with(PaymentMethod::GiftCard { number: resource }),
+                tender_command(PaymentMethod::GiftCard { number: resource }),
             ),
             ScriptedAction::Points => (
                 1,
                 Some(Command::Customer(CustomerCommand::SetCustomer {
                     customer: resource.as_str().into(),
                 })),
-                paid_with(PaymentMethod::Points),
+                tender_command(PaymentMethod::Points),
             ),
             ScriptedAction::Coupon => (
                 1,
                 Some(Command::Pricing(PricingCommand::Coupon {
-                    code: format!("{}:{resource}", fixtures::COUPON),
+                    code: format!("{}:{resource}", fixtures::COUPON_CODE),
                 })),
-                cash(None),
+                cash_tender(None),
             ),
             ScriptedAction::Refund => (
                 0,
-                Some(approved(
-                    fixtures::SUPERVISOR,
-                    fixtures::whole_return(&resource),
+                Some(with_approval(
+                    fixtures::SUPERVISOR_ID,
+                    fixtures::return_first_line(&resource),
                 )),
-                cash(None),
+                cash_tender(None),
             ),
         };
         if eggs > 0 {
@@ -147,7 +147,7 @@ impl SimCashier {
         let mut succeeded = true;
         if let Some(command) = before {
             succeeded = self
-                .request(command)
+                .send_command(command)
                 .await
                 .inspect(|done| self.track(done))
                 .is_ok();
@@ -155,17 +155,17 @@ impl SimCashier {
         sleep_until(at).await;
         succeeded = succeeded && self.try_tender(tender).await;
         if succeeded && self.has_cart {
-            self.try_tender(cash(None)).await;
+            self.try_tender(cash_tender(None)).await;
         }
         self.void_sale().await;
         succeeded
     }
 
-    async fn resume_ticket(&mut self, slip: String, at: Instant) -> bool {
+    async fn resume_ticket(&mut self, ticket_number: String, at: Instant) -> bool {
         sleep_until(at).await;
         let Ok(done) = self
             .request_with_reservation(&Command::Cart(CartCommand::Resume {
-                ticket: slip.clone(),
+                ticket: ticket_number.clone(),
             }))
             .await
         else {
@@ -174,7 +174,7 @@ impl SimCashier {
         self.track(&done);
         self.store
             .accounts
-            .finish_resume(&slip, Some((PAID_MINOR, self.observed_response())));
-        self.try_tender(cash(None)).await
+            .finish_resume(&ticket_number, Some((PAID_MINOR, self.observed_response())));
+        self.try_tender(cash_tender(None)).await
     }
 }

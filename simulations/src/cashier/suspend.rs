@@ -14,7 +14,7 @@ use crate::customers::{JournalPosition, SimTicket, Visit};
 const EXTRA_ITEMS_MAX: u64 = 3;
 
 /// Returns the cash already paid on a cart, in cents. The lane that resumes the cart counts it as paid.
-fn cash(open: &Cart) -> i64 {
+fn cash_paid_minor(open: &Cart) -> i64 {
     let tenders = open.tenders.iter();
     let cash = tenders.filter(|tender| matches!(tender, Tender::Cash { .. }));
     cash.map(|tender| tender.amount().minor()).sum()
@@ -40,7 +40,7 @@ impl SimCashier {
             .accounts
             .record_suspend(&number, self.observed_response());
         let (who, timeline) = (&self.slot.name, &self.store.timeline);
-        timeline.note(who, format!("suspends a cart, ticket {number}"));
+        timeline.record_event(who, format!("suspends a cart, ticket {number}"));
         let ticket = SimTicket {
             number,
             open: *open,
@@ -68,41 +68,32 @@ impl SimCashier {
     }
 
     /// Serves a customer with a suspend ticket by resuming the cart and finishing the sale.
-    pub(super) async fn resume(&mut self, slip: SimTicket) {
-        // An abandoned sale may still be open if the lane did not void it.
+    pub(super) async fn resume(&mut self, ticket: SimTicket) {
+        // The previous customer's sale may still be open if the lane did not void it. In that case, try this
+        // ticket again later.
         if self.has_cart {
-            return self.store.customers.retry_ticket(slip);
+            return self.store.customers.retry_ticket(ticket);
         }
-        // Don't duplicate a ticket that is itself a duplicate.
-        if slip.tries == 0 {
+        // If this ticket is already a copy or a retry, don't send it to another lane as well.
+        if ticket.tries == 0 {
             self.maybe_send_to_another_lane(|| {
                 Visit::Resume(Box::new(SimTicket {
                     tries: 1,
-                    ..slip.clone()
+                    ..ticket.clone()
                 }))
             });
         }
-        let command = if self.rng.chance(500) {
-            Command::Cart(CartCommand::Resume {
-                ticket: slip.number.clone(),
-            })
-        } else {
-            // Scan the ticket's barcode.
-            Command::Item(ItemCommand::Scan {
-                code: slip.open.ticket_barcode(&slip.number),
-                quantity: None,
-            })
-        };
+        let command = self.resume_command(&ticket);
         let held = self.journal_heads();
-        self.store.customers.begin_resume(&slip.number);
-        self.store.accounts.begin_resume(&slip.number);
+        self.store.customers.begin_resume(&ticket.number);
+        self.store.accounts.begin_resume(&ticket.number);
         self.lines.clear();
-        let answer = self.request_with_reservation(&command).await;
-        let paid = answer
+        let response = self.request_with_reservation(&command).await;
+        let paid = response
             .is_ok()
-            .then(|| (cash(&slip.open), self.observed_response()));
-        self.store.accounts.finish_resume(&slip.number, paid);
-        match answer {
+            .then(|| (cash_paid_minor(&ticket.open), self.observed_response()));
+        self.store.accounts.finish_resume(&ticket.number, paid);
+        match response {
             Ok(done) => {
                 self.track(&done);
                 if let Some(lane) = self.lane_id() {
@@ -113,49 +104,67 @@ impl SimCashier {
                     let wrong = self
                         .store
                         .customers
-                        .record_resume(&slip.number, place, &held);
+                        .record_resume(&ticket.number, place, &held);
                     self.report_if_some(Check::ClaimedOnce, wrong);
                 }
                 let (who, timeline) = (&self.slot.name, &self.store.timeline);
-                timeline.note(who, format!("resumes the cart with ticket {}", slip.number));
-                self.heads_at_payment.clone_from(&slip.heads_at_payment);
-                self.check_resumed_cart(&slip, &done);
-                self.continue_sale(&slip.open).await;
+                timeline.record_event(
+                    who,
+                    format!("resumes the cart with ticket {}", ticket.number),
+                );
+                self.heads_at_payment.clone_from(&ticket.heads_at_payment);
+                self.check_resumed_cart(&ticket, &done);
+                self.continue_sale(&ticket.open).await;
             }
             Err(Refusal::UnknownTicket { .. }) => {
-                let wrong = self
-                    .store
-                    .customers
-                    .check_resume_refusal(&slip.number, slip.at, &held);
+                let wrong =
+                    self.store
+                        .customers
+                        .check_resume_refusal(&ticket.number, ticket.at, &held);
                 self.report_if_some(Check::CartSurvives, wrong);
                 let (who, timeline) = (&self.slot.name, &self.store.timeline);
-                timeline.note(who, format!("does not know ticket {}", slip.number));
-                self.store.customers.retry_ticket(slip);
+                timeline.record_event(who, format!("does not know ticket {}", ticket.number));
+                self.store.customers.retry_ticket(ticket);
             }
             Err(refusal) if lacks_reservation(&refusal) => {
-                self.store.customers.abort_resume(&slip.number);
-                self.store.customers.retry_ticket(slip);
+                self.store.customers.abort_resume(&ticket.number);
+                self.store.customers.retry_ticket(ticket);
             }
             Err(refusal) => {
-                self.store.customers.abort_resume(&slip.number);
+                self.store.customers.abort_resume(&ticket.number);
                 self.report_refusal(&command, &refusal);
             }
         }
     }
 
+    /// Returns a command that resumes the ticket, randomly either by typing its number or by scanning it.
+    fn resume_command(&mut self, slip: &SimTicket) -> Command {
+        if self.rng.chance_permille(500) {
+            Command::Cart(CartCommand::Resume {
+                ticket: slip.number.clone(),
+            })
+        } else {
+            // Scan the ticket's barcode.
+            Command::Item(ItemCommand::Scan {
+                code: slip.open.ticket_barcode(&slip.number),
+                quantity: None,
+            })
+        }
+    }
+
     /// Checks that a cart resumed exactly as it was suspended, apart from the business day.
-    fn check_resumed_cart(&self, slip: &SimTicket, done: &CommandOutput) {
+    fn check_resumed_cart(&self, ticket: &SimTicket, done: &CommandOutput) {
         let resumed = done.events.iter().find_map(|event| match event {
             Event::Sale(SaleEvent::Resumed { open, .. }) => Some(Cart {
-                day: slip.open.day,
+                day: ticket.open.day,
                 ..Cart::clone(open)
             }),
             _ => None,
         });
-        if resumed.as_ref() != Some(&slip.open) {
+        if resumed.as_ref() != Some(&ticket.open) {
             let message = format!(
                 "ticket {} was suspended as {:?} but resumed as {resumed:?}",
-                slip.number, slip.open
+                ticket.number, ticket.open
             );
             self.report_violation(Check::CartSurvives, message);
         }

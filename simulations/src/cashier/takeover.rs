@@ -9,7 +9,7 @@ use providers::PeerId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
 
-use super::payment::{cash, paid_with};
+use super::payment::{cash_tender, tender_command};
 use super::{POLL_INTERVAL, SimCashier};
 use crate::checks::Check;
 use crate::customers::{StrandedCustomer, Visit};
@@ -23,11 +23,11 @@ const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(2);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(40);
 /// How long a recovered lane may take to drop its sale and rejoin the store.
 const REJOIN_TIMEOUT: Duration = Duration::from_secs(8);
-/// The fraction of sales that are not taken over until the store reports them as stranded.
+/// The fraction of sales whose takeover is delayed until the store reports them as stranded.
 const FORGOTTEN_PERMILLE: u64 = 80;
 
-/// The probability that the lane is partitioned and then charges a card, unknown to the lane that takes over
-/// the sale.
+/// The probability that the failing lane charges a card while partitioned. The lane that takes over the sale
+/// then does not know about the charge.
 const PARTITION_PERMILLE: u64 = 150;
 
 fn card(amount: Option<&str>) -> Command {
@@ -38,14 +38,14 @@ fn card(amount: Option<&str>) -> Command {
 }
 
 impl SimCashier {
-    pub(super) async fn interrupted_sale(&mut self) {
+    pub(super) async fn run_interrupted_sale(&mut self) {
         let store = self.store.clone();
         let has_voters = store.leader().is_some_and(|(_, leader)| {
-            let raft = leader.lane.raft();
+            let raft = leader.lane.raft_status();
             raft.voters.len() >= 3 && !raft.is_changing
         });
         let Some(_alone) = store.takeover_lock.try_lock().ok().filter(|_| has_voters) else {
-            return self.sale().await;
+            return self.ring_up_sale().await;
         };
         let (free, helper) = oneshot::channel();
         store
@@ -53,13 +53,15 @@ impl SimCashier {
             .send_to_another_lane(&self.slot.name, &mut self.rng, Visit::Takeover(free));
         let Ok(helper) = helper.await else { return };
         let paid_minor = self.sell_up_to_random_step().await;
-        let (strike, cuts) = self.inject_failure().await;
-        if paid_minor > 0 && !*self.closing.borrow() && self.rng.chance(FORGOTTEN_PERMILLE) {
+        let (fault, cuts) = self.inject_failure().await;
+        if paid_minor > 0 && !*self.closing.borrow() && self.rng.chance_permille(FORGOTTEN_PERMILLE)
+        {
             self.expect_stranded_exception().await;
         }
-        let (taken, told) = oneshot::channel();
+        let (taken, taken_over) = oneshot::channel();
         let lane = self.slot.number() as u32;
-        // If the helper has failed, it has already reported a violation.
+        // Sending fails only if the other lane's cashier has given up, and that cashier has already reported
+        // a violation.
         drop(helper.send(StrandedCustomer {
             lane,
             since: Instant::now(),
@@ -67,14 +69,14 @@ impl SimCashier {
             paid_minor,
             taken,
         }));
-        let _ = told.await;
+        let _ = taken_over.await;
         sleep(Duration::from_millis(self.rng.between(1_100, 3_000))).await;
         cuts.iter()
             .for_each(|(from, to)| store.fabric.heal(from, to));
-        store.thaw(&self.slot);
-        store.start(&self.slot).await;
-        store.announce_again();
-        store.timeline.end_fault(strike);
+        store.thaw_lane(&self.slot);
+        store.start_lane(&self.slot).await;
+        store.repeat_announcements();
+        store.timeline.end_fault(fault);
         sleep(REJOIN_TIMEOUT).await;
         if self
             .slot
@@ -86,7 +88,7 @@ impl SimCashier {
                 "the lane still has a sale that was taken over".to_owned(),
             );
         }
-        self.cash.leave_paid();
+        self.cash.reset_tendered_cash();
         (self.has_cart, self.is_paying, self.customer) = (false, false, None);
     }
 
@@ -104,18 +106,18 @@ impl SimCashier {
             .pick_credit(&mut self.rng)
             .filter(|with| matches!(with, PaymentMethod::GiftCard { .. }));
         for tender in [
-            Some(cash(Some("1.00"))),
-            credit.map(paid_with),
+            Some(cash_tender(Some("1.00"))),
+            credit.map(tender_command),
             has_terminal.then(|| card(Some("9.60"))),
         ] {
-            if let Some(tender) = tender.filter(|_| self.rng.chance(500)) {
+            if let Some(tender) = tender.filter(|_| self.rng.chance_permille(500)) {
                 self.try_tender(tender).await;
             }
         }
         let paid = self
             .slot
             .process()
-            .and_then(|process| process.lane.working_register().cart?.paid());
+            .and_then(|process| process.lane.working_register().cart?.amount_paid());
         sleep(REPLICATION_DELAY).await;
         paid.map_or(0, money::Money::minor)
     }
@@ -125,7 +127,7 @@ impl SimCashier {
     async fn inject_failure(&mut self) -> (usize, Vec<(PeerId, PeerId)>) {
         let store = self.store.clone();
         let number = self.slot.number();
-        let strike = |kind: &str| {
+        let fault = |kind: &str| {
             store.timeline.begin_fault(InjectedFault {
                 kind: kind.to_owned(),
                 lanes: vec![number],
@@ -133,50 +135,48 @@ impl SimCashier {
             })
         };
         let has_terminal = store.scenario.all_tenders;
-        if has_terminal && self.rng.chance(PARTITION_PERMILLE) {
+        if has_terminal && self.rng.chance_permille(PARTITION_PERMILLE) {
             let peers = Vec::from_iter(store.slots().iter().map(|slot| slot.location.clone()));
-            let (strike, cuts) = (
-                strike("isolate"),
-                links_between(&self.slot.location, &peers),
-            );
-            store.timeline.note(&self.slot.name, "is partitioned");
+            let (fault, cuts) = (fault("isolate"), links_between(&self.slot.location, &peers));
+            store
+                .timeline
+                .record_event(&self.slot.name, "is partitioned");
             cuts.iter()
                 .for_each(|(from, to)| store.fabric.cut(from, to));
             self.expect_ok(card(Some("5.00"))).await;
-            return (strike, cuts);
+            return (fault, cuts);
         }
-        if has_terminal && self.rng.chance(600) {
-            // No terminal responds within 100 ms, so the sale cannot complete at this lane.
+        if has_terminal && self.rng.chance_permille(600) {
+            // The sale must not complete at this lane. A terminal takes at least 100 ms to respond, so either
+            // fail the lane sooner than that, or charge only part of the total.
             let (amount, most_ms) = *self
                 .rng
                 .pick(&[(None, 3), (None, 90), (Some("5.00"), 3_000)]);
             self.expect_ok(card(amount)).await;
             sleep(Duration::from_millis(self.rng.between(0, most_ms))).await;
         }
-        let freezes = self.rng.chance(300);
-        let strike = strike(if freezes { "freeze" } else { "power-cut" });
+        let freezes = self.rng.chance_permille(300);
+        let fault = fault(if freezes { "freeze" } else { "power-cut" });
         if freezes {
-            store.freeze(&self.slot)
+            store.freeze_lane(&self.slot)
         } else {
-            store.kill(&self.slot, CrashKind::PowerCut)
+            store.kill_lane(&self.slot, CrashKind::PowerCut)
         }
-        (strike, Vec::new())
+        (fault, Vec::new())
     }
 
     async fn expect_stranded_exception(&self) {
         let since = Instant::now();
         while since.elapsed() < REPORT_TIMEOUT {
-            let told = self.store.leader().and_then(|(_, leader)| {
+            let raised = self.store.leader().and_then(|(_, leader)| {
                 leader
                     .lane
-                    .read(|tables| StoreView::new(tables).exception_list())
+                    .read_committed(|tables| StoreView::new(tables).exception_list())
                     .ok()
             });
-            if told
-                .iter()
-                .flatten()
-                .any(|told| told.kind == ExceptionKind::SaleStranded && told.settled.is_none())
-            {
+            if raised.iter().flatten().any(|raised| {
+                raised.kind == ExceptionKind::SaleStranded && raised.settled.is_none()
+            }) {
                 return;
             }
             sleep(POLL_INTERVAL).await;
@@ -205,7 +205,7 @@ impl SimCashier {
         };
         let done = loop {
             match self
-                .request(Command::Cart(CartCommand::TakeOver { lane, cart: None }))
+                .send_command(Command::Cart(CartCommand::TakeOver { lane, cart: None }))
                 .await
             {
                 Ok(done) => break done,
@@ -218,7 +218,7 @@ impl SimCashier {
                 }
             }
         };
-        self.store.timeline.note(
+        self.store.timeline.record_event(
             &self.slot.name,
             format!(
                 "takes over the sale of lane {lane} after {:?}",
@@ -246,7 +246,7 @@ impl SimCashier {
         self.heads_at_payment.clear();
         self.await_outcome(done, &self.journal_heads()).await;
         if self.has_cart {
-            self.try_tender(cash(None)).await;
+            self.try_tender(cash_tender(None)).await;
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Checks the exceptions that the store must raise for cloned disks and missing lanes.
 //!
-//! When two machines run the same disk at once, the lanes that see both make the store fence one of them. The
-//! ledger then names that incarnation, and no other, and has one exception for it. A clone may also detect by
-//! itself that its journal has forked and stop before any lane sees it next to the original. The ledger need
-//! not mention such a clone.
+//! When two machines run copies of the same disk, a lane that sees both makes the store fence one of them.
+//! The ledger must then list only that incarnation as fenced, with one exception for it. Alternatively, a
+//! clone may notice that its own journal has forked, and stop before any other lane detects the clone. The
+//! ledger need not mention such a clone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +23,7 @@ pub struct CloneStatus {
 
 impl CloneStatus {
     /// Returns the current status of a clone, or `None` if its process has exited.
-    pub fn of(copy: &LaneSlot) -> Option<CloneStatus> {
+    pub fn from_slot(copy: &LaneSlot) -> Option<CloneStatus> {
         let process = copy.process()?;
         let view = process.lane.view().borrow().clone();
         let is_fenced = match &view.status.mode {
@@ -40,10 +40,13 @@ impl CloneStatus {
     }
 }
 
-/// Checks the incarnations that the ledger lists as fenced (`fenced`) and the lanes named by the matching
-/// exceptions (`reported`). Returns a description of any mismatch.
+/// Checks that only clones were fenced and that each fenced clone has one exception. Returns a description of
+/// any mismatch.
+///
+/// `fenced` lists the fenced incarnations in the ledger, and `reported` lists the lane that each exception
+/// refers to.
 pub fn check_fenced(
-    copied: &[CloneStatus],
+    clones: &[CloneStatus],
     fenced: &BTreeMap<LaneId, Vec<Incarnation>>,
     reported: Vec<Option<LaneId>>,
 ) -> Option<String> {
@@ -51,13 +54,13 @@ pub fn check_fenced(
     let named = named.flat_map(|(lane, runs)| runs.iter().map(|run| (*lane, *run)));
     let named: BTreeSet<(LaneId, Incarnation)> = named.collect();
     let is_copy = |(lane, run): &(LaneId, Incarnation)| {
-        let mut copied = copied.iter();
-        copied.any(|copy| (copy.lane, copy.run) == (*lane, *run))
+        let mut clones = clones.iter();
+        clones.any(|copy| (copy.lane, copy.run) == (*lane, *run))
     };
     if let Some(innocent) = named.iter().find(|named| !is_copy(named)) {
         return Some(format!("it fenced {innocent:?}, which is not a clone"));
     }
-    let mut stopped = copied.iter().filter(|copy| copy.is_fenced);
+    let mut stopped = clones.iter().filter(|copy| copy.is_fenced);
     if let Some(copy) = stopped.find(|copy| !named.contains(&(copy.lane, copy.run))) {
         return Some(format!(
             "{copy:?} was fenced, but the ledger does not record it"
@@ -71,8 +74,10 @@ pub fn check_fenced(
         .then(|| format!("it fenced clones of {lanes:?}, but raised exceptions for {reported:?}"))
 }
 
-/// Checks the lanes named by missing-lane exceptions (`reported`) against the lanes that the store recovered
-/// without (`missing`). A lane whose disk was lost may also be reported as missing.
+/// Checks that there is one exception for each lane that was missing when the store recovered. A lane whose
+/// disk was lost may also have one.
+///
+/// `reported` lists the lane that each exception refers to.
 pub fn check_missing(
     missing: &BTreeSet<LaneId>,
     gone: &BTreeSet<LaneId>,
@@ -120,7 +125,8 @@ mod tests {
         check(&[copy(7, false)], &[], &[], true);
         check(&[copy(7, false)], &[7], &[ONE], true);
         check(&[copy(7, true), copy(8, true)], &[7, 8], &[ONE, ONE], true);
-        // The original was fenced, or the exception is missing, duplicated or names the wrong lane.
+        // These cases fail because the original was fenced, or because the exception is missing, duplicated
+        // or for the wrong lane.
         check(&[copy(7, true)], &[6], &[ONE], false);
         check(&[copy(7, true)], &[], &[], false);
         check(&[copy(7, true)], &[7], &[], false);

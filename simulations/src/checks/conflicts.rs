@@ -1,21 +1,23 @@
-//! Computes the conflicts between lanes that acted concurrently, from the entries in the order the store
-//! applied them. The result is compared with the store's exceptions.
+//! Computes the conflicts between lanes that acted concurrently.
+//!
+//! The conflicts are derived from the journal entries, taken in the order the store applied them. The result
+//! is compared with the store's exceptions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{Entry, ExceptionKind, Fact, LaneId, Seq};
 use model::{Event, Receipt, SaleEvent, Tender};
 
-use super::credit::Credits;
+use super::credit::ExpectedBalances;
 use super::final_state::receipt_of;
-use super::salvaged::original_of;
+use super::salvaged::salvaged_entry;
 
-/// A kind of conflict, and the position of the entry that completed it.
+/// A conflict's exception kind, and the lane and sequence number of the entry that triggered it.
 pub type Conflict = (ExceptionKind, LaneId, Seq);
 
-/// The conflict kinds that can be derived from the entries alone. `exceptions` checks all kinds against what
-/// customers observed.
-pub const KINDS: [ExceptionKind; 5] = [
+/// The kinds of conflict that can be derived from the journal entries alone. The `exceptions` module checks
+/// every kind against what customers observed.
+pub const CONFLICT_KINDS: [ExceptionKind; 5] = [
     ExceptionKind::SoldOnClone,
     ExceptionKind::ResumedTwice,
     ExceptionKind::ReturnedTwice,
@@ -23,7 +25,7 @@ pub const KINDS: [ExceptionKind; 5] = [
     ExceptionKind::VoucherUsedTwice,
 ];
 
-/// The sold and returned quantities of a receipt's lines, in thousandths.
+/// The quantities sold and returned on each line of a receipt, in thousandths of a unit.
 #[derive(Default)]
 struct Account {
     is_sold: bool,
@@ -42,8 +44,9 @@ impl Account {
 struct Accounts(BTreeMap<String, Account>);
 
 impl Accounts {
-    /// Adds a receipt and returns the number of over-returned lines that it reveals or causes.
-    fn count(&mut self, receipt: &Receipt) -> usize {
+    /// Adds a receipt and returns the number of over-returned lines that it reveals. A line is over-returned
+    /// if more was returned than was sold.
+    fn add_receipt(&mut self, receipt: &Receipt) -> usize {
         let account = self.0.entry(receipt.id.to_string()).or_default();
         account.is_sold = true;
         for line in &receipt.lines {
@@ -69,15 +72,17 @@ impl Accounts {
 }
 
 /// Returns the conflicts in the applied entries, in order, and the resulting customer balances.
-pub fn expected<'a>(applied: impl Iterator<Item = &'a Entry>) -> (Vec<Conflict>, Credits) {
+pub fn expected_conflicts<'a>(
+    applied: impl Iterator<Item = &'a Entry>,
+) -> (Vec<Conflict>, ExpectedBalances) {
     let mut found = Vec::new();
-    let mut credits = Credits::default();
+    let mut credits = ExpectedBalances::default();
     let mut resumed: BTreeSet<String> = BTreeSet::new();
     let mut accounts = Accounts::default();
     let mut salvaged = BTreeSet::new();
     let mut used = BTreeSet::new();
     for entry in applied {
-        if let Some(original) = original_of(entry)
+        if let Some(original) = salvaged_entry(entry)
             && salvaged.insert(original.hash())
             && receipt_of(&original).is_some()
         {
@@ -92,10 +97,10 @@ pub fn expected<'a>(applied: impl Iterator<Item = &'a Entry>) -> (Vec<Conflict>,
                 conflict(ExceptionKind::ResumedTwice);
             }
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                for _ in 0..accounts.count(&receipt) {
+                for _ in 0..accounts.add_receipt(&receipt) {
                     conflict(ExceptionKind::ReturnedTwice);
                 }
-                credits.apply(&receipt);
+                credits.apply_receipt(&receipt);
                 for (kind, number) in single_use_numbers(&receipt) {
                     if !used.insert(number) {
                         conflict(kind);

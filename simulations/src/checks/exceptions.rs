@@ -1,14 +1,15 @@
-//! Checks for false exceptions, which report a conflict or overspend that did not happen, and for missing
-//! ones.
+//! Checks for false and missing exceptions. A false exception reports a conflict or overspend that did not
+//! happen.
 //!
-//! The check uses the accounts of what customers actually received, not the store's commit order. For
-//! example, a card that was spent before its load was applied was not overspent.
+//! The check relies on what customers actually received, not on the store's commit order. For example, the
+//! store may apply a gift card payment before it applies the entry that loaded the card. That card was not
+//! overspent.
 
 use ledger::{Entry, ExceptionKind, ExceptionRecord, Fact};
 use model::{Event, SaleEvent};
 
 use super::Check;
-use crate::accounts::{TrackedResource, resources_spent};
+use crate::accounts::{TrackedResource, spent_resources};
 use crate::store::Store;
 
 /// Returns the resources that an entry draws on.
@@ -21,7 +22,7 @@ fn resources(entry: &Entry) -> Vec<TrackedResource> {
             Event::Sale(SaleEvent::Resumed { ticket, .. }) => {
                 vec![TrackedResource::SuspendedCart(ticket)]
             }
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => resources_spent(&receipt),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => spent_resources(&receipt),
             _ => Vec::new(),
         },
         _ => Vec::new(),
@@ -48,7 +49,8 @@ fn is_about(kind: ExceptionKind, resource: &TrackedResource) -> bool {
     }
 }
 
-/// Returns false for exceptions about lanes and publications, which other checks cover.
+/// Returns whether this kind of exception is about customers. The other kinds are about lanes and
+/// publications, and are covered by other checks.
 fn is_about_customers(kind: ExceptionKind) -> bool {
     !matches!(
         kind,
@@ -60,27 +62,36 @@ fn is_about_customers(kind: ExceptionKind) -> bool {
 }
 
 /// Reports every false or missing exception as a violation, and returns the number of false ones.
-pub fn check(store: &Store, exceptions: &[ExceptionRecord], applied: &[(u64, Entry)]) -> u64 {
+pub fn check_exceptions(
+    store: &Store,
+    exceptions: &[ExceptionRecord],
+    applied: &[(u64, Entry)],
+) -> u64 {
     let is_wrong = |exception: &&ExceptionRecord| {
         let (kind, message) = (exception.kind, exception.message.to_string());
         let place = exception.lane.zip(exception.seq);
         let mut entries = applied.iter().map(|(_, entry)| entry);
         let entry = entries.find(|entry| Some((entry.lane, entry.seq)) == place);
-        let mut things = entry.map(resources).unwrap_or_default().into_iter();
-        let happened = things.any(|resource| {
+        let mut involved = entry.map(resources).unwrap_or_default().into_iter();
+        let happened = involved.any(|resource| {
             let is_it = is_about(kind, &resource) && resource.is_named_in(&message);
             is_it && store.accounts.was_overspent(&resource)
         });
         is_about_customers(kind) && !happened && !has_cause(store, exception)
     };
     let wrong: Vec<&ExceptionRecord> = exceptions.iter().filter(is_wrong).collect();
-    // The store may never learn about payouts made by a lost or cloned disk.
+    // The store may never learn about payouts that were recorded only on a lost or cloned disk.
     let hears_all = store.lost_lanes().is_empty() && store.clone_statuses().is_empty();
-    for resource in store.accounts.overdrawn().into_iter().filter(|_| hears_all) {
-        if !exceptions.iter().any(|told| {
-            is_about(told.kind, &resource) && resource.is_named_in(&told.message.to_string())
+    for resource in store
+        .accounts
+        .overdrawn_resources()
+        .into_iter()
+        .filter(|_| hears_all)
+    {
+        if !exceptions.iter().any(|raised| {
+            is_about(raised.kind, &resource) && resource.is_named_in(&raised.message.to_string())
         }) {
-            store.timeline.violation(
+            store.timeline.record_violation(
                 Check::Reported,
                 "store",
                 format!("{resource} was overspent, but no exception was raised"),
@@ -91,32 +102,33 @@ pub fn check(store: &Store, exceptions: &[ExceptionRecord], applied: &[(u64, Ent
         let what = format!("false exception: {}", exception.message);
         store
             .timeline
-            .violation(Check::NoFalseExceptions, "store", what);
+            .record_violation(Check::NoFalseExceptions, "store", what);
     }
     wrong.len() as u64
 }
 
 /// Returns whether the run's faults explain an exception that is not about a customer.
 fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
-    let strikes = store.timeline.marks().faults;
-    let struck = |kind: &str| strikes.iter().any(|strike| strike.kind == kind);
+    let faults = store.timeline.page_data().faults;
+    let had_fault = |kind: &str| faults.iter().any(|fault| fault.kind == kind);
     match exception.kind {
-        // A lane that recovered must have resolved the exception.
+        // If the lane is running again, it must have resolved the exception.
         ExceptionKind::SaleStranded | ExceptionKind::ReservationsStranded => {
             let runs = store
-                .running()
+                .running_lanes()
                 .iter()
                 .any(|(_, process)| Some(process.lane.identity().lane) == exception.lane);
-            !strikes.is_empty() && (exception.settled.is_some() || !runs)
+            !faults.is_empty() && (exception.settled.is_some() || !runs)
         }
         ExceptionKind::ClockWrong => {
-            strikes.iter().any(|strike| strike.kind.contains("clock"))
+            faults.iter().any(|fault| fault.kind.contains("clock"))
                 || store.scenario.clocks.offset_ms_max > 120_000
         }
-        // The `charged-once` check verifies that the charge is on no receipt and was reversed.
-        ExceptionKind::StrayCharge => struck("freeze") || struck("isolate"),
-        ExceptionKind::RecordConflict => struck("hq-publishes") && struck("new-prices"),
-        // The simulation has no deliveries, so stock is only ever positive after a duplicate return.
+        // The `charged-once` check verifies that the charge was reversed and does not appear on any receipt.
+        ExceptionKind::StrayCharge => had_fault("freeze") || had_fault("isolate"),
+        ExceptionKind::RecordConflict => had_fault("hq-publishes") && had_fault("new-prices"),
+        // This exception requires stock to be positive first. The simulation has no deliveries, so only a
+        // duplicate return can make stock positive, and that requires offline risk.
         ExceptionKind::StockBelowZero => store.scenario.allows_offline_risk,
         _ => false,
     }

@@ -8,11 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hq::{ENTRIES_PAGE_MAX, HqStore, TotalsFilter};
+use hq::{HqStore, PAGE_ENTRIES_MAX, TotalsFilter};
 use lane::Lane;
 use ledger::{
     DayTotal, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation, LaneId, Seq,
-    StateHash, StoreView, Table, TableError, Tables, computed_hash, stored_hash,
+    StateHash, StoreView, Table, TableError, Tables, compute_hash, stored_hash,
 };
 use model::{BusinessDay, Event, Receipt, Register, SaleEvent, Tally as Report};
 use sale::evolve;
@@ -20,11 +20,11 @@ use sale::evolve;
 use super::Check as Name;
 use super::clones;
 use super::conflicts::{self, Conflict};
-use super::credit::Credits;
+use super::credit::ExpectedBalances;
 use super::exceptions;
 use super::logs;
 use super::lost_lanes::surviving_sales;
-use super::money::{DailySums, Ledger};
+use super::money::{CashFlows, TotalsByDayAndLane};
 use super::publications;
 use super::receipts::{self, ReceiptsById};
 use super::salvaged::countable_sales;
@@ -32,11 +32,12 @@ use crate::store::{AcknowledgedSale, Store};
 use crate::timeline::Timeline;
 
 /// The number of entries read at a time.
-const PAGE: usize = 500;
+const PAGE_SIZE: usize = 500;
 const PAGE_BYTES: usize = 8 * 1024 * 1024;
-/// An upper bound on the business days of all lanes combined. A simulation has far fewer.
+/// An upper bound on the number of business days, summed over all lanes. A simulation has far fewer.
 const TALLIES_MAX: usize = 100_000;
-/// An upper bound on gift cards, store credits and customers. A simulation has far fewer.
+/// An upper bound on the combined number of gift cards, store credits and customers. A simulation has far
+/// fewer.
 const CREDITS_MAX: usize = 100_000;
 
 /// Counts of lost sales, duplicated sales and false exceptions.
@@ -47,7 +48,7 @@ pub struct Discrepancies {
     pub false_exceptions: u64,
 }
 
-/// Journals by lane. Every lane holds all of them, so identical replicas share memory.
+/// Journals by lane. Every lane holds a replica of every journal, so identical replicas share memory.
 type Journals = BTreeMap<LaneId, Arc<Vec<Entry>>>;
 
 /// The entries that a lane has applied, in order, and the values derived from them.
@@ -56,13 +57,13 @@ struct Applied {
     receipts: Vec<Receipt>,
     conflicts: Vec<Conflict>,
     /// The expected customer balances.
-    credits: Credits,
+    credits: ExpectedBalances,
 }
 
 impl Applied {
-    fn of(entries: Vec<(u64, Entry)>) -> Applied {
+    fn from_entries(entries: Vec<(u64, Entry)>) -> Applied {
         let each = || entries.iter().map(|(_, entry)| entry);
-        let (conflicts, credits) = conflicts::expected(each());
+        let (conflicts, credits) = conflicts::expected_conflicts(each());
         Applied {
             receipts: each().filter_map(receipt_of).collect(),
             conflicts,
@@ -79,7 +80,7 @@ struct LaneSnapshot {
     journals: Journals,
     heads: BTreeMap<LaneId, Head>,
     applied: Arc<Applied>,
-    totals: DailySums,
+    totals: TotalsByDayAndLane,
     /// The report totals for each lane and business day.
     reports: Vec<(LaneId, Report)>,
     /// This lane's register totals since its last Z report.
@@ -103,17 +104,19 @@ fn check_history(store: &Store, acknowledged: &[AcknowledgedSale]) {
     for message in history.check_admissions() {
         store
             .timeline
-            .violation(Name::Linearizable, "admissions", message);
+            .record_violation(Name::Linearizable, "admissions", message);
     }
-    for message in history.check_order() {
+    for message in history.check_price_order() {
         store
             .timeline
-            .violation(Name::Linearizable, "managers", message);
+            .record_violation(Name::Linearizable, "managers", message);
     }
     for AcknowledgedSale { lane, receipt, .. } in acknowledged {
         for message in history.check_prices(*lane, receipt) {
             let who = &receipt.lane_name;
-            store.timeline.violation(Name::PinnedPrice, who, message);
+            store
+                .timeline
+                .record_violation(Name::PinnedPrice, who, message);
         }
     }
 }
@@ -122,15 +125,15 @@ fn check_history(store: &Store, acknowledged: &[AcknowledgedSale]) {
 pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result<Discrepancies> {
     let given = countable_sales(store, acknowledged)?;
     let given = given.as_slice();
-    let (acknowledged, of_gone_lanes) = surviving_sales(store, given)?;
+    let (acknowledged, lost_journals) = surviving_sales(store, given)?;
     let acknowledged = acknowledged.as_slice();
     // A return may refer to a sale that was lost with its lane's disk.
     let sold = given.iter().chain(acknowledged);
     let sold = sold.map(|a| (a.receipt.id.as_str(), &a.receipt)).collect();
     let mut all: Vec<LaneSnapshot> = Vec::new();
-    for (slot, process) in store.running() {
-        let books = read_snapshot(&slot.name, &process.lane, acknowledged, all.last())?;
-        all.push(books);
+    for (slot, process) in store.running_lanes() {
+        let snapshot = read_snapshot(&slot.name, &process.lane, acknowledged, all.last())?;
+        all.push(snapshot);
     }
     let mut check = FinalChecker {
         store,
@@ -142,54 +145,58 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
     };
     let mut own: Journals = all
         .iter()
-        .map(|books| {
+        .map(|snapshot| {
             (
-                books.lane,
-                books.journals.get(&books.lane).cloned().unwrap_or_default(),
+                snapshot.lane,
+                snapshot
+                    .journals
+                    .get(&snapshot.lane)
+                    .cloned()
+                    .unwrap_or_default(),
             )
         })
         .collect();
-    let of_gone_lanes = of_gone_lanes.into_iter();
-    own.extend(of_gone_lanes.map(|(lane, entries)| (lane, Arc::new(entries))));
+    let lost_journals = lost_journals.into_iter();
+    own.extend(lost_journals.map(|(lane, entries)| (lane, Arc::new(entries))));
     let ledgers: Ledgers = own
         .iter()
-        .map(|(lane, entries)| (*lane, Ledger::of(entries)))
+        .map(|(lane, entries)| (*lane, CashFlows::from_entries(entries)))
         .collect();
-    for books in &all {
-        check.check_money(books, &ledgers);
-        check.check_journals(books, &own);
-        check.check_applied(books, &own);
-        check.check_aggregates(books);
-        check.check_register(books);
+    for snapshot in &all {
+        check.check_money(snapshot, &ledgers);
+        check.check_journals(snapshot, &own);
+        check.check_applied(snapshot, &own);
+        check.check_aggregates(snapshot);
+        check.check_register(snapshot);
     }
     check.check_states_equal(&all);
     check_clones(store)?;
-    logs::check(store)?;
+    logs::check_log_matching(store)?;
     for AcknowledgedSale { receipt, .. } in acknowledged {
-        receipts::check(&store.timeline, receipt, &check.sold);
+        receipts::check_receipt(&store.timeline, receipt, &check.sold);
     }
-    publications::check(store)?;
+    publications::check_publications(store)?;
     check_history(store, acknowledged);
     if let Some(first) = all.first() {
         check.check_head_office(first, &own, &ledgers)?;
         let applied = first.applied.as_ref();
         store.accounts.record_unacknowledged(&applied.receipts);
         check.tally.false_exceptions =
-            exceptions::check(store, &first.exceptions, &applied.entries);
+            exceptions::check_exceptions(store, &first.exceptions, &applied.entries);
     }
     Ok(check.tally)
 }
 
-/// Checks that every sale made on a clone is on the clone's own disk. The checks of the other lanes verify
-/// that it appears nowhere else.
+/// Checks that every sale made on a clone is on the clone's own disk. Other checks verify that these sales
+/// appear on no other lane.
 fn check_clones(store: &Store) -> anyhow::Result<()> {
-    let acknowledged = store.acknowledged_by_clones();
+    let acknowledged = store.clone_sales();
     for copy in store.clones() {
         let Some(process) = copy.process() else {
             continue;
         };
         let lane = process.lane.identity().lane;
-        let kept = journal(&process.lane, lane)?;
+        let kept = read_journal(&process.lane, lane)?;
         let kept: Vec<Receipt> = kept.iter().filter_map(receipt_of).collect();
         let sold = acknowledged.iter().filter(|a| a.lane == lane);
         for AcknowledgedSale { receipt, .. } in sold {
@@ -197,7 +204,7 @@ fn check_clones(store: &Store) -> anyhow::Result<()> {
                 let message = format!("receipt {} is missing from the clone's disk", receipt.id);
                 store
                     .timeline
-                    .violation(Name::NothingLost, &copy.name, message);
+                    .record_violation(Name::NothingLost, &copy.name, message);
             }
         }
     }
@@ -211,7 +218,7 @@ pub fn applied_entries(view: &StoreView<'_>) -> Result<Vec<(u64, Entry)>, TableE
         let after = applied
             .last()
             .map_or(0, |(global, _): &(u64, Entry)| *global);
-        let page = view.entries_after(after, PAGE)?;
+        let page = view.entries_after(after, PAGE_SIZE)?;
         if page.is_empty() {
             return Ok(applied);
         }
@@ -229,7 +236,7 @@ fn read_snapshot(
     let heads = lane.journal().heads();
     let mut journals = Journals::new();
     for id in heads.keys() {
-        let entries = journal(lane, *id)?;
+        let entries = read_journal(lane, *id)?;
         let known = before.and_then(|before| before.journals.get(id));
         let known = known.filter(|known| known.as_slice() == entries).cloned();
         journals.insert(*id, known.unwrap_or_else(|| Arc::new(entries)));
@@ -238,14 +245,14 @@ fn read_snapshot(
         .iter()
         .flat_map(|a| a.receipt.lines.iter().map(|line| line.item.clone()))
         .collect();
-    let books = lane.read(|tables| {
+    let snapshot = lane.read_committed(|tables| {
         let view = StoreView::new(tables);
         let entries = applied_entries(&view)?;
         let known = before.map(|before| &before.applied);
         let known = known.filter(|known| known.entries == entries).cloned();
 
-        let applied = known.unwrap_or_else(|| Arc::new(Applied::of(entries)));
-        let totals = view.totals()?.into_iter();
+        let applied = known.unwrap_or_else(|| Arc::new(Applied::from_entries(entries)));
+        let totals = view.daily_totals()?.into_iter();
         let lanes = view.lanes()?;
         let stock = items
             .iter()
@@ -264,7 +271,7 @@ fn read_snapshot(
             exceptions: view.exception_list()?,
             hq_cursor: view.hq_cursor()?,
             stored_hash: stored_hash(tables)?,
-            computed_hash: computed_hash(tables)?,
+            computed_hash: compute_hash(tables)?,
             nodes: lanes.iter().map(|lane| lane.node).collect(),
             fenced: lanes.into_iter().map(|l| (l.lane, l.fenced)).collect(),
             register: lane.view().borrow().register.clone(),
@@ -275,11 +282,11 @@ fn read_snapshot(
     Ok(LaneSnapshot {
         journals,
         heads,
-        ..books
+        ..snapshot
     })
 }
 
-/// Returns the report totals of every business day, by lane.
+/// Returns the report totals for each lane and business day.
 fn reports(tables: &dyn Tables) -> Result<Vec<(LaneId, Report)>, TableError> {
     let keys = tables.scan(Table::Tally, &[], TALLIES_MAX)?.into_iter();
     let days: BTreeSet<BusinessDay> = keys
@@ -307,12 +314,12 @@ fn credits(tables: &dyn Tables) -> Result<BTreeMap<String, i64>, TableError> {
     .collect()
 }
 
-/// Returns every entry that `lane` holds of the journal of lane `of`.
-pub fn journal(lane: &Lane, of: LaneId) -> anyhow::Result<Vec<Entry>> {
+/// Returns all entries in `owner`'s journal, read from the copy held by `lane`.
+pub fn read_journal(lane: &Lane, owner: LaneId) -> anyhow::Result<Vec<Entry>> {
     let mut entries: Vec<Entry> = Vec::new();
     loop {
         let from = entries.last().map_or(1, |entry| entry.seq + 1);
-        let page = lane.journal().read(of, from, PAGE, PAGE_BYTES)?;
+        let page = lane.journal().read(owner, from, PAGE_SIZE, PAGE_BYTES)?;
         if page.is_empty() {
             return Ok(entries);
         }
@@ -332,7 +339,7 @@ pub fn receipt_of(entry: &Entry) -> Option<Receipt> {
 }
 
 /// The cash flows computed from each lane's journal.
-type Ledgers = BTreeMap<LaneId, Ledger>;
+type Ledgers = BTreeMap<LaneId, CashFlows>;
 
 struct FinalChecker<'a> {
     store: &'a Store,
@@ -347,17 +354,18 @@ struct FinalChecker<'a> {
 impl FinalChecker<'_> {
     fn require(&self, check: Name, who: &str, holds: bool, message: impl FnOnce() -> String) {
         if !holds {
-            self.timeline.violation(check, who, message());
+            self.timeline.record_violation(check, who, message());
         }
     }
 
-    /// P6: every replica is a single hash chain with increasing timestamps, and equals the original journal.
-    fn check_journals(&self, books: &LaneSnapshot, own: &Journals) {
-        let who = &books.name;
-        for (lane, entries) in &books.journals {
-            let is_gone = self.lost_lanes.contains(lane);
+    /// Checks that every replica is an unbroken hash chain with increasing timestamps, and equals the
+    /// original journal (guarantee P6).
+    fn check_journals(&self, snapshot: &LaneSnapshot, own: &Journals) {
+        let who = &snapshot.name;
+        for (lane, entries) in &snapshot.journals {
+            let is_lost = self.lost_lanes.contains(lane);
             let is_copy = own.get(lane).is_some_and(|own| {
-                if is_gone {
+                if is_lost {
                     own.starts_with(entries)
                 } else {
                     own == entries
@@ -366,8 +374,9 @@ impl FinalChecker<'_> {
             self.require(Name::ReplicasEqual, who, is_copy, || {
                 format!("its replica of the journal of {lane:?} differs from the original")
             });
-            // A replica that equals a live lane's journal is verified when that lane is checked.
-            let is_seen = is_copy && !is_gone && *lane != books.lane;
+            // If this replica equals a live lane's own journal, skip the hash chain check. It runs when that
+            // lane is checked.
+            let is_seen = is_copy && !is_lost && *lane != snapshot.lane;
             if !is_seen && !self.is_chain(who, entries) {
                 return;
             }
@@ -378,19 +387,19 @@ impl FinalChecker<'_> {
             self.require(
                 Name::Chain,
                 who,
-                books.heads.get(lane) == Some(&end),
+                snapshot.heads.get(lane) == Some(&end),
                 || format!("the head of the journal of {lane:?} does not match its last entry"),
             );
         }
         let mut living = own.keys().filter(|lane| !self.lost_lanes.contains(*lane));
-        let missing = living.find(|lane| !books.journals.contains_key(lane));
+        let missing = living.find(|lane| !snapshot.journals.contains_key(lane));
         self.require(Name::ReplicasEqual, who, missing.is_none(), || {
             format!("it has no replica of the journal of {missing:?}")
         });
     }
 
-    /// Returns whether a journal is a single hash chain. Also checks that its timestamps increase, whatever
-    /// the wall clock did.
+    /// Returns whether a journal is a single hash chain. Also checks that its timestamps increase, even if
+    /// the wall clock went backward.
     fn is_chain(&self, who: &str, entries: &[Entry]) -> bool {
         let mut head = Head::default();
         let mut last = Hlc::default();
@@ -399,26 +408,26 @@ impl FinalChecker<'_> {
                 Ok(next) => head = next,
                 Err(error) => {
                     let message = format!("one of its journals has a broken chain: {error}");
-                    self.timeline.violation(Name::Chain, who, message);
+                    self.timeline.record_violation(Name::Chain, who, message);
                     return false;
                 }
             }
-            if let Ok(stamp) = entry.timestamp() {
-                self.require(Name::MonotonicTime, who, stamp > last, || {
-                    format!("{entry:?} has timestamp {stamp:?}, which is not after {last:?}")
+            if let Ok(timestamp) = entry.timestamp() {
+                self.require(Name::MonotonicTime, who, timestamp > last, || {
+                    format!("{entry:?} has timestamp {timestamp:?}, which is not after {last:?}")
                 });
-                last = stamp;
+                last = timestamp;
             }
         }
         true
     }
 
-    /// P1: a lane's applied entries are the union of the journals, with each entry appearing once and in
-    /// journal order.
-    fn check_applied(&mut self, books: &LaneSnapshot, own: &Journals) {
-        let who = &books.name;
+    /// Checks that a lane has applied every entry of every journal exactly once and in journal order
+    /// (guarantee P1).
+    fn check_applied(&mut self, snapshot: &LaneSnapshot, own: &Journals) {
+        let who = &snapshot.name;
         let mut applied: BTreeMap<LaneId, Vec<&Entry>> = BTreeMap::new();
-        for (place, (global, entry)) in (1..).zip(&books.applied.entries) {
+        for (place, (global, entry)) in (1..).zip(&snapshot.applied.entries) {
             self.require(Name::Union, who, place == *global, || {
                 format!("applied entry {global} is at position {place}")
             });
@@ -432,10 +441,11 @@ impl FinalChecker<'_> {
         self.require(Name::Union, who, is_union, || {
             "its applied entries are not the union of the journals".to_owned()
         });
-        self.check_receipts(who, &books.applied.receipts);
+        self.check_receipts(who, &snapshot.applied.receipts);
     }
 
-    /// P1: every acknowledged receipt appears exactly once and unchanged, and there are no other receipts.
+    /// Checks that every acknowledged receipt appears exactly once and unchanged, and that there are no other
+    /// receipts (guarantee P1).
     fn check_receipts(&mut self, who: &str, found: &[Receipt]) {
         let mut times: BTreeMap<&str, Vec<&Receipt>> = BTreeMap::new();
         for receipt in found {
@@ -451,19 +461,21 @@ impl FinalChecker<'_> {
                 [] => {
                     self.tally.lost += 1;
                     let message = format!("receipt {id} is lost");
-                    self.timeline.violation(Name::NothingLost, who, message);
+                    self.timeline
+                        .record_violation(Name::NothingLost, who, message);
                 }
                 more => {
                     self.tally.duplicated += 1;
                     let message = format!("receipt {id} appears {} times", more.len());
-                    self.timeline.violation(Name::NoDuplicates, who, message);
+                    self.timeline
+                        .record_violation(Name::NoDuplicates, who, message);
                 }
             }
         }
         for id in times.keys() {
             let message = format!("receipt {id} was never given to a customer");
             self.timeline
-                .violation(Name::NoPhantomReceipts, who, message);
+                .record_violation(Name::NoPhantomReceipts, who, message);
         }
     }
 
@@ -473,7 +485,7 @@ impl FinalChecker<'_> {
             let currency = receipt.totals.total.currency();
             let key = (receipt.day, *lane);
             let total = totals.entry(key).or_insert(DayTotal::zero(currency));
-            receipts::add_to_day(total, receipt, &self.sold);
+            receipts::add_to_day_total(total, receipt, &self.sold);
         }
         totals
     }
@@ -497,29 +509,29 @@ impl FinalChecker<'_> {
 
     fn report_money_mismatch(&self, who: &str, wrong: Option<String>) {
         if let Some(message) = wrong {
-            self.timeline.violation(Name::Money, who, message);
+            self.timeline.record_violation(Name::Money, who, message);
         }
     }
 
     /// Checks that a lane's totals and reports match the journals.
-    fn check_money(&self, books: &LaneSnapshot, ledgers: &Ledgers) {
-        let who = &books.name;
+    fn check_money(&self, snapshot: &LaneSnapshot, ledgers: &Ledgers) {
+        let who = &snapshot.name;
         for (lane, ledger) in ledgers {
-            self.report_money_mismatch(who, ledger.compare_totals(*lane, &books.totals));
-            let reports = books.reports.iter().filter(|(of, _)| of == lane);
+            self.report_money_mismatch(who, ledger.compare_totals(*lane, &snapshot.totals));
+            let reports = snapshot.reports.iter().filter(|(of, _)| of == lane);
             let reports = reports.map(|(_, tally)| tally);
             self.report_money_mismatch(who, ledger.compare_reports(*lane, reports));
         }
-        if let Some(own) = ledgers.get(&books.lane) {
-            self.report_money_mismatch(who, own.compare_periods(books.lane, &books.period));
+        if let Some(own) = ledgers.get(&snapshot.lane) {
+            self.report_money_mismatch(who, own.compare_periods(snapshot.lane, &snapshot.period));
             self.report_money_mismatch(who, own.errors.first().cloned());
         }
     }
 
     /// Checks a lane's totals, stock, exceptions and state hash.
-    fn check_aggregates(&self, books: &LaneSnapshot) {
-        let who = &books.name;
-        self.check_totals(who, &books.totals);
+    fn check_aggregates(&self, snapshot: &LaneSnapshot) {
+        let who = &snapshot.name;
+        self.check_totals(who, &snapshot.totals);
         let mut stock: BTreeMap<String, i64> = BTreeMap::new();
         for line in self.acknowledged.iter().flat_map(|a| &a.receipt.lines) {
             let moved = match &line.detail.returned {
@@ -530,43 +542,43 @@ impl FinalChecker<'_> {
             };
             *stock.entry(line.item.to_string()).or_default() += moved;
         }
-        self.require(Name::Stock, who, books.stock == stock, || {
+        self.require(Name::Stock, who, snapshot.stock == stock, || {
             format!(
                 "its stock is {:?}, but the sales imply {stock:?}",
-                books.stock
+                snapshot.stock
             )
         });
-        self.check_exceptions(books);
-        let hash_holds = books.stored_hash == books.computed_hash;
+        self.check_exceptions(snapshot);
+        let hash_holds = snapshot.stored_hash == snapshot.computed_hash;
         self.require(Name::HashMatchesRows, who, hash_holds, || {
             "its state hash does not match its rows".to_owned()
         });
     }
 
-    /// P9: there is an exception for each conflict between lanes, each fenced clone and each lane missing
-    /// from a recovery, and there are no others.
-    fn check_exceptions(&self, books: &LaneSnapshot) {
-        let who = &books.name;
+    /// Checks that an exception was raised for every conflict between lanes, every fenced clone and every
+    /// lane missing from a recovery, and for nothing else (guarantee P9).
+    fn check_exceptions(&self, snapshot: &LaneSnapshot) {
+        let who = &snapshot.name;
         let of_kind = |kind| {
-            let records = books.exceptions.iter();
+            let records = snapshot.exceptions.iter();
             records.filter(move |e: &&ExceptionRecord| e.kind == kind)
         };
-        let found: Vec<Option<Conflict>> = books
+        let found: Vec<Option<Conflict>> = snapshot
             .exceptions
             .iter()
-            .filter(|e| conflicts::KINDS.contains(&e.kind))
+            .filter(|e| conflicts::CONFLICT_KINDS.contains(&e.kind))
             .map(|e| Some((e.kind, e.lane?, e.seq?)))
             .collect();
-        self.check_conflicts(books, &found);
+        self.check_conflicts(snapshot, &found);
         let stopped = of_kind(ExceptionKind::LaneCloned).map(|e| e.lane).collect();
-        let wrong = clones::check_fenced(&self.store.clone_statuses(), &books.fenced, stopped);
+        let wrong = clones::check_fenced(&self.store.clone_statuses(), &snapshot.fenced, stopped);
         self.require(Name::NothingQuarantined, who, wrong.is_none(), || {
             wrong.unwrap_or_default()
         });
         let missing: Vec<_> = of_kind(ExceptionKind::LaneMissing)
             .map(|e| e.lane)
             .collect();
-        let wrong = clones::check_missing(&self.store.missing(), &self.lost_lanes, &missing);
+        let wrong = clones::check_missing(&self.store.missing_lanes(), &self.lost_lanes, &missing);
         self.require(Name::NothingQuarantined, who, wrong.is_none(), || {
             wrong.unwrap_or_default()
         });
@@ -574,47 +586,48 @@ impl FinalChecker<'_> {
 
     /// Checks that the lane's conflict exceptions and customer balances match those computed from its
     /// entries.
-    fn check_conflicts(&self, books: &LaneSnapshot, found: &[Option<Conflict>]) {
-        let who = &books.name;
+    fn check_conflicts(&self, snapshot: &LaneSnapshot, found: &[Option<Conflict>]) {
+        let who = &snapshot.name;
         let Applied {
             conflicts: expected,
             credits,
             ..
-        } = books.applied.as_ref();
+        } = snapshot.applied.as_ref();
         let is_expected = found.iter().copied().eq(expected.iter().copied().map(Some));
         self.require(Name::NothingQuarantined, who, is_expected, || {
             format!(
                 "expected conflicts {expected:?}, but its exceptions are {:?}",
-                books.exceptions
+                snapshot.exceptions
             )
         });
-        let wrong = credits.compare(&books.credits);
+        let wrong = credits.find_mismatch(&snapshot.credits);
         self.require(Name::Credit, who, wrong.is_none(), || {
             wrong.unwrap_or_default()
         });
     }
 
     /// Checks that the register equals the result of replaying its journal.
-    fn check_register(&self, books: &LaneSnapshot) {
+    fn check_register(&self, snapshot: &LaneSnapshot) {
         let mut register = Register::default();
-        let own = books.journals.get(&books.lane);
+        let own = snapshot.journals.get(&snapshot.lane);
         for entry in own.into_iter().flat_map(|own| own.iter()) {
             match entry.body() {
                 Ok(body) => {
                     if let Fact::Register { event, .. } = &body.fact {
-                        self.check_receipt_lines(&books.name, &register, event);
+                        self.check_receipt_lines(&snapshot.name, &register, event);
                         evolve(&mut register, event);
                     }
                 }
                 Err(error) => {
                     let message = format!("cannot read an entry: {error}");
-                    self.timeline.violation(Name::Chain, &books.name, message);
+                    self.timeline
+                        .record_violation(Name::Chain, &snapshot.name, message);
                 }
             }
         }
         // The view exposes only part of the register.
-        let is_fold = register.redacted() == books.register;
-        self.require(Name::RegisterReplay, &books.name, is_fold, || {
+        let is_fold = register.redacted() == snapshot.register;
+        self.require(Name::RegisterReplay, &snapshot.name, is_fold, || {
             "its register does not match its journal".to_owned()
         });
     }
@@ -634,19 +647,19 @@ impl FinalChecker<'_> {
         });
     }
 
-    /// P6: all lanes have the same state once the store has settled.
+    /// Checks that all lanes have the same state once the store has settled (guarantee P6).
     fn check_states_equal(&self, all: &[LaneSnapshot]) {
         let Some(first) = all.first() else {
             return;
         };
-        for books in all {
-            let is_equal = books.stored_hash == first.stored_hash;
-            self.require(Name::StateHash, &books.name, is_equal, || {
+        for snapshot in all {
+            let is_equal = snapshot.stored_hash == first.stored_hash;
+            self.require(Name::StateHash, &snapshot.name, is_equal, || {
                 format!("its state differs from that of {}", first.name)
             });
-            let is_complete = books.hq_cursor == first.applied.entries.len() as u64;
-            self.require(Name::HqCursor, &books.name, is_complete, || {
-                format!("its head office cursor is {}", books.hq_cursor)
+            let is_complete = snapshot.hq_cursor == first.applied.entries.len() as u64;
+            self.require(Name::HqCursor, &snapshot.name, is_complete, || {
+                format!("its head office cursor is {}", snapshot.hq_cursor)
             });
         }
         let mut nodes = first.nodes.clone();
@@ -658,7 +671,8 @@ impl FinalChecker<'_> {
         });
     }
 
-    /// P1, P6: head office holds the union of the journals and computes the same totals.
+    /// Checks that head office holds every entry of every journal and computes the same totals (guarantees P1
+    /// and P6).
     fn check_head_office(
         &mut self,
         lane: &LaneSnapshot,
@@ -667,15 +681,15 @@ impl FinalChecker<'_> {
     ) -> anyhow::Result<()> {
         let store = self.store.id;
         let ids: Vec<LaneId> = own.keys().copied().collect();
-        let held = self.store.office.query(async |books| {
+        let held = self.store.office.query(async |db| {
             let mut held = BTreeMap::new();
             for lane in ids {
-                let entries = office_journal(books, store, lane).await?;
+                let entries = read_hq_journal(db, store, lane).await?;
                 held.insert(lane, Arc::new(entries));
             }
-            let totals = books.totals(TotalsFilter::default()).await?;
-            let stores = books.stores().await?;
-            let quarantined = books.quarantined(None).await?;
+            let totals = db.totals(TotalsFilter::default()).await?;
+            let stores = db.stores().await?;
+            let quarantined = db.quarantined_entries(None).await?;
             Ok::<_, hq::HqError>((held, totals, stores, quarantined))
         });
         let (held, totals, stores, quarantined) = held?;
@@ -709,21 +723,21 @@ impl FinalChecker<'_> {
     }
 }
 
-async fn office_journal(
-    books: &impl HqStore,
+async fn read_hq_journal(
+    db: &impl HqStore,
     store: ledger::StoreId,
     lane: LaneId,
 ) -> Result<Vec<Entry>, hq::HqError> {
     let mut entries = Vec::new();
     let mut from: Option<Seq> = Some(1);
     while let Some(seq) = from {
-        let page = match books.lane_entries(store, lane, seq, ENTRIES_PAGE_MAX).await {
+        let page = match db.lane_entries(store, lane, seq, PAGE_ENTRIES_MAX).await {
             Ok(page) => page,
             // Head office does not know about a lane that never sold anything.
             Err(hq::HqError::UnknownLane { .. } | hq::HqError::UnknownStore(_)) => break,
             Err(error) => return Err(error),
         };
-        entries.extend(page.entries.iter().map(|held| held.entry(lane)));
+        entries.extend(page.entries.iter().map(|held| held.to_entry(lane)));
         from = page.next;
     }
     Ok(entries)

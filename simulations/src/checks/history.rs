@@ -1,5 +1,7 @@
-//! Records price changes, price reads and lane admissions with their request and response times. Checks that
-//! they are linearizable and consistent with the prices that customers were charged.
+//! Records price changes, price reads and lane admissions, along with the time of each request and response.
+//!
+//! The checks verify that these operations are linearizable and consistent with the prices that customers
+//! were charged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,20 +9,20 @@ use catalog::ItemId;
 use ledger::{Epoch, LaneId};
 use model::{Line, Receipt};
 
-use super::linearizability::{Operation, RegisterOp, linearizable};
+use super::linearizability::{Operation, RegisterOp, is_linearizable};
 use crate::fixtures;
 
-/// The maximum number of changes per simulation, which keeps the linearizability search tractable.
+/// The maximum number of price changes per simulation. The limit keeps the linearizability search tractable.
 const CHANGES_MAX: usize = 30;
-/// How many extra times a proposal may have been committed. Each attempt whose response was lost may have
-/// committed it.
+/// The maximum number of extra times that a proposal may have been committed. An attempt whose response was
+/// lost may still have succeeded.
 const EXTRA_COMMITS_MAX: usize = 2;
 /// The price book version after the store's initial catalog is loaded.
 const FIRST_VERSION: u64 = 1;
 
 /// The store's response to a price change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ChangeResponse {
+pub struct PriceChangeResponse {
     pub at_us: u64,
     pub version: u64,
 }
@@ -28,20 +30,20 @@ pub struct ChangeResponse {
 /// A proposed price change.
 #[derive(Clone, Debug)]
 pub struct PriceProposal {
-    /// Virtual microseconds.
+    /// The time of the request, in microseconds of virtual time.
     pub requested_us: u64,
     /// `None` if there was no response, in which case the change may or may not have been committed.
-    pub response: Option<ChangeResponse>,
-    /// In minor units, by item.
+    pub response: Option<PriceChangeResponse>,
+    /// The new price of each item, in minor units.
     pub prices: BTreeMap<ItemId, i64>,
 }
 
 /// An attempt by head office to publish new prices.
 #[derive(Clone, Debug)]
 pub struct PublishAttempt {
-    /// The change number from [`History::begin`]. It is also used as the publication's author.
+    /// The change number from [`History::next_change_number`]. It is also used as the publication's author.
     pub number: usize,
-    /// Virtual microseconds.
+    /// The time of the request, in microseconds of virtual time.
     pub requested_us: u64,
     /// The publication number, or `None` if the publication may or may not have been stored.
     pub response: Option<u64>,
@@ -77,13 +79,14 @@ pub struct History {
     changes: Vec<PriceProposal>,
     reads: Vec<Read>,
     publishing: Vec<PublishAttempt>,
-    /// The publications that the store applied, with their versions. Filled in once the store has settled.
+    /// The publications that the store applied, each with the price book version that it created. Filled in
+    /// once the store has settled.
     applied: Vec<PriceProposal>,
 }
 
 impl History {
     /// Returns the number for a new change, or `None` once the limit is reached.
-    pub fn begin(&mut self) -> Option<usize> {
+    pub fn next_change_number(&mut self) -> Option<usize> {
         let number = self.begun;
         self.begun += 1;
         (number < CHANGES_MAX).then_some(number)
@@ -97,19 +100,20 @@ impl History {
         self.changes.push(change);
     }
 
-    pub fn publishing(&mut self, publishing: PublishAttempt) {
+    pub fn record_publish_attempt(&mut self, publishing: PublishAttempt) {
         self.publishing.push(publishing);
     }
 
-    pub fn published(&self) -> &[PublishAttempt] {
+    pub fn publish_attempts(&self) -> &[PublishAttempt] {
         &self.publishing
     }
 
-    /// Records that the store applied a publication as `version`, at an unknown time.
-    pub fn applied(&mut self, publishing: &PublishAttempt, version: u64) {
+    /// Records that the store applied a publication, creating price book version `version`. The time at which
+    /// this happened is unknown.
+    pub fn record_applied(&mut self, publishing: &PublishAttempt, version: u64) {
         self.applied.push(PriceProposal {
             requested_us: publishing.requested_us,
-            response: Some(ChangeResponse {
+            response: Some(PriceChangeResponse {
                 at_us: u64::MAX,
                 version,
             }),
@@ -128,9 +132,9 @@ impl History {
     }
 
     /// Describes each way in which the price changes and reads are not linearizable.
-    pub fn check_order(&self) -> Vec<String> {
+    pub fn check_price_order(&self) -> Vec<String> {
         let mut wrong = Vec::new();
-        let mut answered: Vec<(&PriceProposal, ChangeResponse)> = Vec::new();
+        let mut answered: Vec<(&PriceProposal, PriceChangeResponse)> = Vec::new();
         for change in self.changes.iter().chain(&self.applied) {
             answered.extend(change.response.map(|response| (change, response)));
         }
@@ -143,8 +147,8 @@ impl History {
                     ));
                 }
                 let is_before = first.at_us < other.requested_us && first.version > second.version;
-                let is_behind = second.at_us < one.requested_us && second.version > first.version;
-                if is_before || is_behind {
+                let is_after = second.at_us < one.requested_us && second.version > first.version;
+                if is_before || is_after {
                     wrong.push(format!(
                         "versions {} and {} contradict the real-time order",
                         first.version, second.version
@@ -226,14 +230,14 @@ impl History {
             to: Some(read.responded_us),
             required: true,
         }));
-        linearizable(fixtures::initial_price_minor(&item.0), &operations)
+        is_linearizable(fixtures::initial_price_minor(&item.0), &operations)
     }
 
-    /// Describes each line of a receipt from `lane` whose price differs from the price book version that the
-    /// cart pinned. Skips the check if an unacknowledged change may precede that version.
+    /// Describes each receipt line whose price differs from its price in the cart's pinned price book
+    /// version. The check is skipped if any price change up to that version was never acknowledged.
     ///
-    /// A sale started at another lane may pin a version that this lane has not applied yet. The lane then
-    /// charges its newest prices rather than turn the customer away.
+    /// A sale started at another lane may pin a version that `lane` has not applied yet. In that case `lane`
+    /// charges the newest prices it has, rather than turn the customer away.
     pub fn check_prices(&self, lane: LaneId, receipt: &Receipt) -> Vec<String> {
         let pinned = receipt.book.0;
         let mut by_version: BTreeMap<u64, &PriceProposal> = BTreeMap::new();
@@ -282,7 +286,7 @@ mod tests {
     fn change(price: i64, requested_us: u64, response: Option<(u64, u64)>) -> PriceProposal {
         PriceProposal {
             requested_us,
-            response: response.map(|(at_us, version)| ChangeResponse { at_us, version }),
+            response: response.map(|(at_us, version)| PriceChangeResponse { at_us, version }),
             prices: BTreeMap::from([(ItemId::from("MILK"), price)]),
         }
     }
@@ -324,12 +328,12 @@ mod tests {
             for (charged, answered, price) in reads {
                 history.record_read(&ItemId::from("MILK"), *charged, *answered, *price);
             }
-            assert_eq!(history.check_order().len(), expected, "{history:?}");
+            assert_eq!(history.check_price_order().len(), expected, "{history:?}");
         };
         let two = [change(200, 1, Some((2, 2))), change(210, 3, Some((4, 3)))];
         check(&two, &[(5, 6, 210)], 0);
         check(&[two[1].clone(), two[0].clone()], &[], 0);
-        // A lost change, and versions that contradict the real-time order.
+        // These histories are invalid: they lose a change, or their versions contradict the real-time order.
         check(&two, &[(5, 6, 189)], 1);
         check(
             &[change(200, 1, Some((2, 3))), change(210, 3, Some((4, 2)))],

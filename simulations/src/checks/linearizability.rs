@@ -1,25 +1,27 @@
-//! Checks whether the history of a single read/write register is linearizable: whether its operations can be
-//! ordered so that each takes effect between its call and its response, and each read returns the last value
-//! written.
+//! Checks whether the history of a single read/write register is linearizable. A history is linearizable if
+//! its operations can be ordered so that each takes effect between its call and its response, and each read
+//! returns the last value written.
 //!
-//! The store guarantees linearizability only for operations that are committed before they are acknowledged:
-//! reference data changes, the reads that follow them, and lane admissions (`history`). Sales are not
-//! linearizable. An offline lane keeps selling, so two lanes may resume the same cart or refund the same
-//! items without knowing of each other. The weaker guarantees for sales are checked elsewhere:
+//! The store guarantees linearizability only for operations that are committed before they are acknowledged.
+//! These are reference data changes, the reads that follow them, and lane admissions (see the `history`
+//! module). Sales are not linearizable. An offline lane keeps selling, so two lanes may resume the same cart
+//! or refund the same items without knowing about each other. The weaker guarantees for sales are checked
+//! elsewhere:
 //!
 //! - A lane never grants a claim that it *knows* was already granted, and never refuses one that is
-//!   uncontested (`claimed-once`, `returned-once` and `cart-survives` in `customers`; `limits` in
-//!   `redemptions`).
-//! - A command that is retried under the same id is executed once (`idempotent`, in the cashiers).
-//! - Every lane detects each conflict once as it applies the log, and raises an exception for it
-//!   (`nothing-quarantined` in `conflicts`). Stock, totals and drawers reflect what really happened.
+//!   uncontested. See the `claimed-once`, `returned-once` and `cart-survives` checks in `customers`, and the
+//!   `limits` check in `redemptions`.
+//! - A command that is retried under the same id is executed once. See the `idempotent` check, which the
+//!   cashiers perform.
+//! - Every lane detects each conflict once as it applies the log, and raises an exception for it. See the
+//!   `nothing-quarantined` check in `conflicts`. Stock, totals and drawers reflect what really happened.
 //!
-//! A lane that answers from local state reports how current it is: in connected mode it may lag only by the
-//! entries in flight (`connected-is-current`).
+//! A lane that answers from local state reports how current that state is. In connected mode, it may lag only
+//! by the entries in flight. See the `connected-is-current` check.
 //!
-//! The search is Wing and Gong's ("Testing and verifying concurrent objects", 1993) with Lowe's memoization
-//! ("Testing for linearizability", 2017). It is exponential in the worst case, but fast when few operations
-//! overlap.
+//! The search uses Wing and Gong's algorithm ("Testing and verifying concurrent objects", 1993) with Lowe's
+//! memoization ("Testing for linearizability", 2017). It is exponential in the worst case, but fast when few
+//! operations overlap.
 
 use std::collections::BTreeSet;
 
@@ -37,7 +39,8 @@ pub struct Operation {
     pub op: RegisterOp,
     /// The time of the call.
     pub from: u64,
-    /// The time of the response, or `None` if there was none or the operation may take effect again later.
+    /// The time of the response. `None` if there was no response, or if the operation may take effect again
+    /// later.
     pub to: Option<u64>,
     /// Whether the operation must have taken effect. An unacknowledged operation is optional.
     pub required: bool,
@@ -48,7 +51,7 @@ pub struct Operation {
 /// # Panics
 ///
 /// Panics if there are more than [`OPERATIONS_MAX`] operations.
-pub fn linearizable(initial: i64, operations: &[Operation]) -> bool {
+pub fn is_linearizable(initial: i64, operations: &[Operation]) -> bool {
     assert!(
         operations.len() <= OPERATIONS_MAX,
         "too many operations in the history"
@@ -67,12 +70,12 @@ pub fn linearizable(initial: i64, operations: &[Operation]) -> bool {
         }
         let waits = |i: usize| done & (1 << i) == 0;
         // An operation that completed before another was called must be ordered first.
-        let first_answer = (0..operations.len())
+        let first_response = (0..operations.len())
             .filter(|i| waits(*i) && operations[*i].required)
             .filter_map(|i| operations[i].to)
             .min();
         for (i, operation) in operations.iter().enumerate() {
-            if !waits(i) || first_answer.is_some_and(|answer| answer < operation.from) {
+            if !waits(i) || first_response.is_some_and(|response| response < operation.from) {
                 continue;
             }
             match operation.op {
@@ -116,7 +119,7 @@ mod tests {
     #[test]
     fn accepts_only_linearizable_histories() {
         let check = |operations: &[Operation], expected: bool| {
-            assert_eq!(linearizable(0, operations), expected, "{operations:?}");
+            assert_eq!(is_linearizable(0, operations), expected, "{operations:?}");
         };
         check(&[], true);
         check(&[read(0, 1, 2)], true);
@@ -124,7 +127,7 @@ mod tests {
         check(&[write(1, 1, 2), read(1, 3, 4)], true);
         // A stale read: the write completed before the read was called.
         check(&[write(1, 1, 2), read(0, 3, 4)], false);
-        // Overlapping operations may be in either order, but not both.
+        // Overlapping operations may take effect in either order, but all reads must agree on that order.
         check(&[write(1, 1, 4), read(0, 2, 3)], true);
         check(&[write(1, 1, 9), read(1, 2, 3), read(0, 4, 5)], false);
         check(&[write(1, 1, 2), write(2, 3, 4), read(1, 5, 6)], false);

@@ -17,7 +17,8 @@ use crate::timeline::InjectedFault;
 const COMMIT_MAX: Duration = Duration::from_secs(2);
 /// The longest that head office's backlog may go without shrinking.
 const BACKLOG_MAX: Duration = Duration::from_secs(10);
-/// How long after a fault a lane or link needs to start, dial and catch up before it counts as healthy.
+/// The time allowed after a fault for a lane or link to start, dial and catch up. After this time, it counts
+/// as healthy.
 const RECOVERY_TIME: Duration = Duration::from_secs(10);
 /// The recovery time for the link to head office, which is longer because retries back off while it is down.
 const WAN_RECOVERY_TIME: Duration = Duration::from_secs(45);
@@ -27,7 +28,7 @@ const WAN_RECOVERY_TIME: Duration = Duration::from_secs(45);
 enum Impact {
     None,
     HeadOffice,
-    /// The lanes and links that the fault names.
+    /// Only the lanes and links listed in the fault.
     Named,
     /// The fault changes the voters, or slows down the whole store without stopping anything.
     Everything,
@@ -65,14 +66,15 @@ fn connectivity<'s>(
     move |one, other| !cuts.contains(&(one, other)) && !cuts.contains(&(other, one))
 }
 
-/// Returns whether a lane cannot reach the leader although some of its reachable voters can. Such a lane
-/// counts as partitioned.
+/// Returns whether a lane can reach the leader only indirectly, through another voter. Such a lane counts as
+/// partitioned.
 fn is_cut_off_from_leader(
     faults: &[InjectedFault],
     (lane, heard): (usize, &[usize]),
     leader: usize,
 ) -> bool {
-    // A lane can be elected before its links count as healthy, so also consider the current links.
+    // A lane can be elected before its links count as healthy again. So check twice: once with all recent
+    // faults, and once with only the active faults.
     [false, true].into_iter().any(|only_now| {
         let can_reach = connectivity(
             faults
@@ -83,16 +85,16 @@ fn is_cut_off_from_leader(
     })
 }
 
-/// Returns the lanes, by number, that have been healthy and connected to a healthy quorum for at least
-/// `long`.
-pub fn healthy_lanes(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
-    let mut faults = store.timeline.faults_within(long + RECOVERY_TIME);
+/// Returns the lanes that have been healthy and connected to a healthy quorum for at least `duration`, keyed
+/// by lane number.
+pub fn healthy_lanes(store: &Store, duration: Duration) -> BTreeMap<usize, LaneStatus> {
+    let mut faults = store.timeline.faults_within(duration + RECOVERY_TIME);
     faults.retain(|fault| matches!(impact_of(store, fault), Impact::Named | Impact::Everything));
     let is_plain = store.lost_lanes().is_empty()
         && store.clone_statuses().is_empty()
-        && store.missing().is_empty();
+        && store.missing_lanes().is_empty();
     if !is_plain
-        || !store.timeline.is_open()
+        || !store.timeline.is_store_open()
         || faults
             .iter()
             .any(|fault| impact_of(store, fault) == Impact::Everything)
@@ -100,7 +102,7 @@ pub fn healthy_lanes(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatu
         return BTreeMap::new();
     }
     let mut lanes = BTreeMap::new();
-    for (slot, process) in store.running() {
+    for (slot, process) in store.running_lanes() {
         if !faults
             .iter()
             .any(|fault| fault.lanes.contains(&slot.number()))
@@ -142,9 +144,9 @@ pub fn healthy_lanes(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatu
 /// Tracks how long commits and the head office backlog have been stalled.
 #[derive(Default)]
 pub struct StallDetector {
-    /// For each lane, its last committed sequence number and when that was first seen.
+    /// For each lane, its last committed sequence number and the time at which that number was first seen.
     entries: BTreeMap<usize, (u64, Instant)>,
-    /// Head office's cursor and when that was first seen.
+    /// Head office's cursor and the time at which that value was first seen.
     backlog: Option<(u64, Instant)>,
 }
 
@@ -165,14 +167,14 @@ impl StallDetector {
             .iter()
             .filter(|(_, status)| status.unreplicated_entries > 0)
         {
-            let stands = unchanged_since(
+            let progress = unchanged_since(
                 status
                     .journal_seq
                     .saturating_sub(status.unreplicated_entries),
                 before.get(lane).copied(),
             );
-            let waited = stands.1.elapsed();
-            store.count(|counts| {
+            let waited = progress.1.elapsed();
+            store.update_counters(|counts| {
                 counts.stalled_ms_max = counts.stalled_ms_max.max(waited.as_millis() as u64)
             });
             if waited > COMMIT_MAX {
@@ -180,31 +182,33 @@ impl StallDetector {
                     "a majority is healthy, but none of this lane's entries were committed \
                      for {waited:?}"
                 );
-                store
-                    .timeline
-                    .violation(Check::MakesProgress, &format!("lane-{lane}"), message);
+                store.timeline.record_violation(
+                    Check::MakesProgress,
+                    &format!("lane-{lane}"),
+                    message,
+                );
             } else {
-                self.entries.insert(*lane, stands);
+                self.entries.insert(*lane, progress);
             }
         }
         let wan = &store.scenario.wan;
-        let is_fed = wan.lost_requests_permille + wan.lost_responses_permille == 0
+        let is_hq_reachable = wan.lost_requests_permille + wan.lost_responses_permille == 0
             && !store
                 .timeline
                 .faults_within(WAN_RECOVERY_TIME)
                 .iter()
                 .any(|fault| impact_of(store, fault) == Impact::HeadOffice);
         let before = self.backlog.take();
-        if is_fed && lanes.values().any(|status| status.hq.lag_entries > 0) {
-            let stands = unchanged_since(store.office.acknowledged(store.id), before);
-            if stands.1.elapsed() > BACKLOG_MAX {
-                store.timeline.violation(
+        if is_hq_reachable && lanes.values().any(|status| status.hq.lag_entries > 0) {
+            let progress = unchanged_since(store.office.acknowledged_cursor(store.id), before);
+            if progress.1.elapsed() > BACKLOG_MAX {
+                store.timeline.record_violation(
                     Check::MakesProgress,
                     "hq",
                     "a majority is healthy, but the backlog is not shrinking",
                 )
             } else {
-                self.backlog = Some(stands)
+                self.backlog = Some(progress)
             }
         }
     }
@@ -227,7 +231,8 @@ mod tests {
         );
         let is_apart = |faults: &[InjectedFault]| is_cut_off_from_leader(faults, (1, &[1, 2]), 3);
         assert!(is_apart(&[was_alone.clone(), cut(&[(3, 1)], None)]));
-        // Lanes 1 and 2 must make progress, under that leader or a new one.
+        // Lane 1 does not count as cut off in these cases. Lanes 1 and 2 must make progress, whether lane 3
+        // remains the leader or they elect a new one.
         assert!(!is_apart(&[was_alone]));
         assert!(!is_apart(&[is_alone]));
     }

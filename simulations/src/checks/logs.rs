@@ -12,7 +12,7 @@ use serde::Deserialize;
 use storage::{RaftLogDb, WriteRetry};
 
 use super::Check;
-use crate::disk::{SimDevice, SimDisk, Workers};
+use crate::disk::{SimDevice, SimDisk, WorkerMode};
 use crate::random::SimRng;
 use crate::store::{LaneSlot, Store};
 
@@ -49,25 +49,30 @@ struct SeenEntry {
 struct Logs(BTreeMap<LogId, SeenEntry>);
 
 /// Compares the logs of all lanes.
-pub fn check(store: &Store) -> anyhow::Result<()> {
+pub fn check_log_matching(store: &Store) -> anyhow::Result<()> {
     let mut logs = Logs::default();
-    for (slot, _) in store.running() {
-        let log = read(&slot).with_context(|| format!("the log of {}", slot.name))?;
+    for (slot, _) in store.running_lanes() {
+        let log = read_log(&slot).with_context(|| format!("the log of {}", slot.name))?;
         if let Some(wrong) = logs.add(&slot.name, log) {
             let timeline = &store.timeline;
-            timeline.violation(Check::LogMatching, &slot.name, wrong);
+            timeline.record_violation(Check::LogMatching, &slot.name, wrong);
         }
     }
     Ok(())
 }
 
 /// Reads a lane's log from its disk, in order.
-fn read(slot: &LaneSlot) -> anyhow::Result<Vec<(LogId, Vec<u8>)>> {
+fn read_log(slot: &LaneSlot) -> anyhow::Result<Vec<(LogId, Vec<u8>)>> {
     let copy = SimDevice::new(SimRng::new(0));
     copy.clone_from_device(&slot.device);
     let workers = Arc::default();
     let name = format!("log-of-{}", slot.name);
-    let disk = SimDisk::new(&name, &copy, Workers::Manual(Arc::clone(&workers)), || {});
+    let disk = SimDisk::new(
+        &name,
+        &copy,
+        WorkerMode::Manual(Arc::clone(&workers)),
+        || {},
+    );
     let (log, _) = RaftLogDb::open(Arc::new(disk), WriteRetry::disabled())?;
     let entries = entries(&log);
     // Break the reference cycle between the workers and the disk.
@@ -149,10 +154,10 @@ mod tests {
             assert_eq!(add(&mut logs, "lane-2", log).is_none(), matches, "{log:?}");
         };
         check(&[(id(1, 1), 1), (id(2, 1), 2), (id(3, 3), 3)], true);
-        // The log starts later, or diverges from the first one.
+        // A log may start later than the first log, or diverge from it.
         check(&[(id(3, 3), 3), (id(4, 3), 4)], true);
         check(&[(id(1, 1), 1), (id(2, 2), 9)], true);
-        // An entry has different content, or a different predecessor.
+        // An entry with the same id must not have different content or a different predecessor.
         check(&[(id(1, 1), 1), (id(2, 1), 9)], false);
         check(&[(id(1, 1), 1), (id(2, 2), 2), (id(3, 3), 3)], false);
     }

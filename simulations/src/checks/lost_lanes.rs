@@ -1,10 +1,12 @@
 //! Checks which of a lane's entries must survive the permanent loss of its disk.
 //!
-//! A sale must survive if a surviving peer acknowledged its replica. What remains of a lost lane's journal is
-//! therefore a prefix, at least as long as the longest replica at the time of the loss. All of that prefix
-//! must be applied, because any peer with a replica offers it to the store. Every lane's applied state and
-//! head office are checked against the prefix just as they are against a live lane's journal. The journal is
-//! no longer replicated, so a lane's own replica of it may be shorter.
+//! A sale must survive if a surviving peer acknowledged a replica of it. A prefix of the lost lane's journal
+//! therefore remains. That prefix is at least as long as the longest replica at the time of the loss. The
+//! store must apply the whole prefix, because every peer offers its replica to the store.
+//!
+//! The state of every lane and of head office is checked against the prefix, as it would be against a running
+//! lane's journal. An individual peer's replica may be shorter than the prefix, because a lost lane's journal
+//! is no longer replicated.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +15,7 @@ use ledger::{Entry, LaneId, Seq, StoreView};
 use model::Receipt;
 
 use super::Check;
-use super::final_state::{applied_entries, journal, receipt_of};
+use super::final_state::{applied_entries, read_journal, receipt_of};
 use crate::store::{AcknowledgedSale, LaneSlot, SimProcess, Store};
 
 /// A lane whose disk was lost.
@@ -33,9 +35,9 @@ pub struct LostLane {
 
 type Journals = BTreeMap<LaneId, Vec<Entry>>;
 
-/// Returns how many entries of lane `of` the store has applied, as far as `lane` knows.
-pub fn applied(lane: &Lane, of: LaneId) -> Result<Seq, LaneError> {
-    let record = lane.read(|tables| StoreView::new(tables).lane(of))?;
+/// Returns how many of `owner`'s entries the store has applied, as far as `lane` knows.
+pub fn applied_entry_count(lane: &Lane, owner: LaneId) -> Result<Seq, LaneError> {
+    let record = lane.read_committed(|tables| StoreView::new(tables).lane(owner))?;
     Ok(record.map_or(0, |record| record.head.next_seq - 1))
 }
 
@@ -45,35 +47,35 @@ pub fn surviving_sales(
     store: &Store,
     acknowledged: &[AcknowledgedSale],
 ) -> anyhow::Result<(Vec<AcknowledgedSale>, Journals)> {
-    let mut must_be_there = acknowledged.to_vec();
+    let mut required = acknowledged.to_vec();
     let mut journals = Journals::new();
-    for mut gone in store.lost_lanes() {
-        if gone.forked {
-            gone.entries = applied_of_lane(store, gone.lane)?;
+    for mut lost in store.lost_lanes() {
+        if lost.forked {
+            lost.entries = applied_of_lane(store, lost.lane)?;
         }
-        gone.check_acknowledged(store, acknowledged);
-        let applied = match store.running().first() {
-            Some((_, process)) => applied(&process.lane, gone.lane)?,
+        lost.check_acknowledged(store, acknowledged);
+        let applied = match store.running_lanes().first() {
+            Some((_, process)) => applied_entry_count(&process.lane, lost.lane)?,
             None => 0,
         };
-        let kept = gone.surviving_entries(store, applied);
-        must_be_there.retain(|given| given.lane != gone.lane);
-        must_be_there.extend(gone.receipts(kept));
+        let kept = lost.surviving_entries(store, applied);
+        required.retain(|given| given.lane != lost.lane);
+        required.extend(lost.receipts(kept));
         if !kept.is_empty() {
-            journals.insert(gone.lane, kept.to_vec());
+            journals.insert(lost.lane, kept.to_vec());
         }
     }
-    Ok((must_be_there, journals))
+    Ok((required, journals))
 }
 
-/// Returns the entries of a lane's journal that the first running lane has applied.
+/// Returns the entries in `lane`'s journal that the store has applied, according to the first running lane.
 fn applied_of_lane(store: &Store, lane: LaneId) -> anyhow::Result<Vec<Entry>> {
-    let Some((_, process)) = store.running().into_iter().next() else {
+    let Some((_, process)) = store.running_lanes().into_iter().next() else {
         return Ok(Vec::new());
     };
     let entries = process
         .lane
-        .read(|tables| applied_entries(&StoreView::new(tables)))?;
+        .read_committed(|tables| applied_entries(&StoreView::new(tables)))?;
     let entries = entries.into_iter().map(|(_, entry)| entry);
     Ok(entries.filter(|entry| entry.lane == lane).collect())
 }
@@ -81,11 +83,11 @@ fn applied_of_lane(store: &Store, lane: LaneId) -> anyhow::Result<Vec<Entry>> {
 impl LostLane {
     /// Captures the state of a lane that is about to lose its disk. Returns `None` if the lane is not running
     /// or its journal cannot be read.
-    pub fn of(store: &Store, slot: &LaneSlot) -> Option<LostLane> {
+    pub fn capture(store: &Store, slot: &LaneSlot) -> Option<LostLane> {
         let process = slot.process().filter(|_| !slot.is_frozen())?;
         let lane = process.lane.identity().lane;
-        let entries = journal(&process.lane, lane).ok()?;
-        let peers = store.running().into_iter();
+        let entries = read_journal(&process.lane, lane).ok()?;
+        let peers = store.running_lanes().into_iter();
         let held = peers
             .filter(|(peer, _)| peer.name != slot.name)
             .map(|(peer, process)| {
@@ -98,7 +100,8 @@ impl LostLane {
                 .receipts
                 .saturating_sub(view.status.unreplicated_sales)
         } else {
-            // Receipts replicated only to a lane that was lost earlier are still shown as replicated.
+            // The lane's count includes receipts whose only replica was on a lane that was lost earlier, so
+            // it cannot be trusted.
             0
         };
         Some(LostLane {
@@ -112,25 +115,26 @@ impl LostLane {
     }
 
     /// Describes the loss for the timeline.
-    pub fn describe(&self) -> String {
+    pub fn describe_loss(&self) -> String {
         let (kept, all) = (self.entries_min(), self.entries.len());
         format!("loses its disk; peers hold {kept} of its {all} entries")
     }
 
-    /// Discounts the replicas of a peer that was also lost.
+    /// Stops counting the replicas on a peer that was also lost.
     pub fn forget_peer(&mut self, peer: &str) {
         self.replicated.remove(peer);
         self.shown_replicated = 0;
     }
 
-    /// Records a lane that rejoined as `successor` on the same machine, so its whole journal survives.
-    pub fn rejoined(
+    /// Creates the record for a lane that rejoined as `successor` on the same machine. Its whole journal
+    /// survives.
+    pub fn from_rejoin(
         machine: &LaneSlot,
         lane: LaneId,
         successor: &LaneSlot,
         process: &SimProcess,
     ) -> Option<LostLane> {
-        let entries = journal(&process.lane, lane).ok()?;
+        let entries = read_journal(&process.lane, lane).ok()?;
         let replicated = BTreeMap::from([(successor.name.clone(), entries.len() as Seq)]);
         Some(LostLane {
             name: machine.name.clone(),
@@ -142,8 +146,9 @@ impl LostLane {
         })
     }
 
-    /// Records a lane that ran on two machines in turn, the second with a clone of its disk.
-    pub fn forked(name: &str, lane: LaneId) -> LostLane {
+    /// Creates the record for a lane whose journal forked because a second machine later ran a clone of its
+    /// disk.
+    pub fn from_fork(name: &str, lane: LaneId) -> LostLane {
         LostLane {
             name: name.to_owned(),
             lane,
@@ -166,8 +171,8 @@ impl LostLane {
             .max(shown.unwrap_or(0))
     }
 
-    /// Returns the surviving prefix of the journal, given that the store applied `applied` entries, and
-    /// checks that it is long enough.
+    /// Returns the surviving prefix of the journal, given that the store applied its first `applied` entries.
+    /// Reports a violation if the prefix is too short.
     fn surviving_entries(&self, store: &Store, applied: Seq) -> &[Entry] {
         let applied = usize::try_from(applied).unwrap_or(usize::MAX);
         let (kept, least) = (applied.min(self.entries.len()), self.entries_min());
@@ -177,13 +182,13 @@ impl LostLane {
                 self.entries.len()
             );
             let check = Check::NothingLost;
-            store.timeline.violation(check, &self.name, message);
+            store.timeline.record_violation(check, &self.name, message);
         }
         &self.entries[..kept]
     }
 
-    /// Returns the receipts in the surviving prefix `kept`. One may be unacknowledged if the lane was lost
-    /// before it responded.
+    /// Returns the receipts in the surviving prefix `kept`. The last receipt may be unacknowledged if the
+    /// lane was lost before it responded.
     fn receipts(&self, kept: &[Entry]) -> Vec<AcknowledgedSale> {
         let receipts = kept.iter().filter_map(|entry| {
             Some(AcknowledgedSale {
@@ -197,7 +202,8 @@ impl LostLane {
 
     /// Checks the receipts that the lane's cashier received against its journal.
     fn check_acknowledged(&self, store: &Store, given: &[AcknowledgedSale]) {
-        let wrong = |check, message: String| store.timeline.violation(check, &self.name, message);
+        let wrong =
+            |check, message: String| store.timeline.record_violation(check, &self.name, message);
         let had: Vec<Receipt> = self.entries.iter().filter_map(receipt_of).collect();
         let given = given.iter().filter(|given| given.lane == self.lane);
         let given: Vec<&Receipt> = given.map(|given| &given.receipt).collect();

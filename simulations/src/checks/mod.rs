@@ -1,5 +1,6 @@
-//! The invariants of a simulated store. [`Monitor`] checks them while the store is selling, [`unsettled`]
-//! detects when the store has settled after the faults, and [`check`] then verifies the final state.
+//! The invariants of a simulated store. [`Monitor`] checks them while the store is selling,
+//! [`unsettled_reason`] detects when the store has settled after the faults, and [`check`] then verifies the
+//! final state.
 
 mod clones;
 mod conflicts;
@@ -23,9 +24,9 @@ mod voters;
 pub use clones::CloneStatus;
 pub use credit::EarnedPoints;
 pub use final_state::{Discrepancies, check};
-pub use history::{Admission, ChangeResponse, History, PriceProposal, PublishAttempt};
+pub use history::{Admission, History, PriceChangeResponse, PriceProposal, PublishAttempt};
 pub use liveness::healthy_lanes;
 pub use lost_lanes::LostLane;
-pub use monitor::{Monitor, unsettled};
+pub use monitor::{Monitor, unsettled_reason};
 pub use names::Check;
 pub use voters::voter_mismatch;

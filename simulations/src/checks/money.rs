@@ -1,9 +1,10 @@
-//! Checks that money is conserved: customer payments minus refunds and change must equal the receipts, the
-//! daily totals, the reports and the cash in the drawers.
+//! Checks that money is conserved. The net amount that customers paid, after refunds and change, must match
+//! the receipts, the daily totals, the reports and the cash in the drawers.
 //!
 //! The amounts for each lane and business day are summed here from the journals alone, independently of the
 //! code under test. They are then compared with each lane's totals and reports and with head office's totals.
-//! Events that have no business day, such as cash drops and counts, are compared across all of a lane's days.
+//! Some events, such as cash drops and drawer counts, have no business day. They are summed over all of a
+//! lane's days before being compared.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +18,8 @@ type Tenders = BTreeMap<String, i128>;
 
 /// The cash flows recorded in a lane's journal, in minor units.
 #[derive(Debug, Default)]
-pub struct Ledger {
-    /// For each business day, the tenders minus change, and the sum of the receipt totals.
+pub struct CashFlows {
+    /// Two sums for each business day: the tenders (net of change) and the receipt totals.
     days: BTreeMap<BusinessDay, (Tenders, i128)>,
     moved: CashMovements,
     /// The expected cash in the open drawer, or `None` if no drawer is open.
@@ -39,7 +40,8 @@ struct CashMovements {
     paid_in: i128,
     paid_out: i128,
     over_short: i128,
-    /// Cash paid on suspended sales, minus cash already paid on resumed sales.
+    /// The cash taken for sales that this lane suspended, minus the cash that had already been paid on sales
+    /// that it resumed.
     suspended: i128,
 }
 
@@ -51,10 +53,10 @@ fn cash(tenders: &[Tender]) -> i128 {
     cash.sum()
 }
 
-impl Ledger {
-    /// Adds up a lane's journal.
-    pub fn of(entries: &[Entry]) -> Ledger {
-        let mut ledger = Ledger::default();
+impl CashFlows {
+    /// Sums the cash flows in a lane's journal.
+    pub fn from_entries(entries: &[Entry]) -> CashFlows {
+        let mut ledger = CashFlows::default();
         for entry in entries {
             if let Ok(body) = entry.body()
                 && let Fact::Register { event, .. } = body.fact
@@ -73,7 +75,7 @@ impl Ledger {
 
     fn add(&mut self, event: &Event) {
         match event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => self.receipt(receipt),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => self.add_receipt(receipt),
             Event::Cart(CartEvent::Tendered { tender, .. }) => {
                 let cash = cash(std::slice::from_ref(tender));
                 self.paid += cash;
@@ -144,7 +146,7 @@ impl Ledger {
         }
     }
 
-    fn receipt(&mut self, receipt: &Receipt) {
+    fn add_receipt(&mut self, receipt: &Receipt) {
         let change = i128::from(receipt.change.minor());
         if cash(&receipt.tenders) != std::mem::take(&mut self.paid) {
             let id = &receipt.id;
@@ -165,7 +167,7 @@ impl Ledger {
     }
 
     /// Compares daily totals with this lane's journal and describes any mismatch.
-    pub fn compare_totals(&self, lane: LaneId, totals: &DailySums) -> Option<String> {
+    pub fn compare_totals(&self, lane: LaneId, totals: &TotalsByDayAndLane) -> Option<String> {
         let found: BTreeMap<BusinessDay, (Tenders, i128)> = totals
             .iter()
             .filter(|((_, of), _)| *of == lane)
@@ -184,13 +186,13 @@ impl Ledger {
         })
     }
 
-    /// Compares the lane's Z reports, plus its totals since the last one, with the journal and describes any
-    /// mismatch.
+    /// Adds the lane's Z reports to its totals since the last Z report, and compares the sum with the
+    /// journal. Describes any mismatch.
     pub fn compare_periods(&self, lane: LaneId, since: &Tally) -> Option<String> {
         self.compare_reports(lane, self.reports_z.iter().chain([since]))
     }
 
-    /// Compares the reports of all of this lane's days with the journal and describes any mismatch.
+    /// Compares this lane's daily reports, summed over all days, with the journal. Describes any mismatch.
     pub fn compare_reports<'a>(
         &self,
         lane: LaneId,
@@ -228,4 +230,4 @@ impl Ledger {
 }
 
 /// Totals by business day and lane.
-pub type DailySums = BTreeMap<(BusinessDay, LaneId), DayTotal>;
+pub type TotalsByDayAndLane = BTreeMap<(BusinessDay, LaneId), DayTotal>;

@@ -10,20 +10,20 @@ use tokio::time::Instant;
 
 use super::Check;
 use super::liveness::StallDetector;
-use super::lost_lanes::applied as applied_of;
-use super::publications::awaits_publication;
+use super::lost_lanes::applied_entry_count as applied_of;
+use super::publications::has_pending_publication;
 use super::timestamps::TimestampChecker;
 use super::voters::VoterChecker;
 use crate::store::{LaneSlot, SimProcess, Store};
-use crate::timeline::Sample;
+use crate::timeline::LaneSample;
 
-/// How long a lane may report itself as connected while it applies nothing and lags behind the store. A
-/// partitioned leader steps down well before this.
+/// How long a lane may claim to be connected while it lags behind the store and makes no progress. A
+/// partitioned leader steps down well within this time.
 const LAG_MAX: Duration = Duration::from_secs(6);
 /// The maximum number of state hashes read from a lane per poll.
 const HASHES_PER_POLL: usize = 1_000;
-/// How long a new lane must follow a leader before it may vote. This is half of the period that consensus
-/// requires, because a lane's reported status lags slightly.
+/// The minimum time that a new lane must follow a leader before it may vote. This is only half of what
+/// consensus requires, because a lane's reported status lags slightly.
 const PROMOTION_DELAY_MIN: Duration = Duration::from_secs(1);
 
 /// Checks invariants against everything that the lanes have reported so far.
@@ -33,15 +33,16 @@ pub struct Monitor {
     leaders: BTreeMap<(Epoch, u64), TermLeaders>,
     /// State hashes by epoch and log index.
     hashes: BTreeMap<(Epoch, u64), (StateHash, String)>,
-    /// Keyed by machine name and lane id, because a machine can become a different lane and two machines can
-    /// share a lane id.
+    /// The status history of each lane. The key includes both the machine name and the lane id, because a
+    /// machine can change its lane id and two machines can have the same lane id.
     lanes: BTreeMap<(String, LaneId), LaneHistory>,
-    /// Keyed by machine name and incarnation.
+    /// The polling progress of each process, keyed by machine name and incarnation.
     polls: BTreeMap<(String, u32), PollState>,
     timestamps: TimestampChecker,
     voters: VoterChecker,
     stalls: StallDetector,
-    /// The highest applied index of any lane at each poll within the last [`LAG_MAX`].
+    /// One sample per poll, going back [`LAG_MAX`]. Each sample is the highest index that any lane had
+    /// applied.
     applied: VecDeque<(Instant, u64)>,
 }
 
@@ -56,9 +57,10 @@ struct PollState {
 
 /// The lanes that have led in one term, by node id, and when each was first seen leading.
 ///
-/// openraft orders leaders by term and node id, not by term alone, so a node that has voted may vote again in
-/// the same term for a candidate with a higher node id. That candidate's log is as recent as its voters'
-/// logs, and they stop following the previous leader as if it belonged to an earlier term.
+/// A term can have several leaders, because openraft orders leaders by term and then by node id. A node that
+/// has voted may vote again in the same term for a candidate with a higher node id. This is safe: the new
+/// candidate's log is as recent as its voters' logs, and the voters treat the previous leader as if it
+/// belonged to an earlier term.
 #[derive(Default)]
 struct TermLeaders(BTreeMap<u64, (String, Instant)>);
 
@@ -84,14 +86,14 @@ struct LaneHistory {
     term: u64,
     voted: bool,
     stopped: bool,
-    /// The incarnation, its applied index, and the time since which it has been connected without advancing.
+    /// The lane's incarnation, its applied index, and the time since which it has been connected without
+    /// making progress.
     stalled_at: (u32, u64, Instant),
 }
 
 impl Monitor {
-    /// Polls every lane.
     pub fn poll(&mut self, store: &Store) {
-        let mut running = store.running();
+        let mut running = store.running_lanes();
         for copy in store.clones() {
             running.extend(copy.process().map(|process| (copy, process)));
         }
@@ -108,7 +110,7 @@ impl Monitor {
         self.stalls.poll(store);
         for slot in store.slots() {
             if slot.process().is_none() {
-                let down = Sample {
+                let down = LaneSample {
                     mode: "down",
                     is_leader: false,
                     term: 0,
@@ -117,17 +119,18 @@ impl Monitor {
                     unreplicated_entries: 0,
                     hq_lag: 0,
                 };
-                store.timeline.sample(&slot.name, down);
+                store.timeline.record_sample(&slot.name, down);
             }
         }
     }
 
     fn poll_lane(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
-        let wrong = |check, message: String| store.timeline.violation(check, &slot.name, message);
+        let wrong =
+            |check, message: String| store.timeline.record_violation(check, &slot.name, message);
         let epoch = process.lane.identity().epoch;
         let view = process.lane.view().borrow().clone();
         let status = &view.status;
-        store.timeline.sample(&slot.name, sample(status));
+        store.timeline.record_sample(&slot.name, sample(status));
         store
             .timeline
             .record_replicas(&slot.name, &process.lane.journal().heads());
@@ -140,19 +143,19 @@ impl Monitor {
                 wrong(Check::OneLeaderPerTerm, message);
             }
         }
-        let look = self.polls.entry((slot.name.clone(), process.run));
-        let shown = look.or_default().view.replace(view.clone());
+        let poll_state = self.polls.entry((slot.name.clone(), process.run));
+        let shown = poll_state.or_default().view.replace(view.clone());
         if shown.is_none_or(|shown| !Arc::ptr_eq(&shown, &view)) {
             self.check_state(store, slot, process);
         }
         // A clone writes under the original's lane id but has its own clock.
-        let looked = if slot.is_clone() {
+        let polled = if slot.is_clone() {
             Ok(None)
         } else {
             self.timestamps
                 .poll(&process.lane, process.run, &slot.clock)
         };
-        match looked {
+        match polled {
             Ok(None) => {}
             Ok(Some(message)) => wrong(Check::CausalTimestamps, message),
             Err(_) if slot.may_be_stopped() => {}
@@ -170,37 +173,33 @@ impl Monitor {
         process: &SimProcess,
         status: &api::LaneStatus,
     ) {
-        let wrong = |check, message: String| store.timeline.violation(check, &slot.name, message);
-        let lane = process.lane.identity().lane;
-        let seen = self
-            .lanes
-            .entry((slot.name.clone(), lane))
-            .or_insert(LaneHistory {
-                follows_since: None,
-                term: 0,
-                // The founding lane is a voter from the start, and a clone inherits the original's role.
-                voted: process.lane.identity().number == 1 || slot.is_clone(),
-                stopped: false,
-                stalled_at: (0, 0, Instant::now()),
-            });
+        let wrong =
+            |check, message: String| store.timeline.record_violation(check, &slot.name, message);
+        let identity = process.lane.identity();
+        let history = self.lanes.entry((slot.name.clone(), identity.lane));
+        let seen = history.or_insert(LaneHistory {
+            follows_since: None,
+            term: 0,
+            // The founding lane is a voter from the start, and a clone inherits the original's role.
+            voted: identity.number == 1 || slot.is_clone(),
+            stopped: false,
+            stalled_at: (0, 0, Instant::now()),
+        });
         if let api::Mode::Stopped { reason } = &status.mode
             && !slot.is_superseded()
             && !slot.may_be_stopped()
             && !std::mem::replace(&mut seen.stopped, true)
         {
-            wrong(
-                Check::NeverBlocked,
-                format!("the lane has stopped: {reason}"),
-            );
+            let message = format!("the lane has stopped: {reason}");
+            wrong(Check::NeverBlocked, message);
         }
         // A process reports term 0 until it has read its vote.
         if status.term > 0 && status.term < seen.term {
-            wrong(
-                Check::MonotonicTerm,
-                format!("its term went back from {} to {}", seen.term, status.term),
-            );
+            let message = format!("its term went back from {} to {}", seen.term, status.term);
+            wrong(Check::MonotonicTerm, message);
         }
-        // A term that a failing disk did not persist may be forgotten, since the vote was never sent.
+        // A lane may forget a term that its failing disk did not persist. This is safe because it never sent
+        // a vote in that term.
         if !slot.may_be_stopped() {
             seen.term = seen.term.max(status.term);
         }
@@ -216,20 +215,19 @@ impl Monitor {
                 wrong(Check::PromotedCaughtUp, message);
             }
         }
-        let may_stand = status.mode != api::Mode::Connected || slot.is_clone();
-        let stalled_at = (process.run, status.applied_index);
-        if may_stand || stalled_at != (seen.stalled_at.0, seen.stalled_at.1) {
-            seen.stalled_at = (process.run, status.applied_index, Instant::now());
+        let may_stall = status.mode != api::Mode::Connected || slot.is_clone();
+        let (run, held) = (process.run, status.applied_index);
+        if may_stall || (run, held) != (seen.stalled_at.0, seen.stalled_at.1) {
+            seen.stalled_at = (run, held, Instant::now());
         }
         let since = seen.stalled_at.2;
         let store_had = self.applied.front().map_or(0, |(_, applied)| *applied);
         if since.elapsed() > LAG_MAX
-            && status.applied_index < store_had
+            && held < store_had
             && !slot.was_stalled_since(since)
             && !slot.may_be_stopped()
         {
             seen.stalled_at.2 = Instant::now();
-            let held = status.applied_index;
             let message = format!(
                 "it reports being connected but has applied only {held} of {store_had} entries"
             );
@@ -239,11 +237,12 @@ impl Monitor {
 
     /// Checks a lane's applied state.
     fn check_state(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
-        let wrong = |check, message: String| store.timeline.violation(check, &slot.name, message);
+        let wrong =
+            |check, message: String| store.timeline.record_violation(check, &slot.name, message);
         let promised = process
             .lane
-            .read(|tables| StoreView::new(tables).hq_cursor());
-        let held = store.office.acknowledged(store.id);
+            .read_committed(|tables| StoreView::new(tables).hq_cursor());
+        let held = store.office.acknowledged_cursor(store.id);
         match promised {
             Ok(cursor) if cursor > held => {
                 let message = format!(
@@ -256,18 +255,18 @@ impl Monitor {
             Err(_) if slot.may_be_stopped() => return,
             Err(error) => wrong(Check::StateHash, format!("cannot read its state: {error}")),
         }
-        self.hashes(store, slot, process);
+        self.check_hashes(store, slot, process);
     }
 
     /// Checks that the state at each index is the same on every lane and never changes.
-    fn hashes(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
+    fn check_hashes(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
         let wrong = |message: String| {
             store
                 .timeline
-                .violation(Check::StateHash, &slot.name, message)
+                .record_violation(Check::StateHash, &slot.name, message)
         };
-        let look = self.polls.entry((slot.name.clone(), process.run));
-        let seen = &mut look.or_default().index;
+        let poll_state = self.polls.entry((slot.name.clone(), process.run));
+        let seen = &mut poll_state.or_default().index;
         match hashes_after(&process.lane, *seen) {
             Ok(hashes) => {
                 for (index, hash) in hashes {
@@ -284,12 +283,13 @@ impl Monitor {
         }
     }
 
-    /// Checks, after the store has settled, that every entry applied by any lane is applied by all lanes.
-    pub fn finish(&self, store: &Store) {
+    /// Checks that if any lane ever applied an entry, all lanes have now applied it. Call this after the
+    /// store has settled.
+    pub fn check_final_state(&self, store: &Store) {
         // The last key belongs to the newest epoch.
         let newest = self.hashes.keys().next_back();
         let newest = newest.map_or(0, |(_, index)| *index);
-        for (slot, process) in store.running() {
+        for (slot, process) in store.running_lanes() {
             let applied = process.lane.view().borrow().status.applied_index;
             if applied < newest {
                 let message = format!(
@@ -297,14 +297,14 @@ impl Monitor {
                 );
                 store
                     .timeline
-                    .violation(Check::MonotonicCommit, &slot.name, message);
+                    .record_violation(Check::MonotonicCommit, &slot.name, message);
             }
         }
     }
 }
 
-fn sample(status: &api::LaneStatus) -> Sample {
-    Sample {
+fn sample(status: &api::LaneStatus) -> LaneSample {
+    LaneSample {
         mode: match status.mode {
             api::Mode::Connected => "connected",
             api::Mode::Partial { .. } => "partial",
@@ -320,9 +320,9 @@ fn sample(status: &api::LaneStatus) -> Sample {
     }
 }
 
-/// Returns the state hashes at the indexes after `seen`.
+/// Returns the state hash at each log index after `seen`.
 fn hashes_after(lane: &Lane, seen: u64) -> Result<Vec<(u64, StateHash)>, LaneError> {
-    let rows = lane.read(|tables| {
+    let rows = lane.read_committed(|tables| {
         let from = (seen + 1).to_be_bytes();
         tables.scan(Table::HashAt, &from, HASHES_PER_POLL)
     })?;
@@ -333,9 +333,9 @@ fn hashes_after(lane: &Lane, seen: u64) -> Result<Vec<(u64, StateHash)>, LaneErr
     Ok(hashes.collect())
 }
 
-/// Returns the number of applied entries that the lane does not know to be at head office.
+/// Returns the number of applied entries that, as far as the lane knows, have not reached head office.
 fn hq_backlog(lane: &Lane) -> u64 {
-    let behind = lane.read(|tables| {
+    let behind = lane.read_committed(|tables| {
         let view = StoreView::new(tables);
         Ok(view.entry_count()?.saturating_sub(view.hq_cursor()?))
     });
@@ -344,8 +344,8 @@ fn hq_backlog(lane: &Lane) -> u64 {
 }
 
 /// Returns the reason why the store has not settled, or `None` if it has.
-pub fn unsettled(store: &Store) -> Option<String> {
-    let running = store.running();
+pub fn unsettled_reason(store: &Store) -> Option<String> {
+    let running = store.running_lanes();
     if running.len() < store.slots().len() {
         return Some("a lane is not running".to_owned());
     }
@@ -371,10 +371,10 @@ pub fn unsettled(store: &Store) -> Option<String> {
                 slot.name
             ));
         }
-        for gone in store.lost_lanes() {
-            let held = held.remove(&gone.lane).map_or(0, |head| head.next_seq - 1);
-            if applied_of(&process.lane, gone.lane).is_ok_and(|applied| applied < held) {
-                let (name, holder) = (&gone.name, &slot.name);
+        for lost in store.lost_lanes() {
+            let held = held.remove(&lost.lane).map_or(0, |head| head.next_seq - 1);
+            if applied_of(&process.lane, lost.lane).is_ok_and(|applied| applied < held) {
+                let (name, holder) = (&lost.name, &slot.name);
                 return Some(format!("{holder}'s replica of {name} is not fully applied"));
             }
         }
@@ -410,8 +410,8 @@ fn selling_clone(store: &Store) -> Option<String> {
     Some(format!("{} is still selling", copy.name))
 }
 
-/// Describes data that has yet to reach this lane from the store, or the store and head office from this
-/// lane.
+/// Describes any data that this lane has yet to receive from the store, or has yet to deliver to the store
+/// and head office.
 fn pending_work_at(
     store: &Store,
     slot: &LaneSlot,
@@ -430,27 +430,28 @@ fn pending_work_at(
         return Some(message);
     }
     let known = status.lanes.len();
-    if known < store.running().len() {
+    if known < store.running_lanes().len() {
         return Some(format!("{name} knows only {known} lanes"));
     }
-    if awaits_publication(store, process) {
-        let last = store.office.last_published();
+    if has_pending_publication(store, process) {
+        let last = store.office.last_publication_number();
         return Some(format!("publication {last} is not in effect at {name}"));
     }
     if let Some(behind) = outdated_lanes(&process.lane) {
         return Some(format!("{behind} were not updated"));
     }
-    // The lane's head office status lags slightly, so also check its applied state.
+    // The head office lag in the lane's status can be slightly out of date, so also compute the lag from the
+    // applied state.
     let behind = hq_backlog(&process.lane).max(status.hq.lag_entries);
     (behind > 0).then(|| format!("head office is {behind} entries behind ({name})"))
 }
 
-/// Names the lanes that keep the store on its initial cluster version, if any.
+/// Returns the names of any lanes that prevent the store from upgrading its initial cluster version.
 fn outdated_lanes(lane: &Lane) -> Option<String> {
     let gate = Gate {
         since: CLUSTER_VERSION,
     };
-    let outdated_lanes = lane.read(|tables| StoreView::new(tables).lanes_blocking(gate));
+    let outdated_lanes = lane.read_committed(|tables| StoreView::new(tables).lanes_blocking(gate));
     outdated_lanes.ok().flatten()
 }
 
@@ -458,13 +459,13 @@ fn outdated_lanes(lane: &Lane) -> Option<String> {
 fn leaked_reservation(store: &Store, process: &SimProcess) -> Option<String> {
     let running = Vec::from_iter(
         store
-            .running()
+            .running_lanes()
             .iter()
             .map(|(_, process)| process.lane.identity().lane),
     );
     let (escrows, totals) = process
         .lane
-        .read(|tables| {
+        .read_committed(|tables| {
             let view = StoreView::new(tables);
             Ok((view.escrows()?, view.reservation_totals()?))
         })
@@ -472,7 +473,7 @@ fn leaked_reservation(store: &Store, process: &SimProcess) -> Option<String> {
     if !totals.values().all(ledger::ReservationTotals::is_balanced) {
         store
             .timeline
-            .violation(Check::ReservationsBalance, "store", format!("{totals:?}"));
+            .record_violation(Check::ReservationsBalance, "store", format!("{totals:?}"));
     }
     let is_stuck = |record: &ledger::EscrowRecord| {
         record

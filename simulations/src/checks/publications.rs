@@ -8,30 +8,30 @@ use super::{Check, History, PublishAttempt};
 use crate::store::{LaneSlot, SimProcess, Store};
 
 /// Returns whether a lane has yet to apply head office's latest publication.
-pub fn awaits_publication(store: &Store, process: &SimProcess) -> bool {
-    let last = store.office.last_published();
+pub fn has_pending_publication(store: &Store, process: &SimProcess) -> bool {
+    let last = store.office.last_publication_number();
     let taken = process.lane.view().borrow().status.hq.published;
     taken < last
 }
 
-/// Checks the publications at head office and on every lane, and records in the history the version at which
-/// each took effect.
-pub fn check(store: &Store) -> anyhow::Result<()> {
+/// Checks the publications at head office and on every lane. Also updates the history with the price book
+/// version that each publication created.
+pub fn check_publications(store: &Store) -> anyhow::Result<()> {
     let listed = store
         .office
         .query(async |books| books.publications().await)?
         .publications;
     let history = store.history();
-    for publishing in history.published() {
+    for attempt in history.publish_attempts() {
         let is_listed = |number| {
             let mut all = listed.iter().filter(|listed| listed.number == number);
-            all.any(|listed| listed.author == publishing.number.to_string())
+            all.any(|listed| listed.author == attempt.number.to_string())
         };
-        if let Some(number) = publishing.response.filter(|number| !is_listed(*number)) {
+        if let Some(number) = attempt.response.filter(|number| !is_listed(*number)) {
             let message = format!("publication {number} was lost");
             store
                 .timeline
-                .violation(Check::PublishedOnce, "hq", message);
+                .record_violation(Check::PublishedOnce, "hq", message);
         }
     }
     let published: Vec<(u64, &PublishAttempt)> = listed
@@ -39,11 +39,11 @@ pub fn check(store: &Store) -> anyhow::Result<()> {
         .filter_map(|listed| Some((listed.number, find_attempt(&history, listed)?)))
         .collect();
     let mut versions = None;
-    for (slot, process) in store.running() {
+    for (slot, process) in store.running_lanes() {
         versions = check_lane(store, &slot, &process, &published)?.or(versions);
     }
-    for (taken, (_, publishing)) in versions.iter().flatten().zip(published) {
-        store.record(|history| history.applied(publishing, taken.version.0));
+    for (taken, (_, attempt)) in versions.iter().flatten().zip(published) {
+        store.update_history(|history| history.record_applied(attempt, taken.version.0));
     }
     Ok(())
 }
@@ -53,8 +53,8 @@ fn find_attempt<'a>(
     history: &'a History,
     listed: &PublicationSummary,
 ) -> Option<&'a PublishAttempt> {
-    let mut all = history.published().iter();
-    all.find(|publishing| publishing.number.to_string() == listed.author)
+    let mut all = history.publish_attempts().iter();
+    all.find(|attempt| attempt.number.to_string() == listed.author)
 }
 
 /// Returns the publications that a lane has applied, or `None` if they differ from the expected ones.
@@ -64,13 +64,14 @@ fn check_lane(
     process: &SimProcess,
     published: &[(u64, &PublishAttempt)],
 ) -> anyhow::Result<Option<Vec<AppliedPublication>>> {
-    let (taken, reported) = process.lane.read(|tables| {
+    let (taken, reported) = process.lane.read_committed(|tables| {
         let view = StoreView::new(tables);
         let exceptions = view.exception_list()?.into_iter();
         let unusable = exceptions.filter(|e| e.kind == ExceptionKind::RecordsRejected);
-        Ok((view.published()?.recent, unusable.count()))
+        Ok((view.applied_publications()?.recent, unusable.count()))
     })?;
-    let wrong = |check, message: String| store.timeline.violation(check, &slot.name, message);
+    let wrong =
+        |check, message: String| store.timeline.record_violation(check, &slot.name, message);
     let unusable = published
         .iter()
         .filter(|(_, p)| p.has_unusable_record)

@@ -12,16 +12,16 @@ use crate::fixtures;
 use crate::timeline::Timeline;
 
 /// A rate of 100%, in millionths.
-const WHOLE: i128 = 1_000_000;
+const FULL_RATE: i128 = 1_000_000;
 
 /// Divides, rounding halves away from zero. Both arguments must be positive.
-fn half_up(numerator: i128, denominator: i128) -> i128 {
+fn div_half_up(numerator: i128, denominator: i128) -> i128 {
     (2 * numerator + denominator) / (2 * denominator)
 }
 
 /// Returns a line's cost before promotions, in minor units.
 fn extended(line: &Line) -> i128 {
-    half_up(
+    div_half_up(
         i128::from(line.unit_price.minor()) * i128::from(line.quantity.milli()),
         1000,
     )
@@ -34,12 +34,12 @@ fn deposit(line: &Line) -> i128 {
 
 /// Returns the tax on a line's net amount after promotions.
 fn tax(line: &Line, net: i128) -> i128 {
-    let (rate, included) = fixtures::tax_millionths(&line.item.0);
+    let (rate, included) = fixtures::tax_rate_millionths(&line.item.0);
     let rate = i128::from(rate);
     if included {
-        half_up(net * rate, WHOLE + rate)
+        div_half_up(net * rate, FULL_RATE + rate)
     } else {
-        half_up(net * rate, WHOLE)
+        div_half_up(net * rate, FULL_RATE)
     }
 }
 
@@ -60,7 +60,7 @@ struct Cost {
 }
 
 impl Cost {
-    fn of_sale(line: &Line, total: &LineTotal) -> Cost {
+    fn from_sale(line: &Line, total: &LineTotal) -> Cost {
         let (extended, discount) = (extended(line), minor(total.discount));
         Cost {
             extended,
@@ -70,9 +70,9 @@ impl Cost {
         }
     }
 
-    /// Computes the refund for a return line by prorating each amount of the original line. The cumulative
-    /// refund is rounded down at each step.
-    fn of_return(line: &Line, of: &ReturnOrigin, sold: &ReceiptsById<'_>) -> Option<Cost> {
+    /// Computes the refund for a return line by prorating each amount on the original line. If a line is
+    /// returned in several parts, the cumulative refund is rounded down after each part.
+    fn from_return(line: &Line, of: &ReturnOrigin, sold: &ReceiptsById<'_>) -> Option<Cost> {
         let (id, number) = of.sold_line()?;
         let receipt = sold.get(id.as_str())?;
         let mut lines = receipt.lines.iter().zip(&receipt.totals.lines);
@@ -85,7 +85,7 @@ impl Cost {
             return None;
         }
         let part = |amount: i128| amount * before / whole - amount * after / whole;
-        let paid = Cost::of_sale(source, total);
+        let paid = Cost::from_sale(source, total);
         if !total.units.is_empty() {
             // Units with different prices are refunded cheapest first, each with its share of the tax.
             let mut pieces: Vec<i128> = total
@@ -126,17 +126,17 @@ struct ReceiptTotals {
 
 impl ReceiptTotals {
     /// Returns `None` if the receipt refunds something that was not sold.
-    fn of(receipt: &Receipt, sold: &ReceiptsById<'_>) -> Option<ReceiptTotals> {
+    fn from_receipt(receipt: &Receipt, sold: &ReceiptsById<'_>) -> Option<ReceiptTotals> {
         let mut sums = ReceiptTotals::default();
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             let cost = match &line.detail.returned {
-                None => Cost::of_sale(line, total),
-                Some(of) => Cost::of_return(line, of, sold)?,
+                None => Cost::from_sale(line, total),
+                Some(of) => Cost::from_return(line, of, sold)?,
             };
             sums.gross += cost.extended;
             sums.discount += cost.discount;
             sums.deposits += cost.deposit;
-            if fixtures::tax_millionths(&line.item.0).1 {
+            if fixtures::tax_rate_millionths(&line.item.0).1 {
                 sums.tax_included += cost.tax
             } else {
                 sums.tax_added += cost.tax
@@ -151,17 +151,17 @@ impl ReceiptTotals {
 }
 
 /// Checks a receipt's arithmetic, and checks its returns against the original sales.
-pub fn check(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById<'_>) {
+pub fn check_receipt(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById<'_>) {
     let wrong = |check: Check, message: String| {
         let message = format!("receipt {}: {message}", receipt.id);
-        timeline.violation(check, &receipt.lane_name, message);
+        timeline.record_violation(check, &receipt.lane_name, message);
     };
     let arithmetic = |message: String| wrong(Check::ReceiptArithmetic, message);
     let totals = &receipt.totals;
     if receipt.lines.len() != totals.lines.len() {
         return arithmetic("the number of line totals differs from the number of lines".to_owned());
     }
-    let Some(sums) = ReceiptTotals::of(receipt, sold) else {
+    let Some(sums) = ReceiptTotals::from_receipt(receipt, sold) else {
         return arithmetic("it refunds more than was sold".to_owned());
     };
     let found = ReceiptTotals {
@@ -210,8 +210,8 @@ pub fn check(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById<'_>) {
 }
 
 /// Adds a receipt to a day's totals.
-pub fn add_to_day(total: &mut DayTotal, receipt: &Receipt, sold: &ReceiptsById<'_>) {
-    let sums = ReceiptTotals::of(receipt, sold).unwrap_or_default();
+pub fn add_to_day_total(total: &mut DayTotal, receipt: &Receipt, sold: &ReceiptsById<'_>) {
+    let sums = ReceiptTotals::from_receipt(receipt, sold).unwrap_or_default();
     let whole = |sum: i128| i64::try_from(sum).unwrap_or(i64::MAX);
     total.receipts += 1;
     total.lines += receipt.lines.len() as u64;
@@ -242,7 +242,7 @@ mod tests {
     fn rounds_halves_away_from_zero() {
         let check = |numerator, denominator, expected| {
             assert_eq!(
-                half_up(numerator, denominator),
+                div_half_up(numerator, denominator),
                 expected,
                 "{numerator}/{denominator}"
             );

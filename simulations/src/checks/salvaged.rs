@@ -1,5 +1,7 @@
-//! Receipts from cloned disks whose journal forked from the one that the store has for that lane. These
-//! receipts are salvaged and flagged for review, and do not count toward any total.
+//! Handles salvaged receipts.
+//!
+//! The journal on a cloned disk can fork from the store's copy of that lane's journal. The receipts on the
+//! fork are salvaged and flagged for review, and do not count toward any total.
 
 use std::collections::BTreeSet;
 
@@ -9,15 +11,15 @@ use model::Receipt;
 use super::final_state::{applied_entries, receipt_of};
 use crate::store::{AcknowledgedSale, Store};
 
-/// Returns the original entry that a salvage entry contains.
-pub fn original_of(entry: &Entry) -> Option<Entry> {
+/// If `entry` is a `Salvaged` fact, returns the original entry that it wraps.
+pub fn salvaged_entry(entry: &Entry) -> Option<Entry> {
     match entry.body().ok()?.fact {
         Fact::Salvaged { entry } => Some(entry),
         _ => None,
     }
 }
 
-/// Returns the acknowledged sales that must be counted, which are all except the salvaged ones.
+/// Returns the acknowledged sales that count toward the totals. Salvaged sales are excluded.
 pub fn countable_sales(
     store: &Store,
     acknowledged: &[AcknowledgedSale],
@@ -37,14 +39,16 @@ pub fn countable_sales(
 
 /// Returns each salvaged receipt once, with its original entry.
 fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
-    let Some((_, process)) = store.running().into_iter().next() else {
+    let Some((_, process)) = store.running_lanes().into_iter().next() else {
         return Ok(Vec::new());
     };
     let entries = process
         .lane
-        .read(|tables| applied_entries(&StoreView::new(tables)))?;
+        .read_committed(|tables| applied_entries(&StoreView::new(tables)))?;
     let mut hashes = BTreeSet::new();
-    let originals = entries.iter().filter_map(|(_, entry)| original_of(entry));
+    let originals = entries
+        .iter()
+        .filter_map(|(_, entry)| salvaged_entry(entry));
     let new = originals.filter(|original| hashes.insert(original.hash()));
     let receipts = new.filter_map(|original| {
         let receipt = receipt_of(&original)?;

@@ -1,8 +1,9 @@
 //! Checks that each entry's timestamp is later than everything its lane had seen, even across a restart.
 //!
-//! The check observes lanes from the outside. At each poll, the peer entries that a lane holds count as seen,
-//! and anything it writes afterward must have a later timestamp. Timestamps too far ahead of the lane's wall
-//! clock for the product to adopt are ignored, as are entries that arrived while the clock was being changed.
+//! The check observes lanes from the outside. At each poll, a lane is considered to have seen all of the peer
+//! entries that it holds. Anything that it writes afterward must have a later timestamp. A lane does not
+//! adopt timestamps that are too far ahead of its wall clock, so the check ignores them. The check also
+//! ignores entries that arrived while the clock was being changed.
 
 use std::collections::BTreeMap;
 
@@ -12,8 +13,8 @@ use providers::Clock;
 
 use crate::clock::SimClock;
 
-/// The most that the wall clock may have advanced between an entry's arrival and the next poll, including
-/// while a lane starts.
+/// The maximum time that the wall clock may advance between an entry's arrival and the next poll. This
+/// includes the time that a lane takes to start.
 const MARGIN_MS: u64 = 60_000;
 
 /// Tracks the journal entries that each lane held at the last poll.
@@ -47,9 +48,10 @@ impl TimestampChecker {
         let heads = lane.journal().heads();
         let held = self.lanes.entry(own).or_default();
         let wall_ms = clock.wall_ms().saturating_sub(MARGIN_MS);
-        let clock_was_set = std::mem::replace(&mut held.jumps, clock.jumps()) != clock.jumps();
+        let clock_was_set =
+            std::mem::replace(&mut held.jumps, clock.jump_count()) != clock.jump_count();
         let is_new_run = std::mem::replace(&mut held.run, run) != run;
-        // A new process adopts only the timestamps that its current wall clock allows.
+        // After a restart, a lane ignores timestamps that are too far ahead of its current wall clock.
         if is_new_run && (clock_was_set || held.floor.is_ahead_of(wall_ms)) {
             held.floor = Hlc::default();
             held.peers.clear();
@@ -57,10 +59,10 @@ impl TimestampChecker {
         let own_next = heads.get(&own).map_or(1, |head| head.next_seq);
         let mut wrong = None;
         if held.own_next > 0 && own_next > held.own_next {
-            let stamp = timestamp_of(lane, own, held.own_next)?;
-            if stamp.is_some_and(|stamp| stamp <= held.floor) {
+            let timestamp = timestamp_of(lane, own, held.own_next)?;
+            if timestamp.is_some_and(|timestamp| timestamp <= held.floor) {
                 wrong = Some(format!(
-                    "entry {} has timestamp {stamp:?}, but the lane had already seen {:?}",
+                    "entry {} has timestamp {timestamp:?}, but the lane had already seen {:?}",
                     held.own_next, held.floor
                 ));
             }
@@ -71,8 +73,8 @@ impl TimestampChecker {
             if before == Some(head.next_seq) || clock_was_set {
                 continue;
             }
-            let stamp = timestamp_of(lane, *peer, head.next_seq - 1)?;
-            held.floor = stamp.map_or(held.floor, |s| held.floor.merge(s, wall_ms));
+            let timestamp = timestamp_of(lane, *peer, head.next_seq - 1)?;
+            held.floor = timestamp.map_or(held.floor, |s| held.floor.merge(s, wall_ms));
         }
         Ok(wrong)
     }

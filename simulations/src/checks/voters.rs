@@ -1,5 +1,5 @@
-//! Checks the set of voters against the planned count, which is restated here independently of the code under
-//! test.
+//! Checks that the store has the planned number of voters. That number is computed here, independently of the
+//! code under test.
 
 use std::collections::BTreeSet;
 
@@ -8,9 +8,9 @@ use ledger::StoreView;
 use super::Check;
 use crate::store::Store;
 
-/// Returns the planned number of voters for a store size. Few voters keep commits fast, and an even count
-/// adds no fault tolerance.
-fn planned(lanes: usize) -> usize {
+/// Returns the planned number of voters for a store with this many lanes. The number is small to keep commits
+/// fast, and odd because an even number adds no fault tolerance.
+fn planned_voter_count(lanes: usize) -> usize {
     match lanes {
         0..=2 => 1,
         3..=4 => 3,
@@ -25,12 +25,12 @@ pub fn voter_mismatch(store: &Store) -> Option<String> {
     let Some((slot, leader)) = store.leader() else {
         return Some("there is no leader".to_owned());
     };
-    let raft = leader.lane.raft();
+    let raft = leader.lane.raft_status();
     if raft.is_changing {
         return Some(format!("{} is in the middle of a voter change", slot.name));
     }
     let (voters, lanes) = (raft.voters.len(), raft.members.len());
-    let wanted = planned(lanes);
+    let wanted = planned_voter_count(lanes);
     (voters != wanted)
         .then(|| format!("{voters} of {lanes} lanes are voters, but {wanted} should be"))
 }
@@ -43,27 +43,30 @@ pub struct VoterChecker {
 }
 
 impl VoterChecker {
-    /// Checks that a cleanly closed lane keeps its vote as long as the store can tolerate another failure.
-    /// Only dead lanes are replaced immediately.
+    /// Checks that a lane that shut down cleanly remains a voter, as long as the store can tolerate another
+    /// failure. Only dead lanes are replaced immediately.
     pub fn poll(&mut self, store: &Store) {
         let Some((slot, leader)) = store.leader() else {
             return;
         };
-        let raft = leader.lane.raft();
+        let raft = leader.lane.raft_status();
         if raft.is_changing {
             return;
         }
         let lanes = std::mem::replace(&mut self.lanes, raft.members.len());
         let before = std::mem::replace(&mut self.before, raft.voters.clone());
-        let wanted = planned(lanes);
+        let wanted = planned_voter_count(lanes);
         let exceeds = raft.voters.len() > wanted && before.len() == wanted;
         if !exceeds || lanes != raft.members.len() {
             return;
         }
-        let Ok(records) = leader.lane.read(|tables| StoreView::new(tables).lanes()) else {
+        let Ok(records) = leader
+            .lane
+            .read_committed(|tables| StoreView::new(tables).lanes())
+        else {
             return;
         };
-        let running = store.running().into_iter();
+        let running = store.running_lanes().into_iter();
         let running: BTreeSet<u64> = running
             .map(|(_, process)| process.lane.identity().node)
             .collect();
@@ -73,7 +76,7 @@ impl VoterChecker {
         if !away.is_empty() && away.iter().all(closed) && can_lose_one {
             let message = format!("treats {away:?} as dead although they closed cleanly");
             let check = Check::VotersAsPlanned;
-            store.timeline.violation(check, &slot.name, message);
+            store.timeline.record_violation(check, &slot.name, message);
         }
     }
 }

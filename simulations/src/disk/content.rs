@@ -18,7 +18,7 @@ pub struct Content {
 }
 
 impl Content {
-    pub fn of(bytes: &[u8]) -> Content {
+    pub fn from_bytes(bytes: &[u8]) -> Content {
         let mut content = Content::default();
         content.write(0, bytes);
         content
@@ -28,7 +28,7 @@ impl Content {
         self.len
     }
 
-    /// Reads into `into` starting at `offset`, and returns the number of bytes read.
+    /// Fills the buffer from the contents at `offset`, and returns the number of bytes read.
     pub fn read(&self, offset: usize, into: &mut [u8]) -> usize {
         let len = self.len.saturating_sub(offset).min(into.len());
         let mut done = 0;
@@ -42,7 +42,7 @@ impl Content {
     }
 
     /// Returns the bytes in a range, truncated at the end of the file.
-    pub fn part(&self, range: &Range<usize>) -> Vec<u8> {
+    pub fn read_range(&self, range: &Range<usize>) -> Vec<u8> {
         let end = range.end.min(self.len);
         let mut bytes = vec![0; end.saturating_sub(range.start)];
         self.read(range.start, &mut bytes);
@@ -70,8 +70,9 @@ impl Content {
         }
     }
 
-    /// Shares the chunks of `other` that overlap the `len` bytes at `offset`, without copying them.
-    pub fn share(&mut self, other: &Content, offset: usize, len: usize) {
+    /// Makes the `len` bytes at `offset` match `other` by sharing the chunks that cover that range, instead
+    /// of copying them.
+    pub fn share_chunks_from(&mut self, other: &Content, offset: usize, len: usize) {
         if len == 0 {
             return;
         }
@@ -95,7 +96,7 @@ impl Content {
     }
 
     /// Flips the given bits of the byte at `offset`, if it exists.
-    pub fn flip(&mut self, offset: usize, bits: u8) {
+    pub fn flip_bits(&mut self, offset: usize, bits: u8) {
         if offset < self.len {
             let (chunk, from) = locate(offset);
             Arc::make_mut(&mut self.chunks[chunk])[from] ^= bits;
@@ -103,7 +104,7 @@ impl Content {
     }
 }
 
-/// Returns the chunk index of an offset and the offset within that chunk.
+/// Splits a file offset into a chunk index and an offset within that chunk.
 fn locate(offset: usize) -> (usize, usize) {
     (offset / CHUNK_BYTES, offset % CHUNK_BYTES)
 }
@@ -126,16 +127,16 @@ mod tests {
             let mut rng = SimRng::new(seed);
             let (mut plain, mut content) = (Vec::new(), Content::default());
             for step in 0..60 {
-                let offset = rng.index(3 * CHUNK_BYTES);
-                let len = rng.index(2 * CHUNK_BYTES);
-                match rng.index(4) {
+                let offset = rng.pick_index(3 * CHUNK_BYTES);
+                let len = rng.pick_index(2 * CHUNK_BYTES);
+                match rng.pick_index(4) {
                     0 => {
                         plain.truncate(offset);
                         content.truncate(offset);
                     }
                     1 if offset < plain.len() => {
                         plain[offset] ^= 4;
-                        content.flip(offset, 4);
+                        content.flip_bits(offset, 4);
                     }
                     _ => {
                         plain.resize(plain.len().max(offset + len), 0);
@@ -154,13 +155,13 @@ mod tests {
 
     #[test]
     fn shared_chunks_are_copied_on_write() {
-        let mut now = Content::of(&[1; 3 * CHUNK_BYTES]);
+        let mut now = Content::from_bytes(&[1; 3 * CHUNK_BYTES]);
         let mut durable = now.clone();
         now.write(CHUNK_BYTES, &[2; 10]);
         assert_eq!(bytes(&durable), vec![1; 3 * CHUNK_BYTES]);
-        durable.share(&now, CHUNK_BYTES, 10);
+        durable.share_chunks_from(&now, CHUNK_BYTES, 10);
         assert!(bytes(&durable) == bytes(&now));
-        now.flip(CHUNK_BYTES, 1);
+        now.flip_bits(CHUNK_BYTES, 1);
         assert_ne!(bytes(&durable), bytes(&now));
     }
 }

@@ -2,12 +2,12 @@
 //! cut.
 //!
 //! Invariants: synced data survives everything except bit rot and wiping. Unsynced data survives a process
-//! exit, but a power cut may lose any part of it, per write and per sector. Data covered by a failed sync
-//! never becomes durable, as on real devices.
+//! exit, but a power cut may lose whole writes or individual sectors of a write. Data covered by a failed
+//! sync never becomes durable, as on real devices.
 //!
 //! A slow device returns from a sync before completing it, because virtual time cannot pass inside SQLite.
-//! Callers wait for `done_at` before acknowledging anything. Writes issued after an incomplete sync would not
-//! really have happened yet, so a power cut discards all of them.
+//! Callers wait until `syncs_done_at` before acknowledging anything. A real process would still be blocked in
+//! the sync, so a power cut discards all writes issued after an incomplete sync.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -19,11 +19,11 @@ use tokio::time::Instant;
 use super::content::Content;
 use crate::random::SimRng;
 
-/// The unit of atomic writes during a power cut, in bytes.
+/// The size of a sector, in bytes. A power cut either keeps or loses a whole sector of a write.
 const SECTOR_BYTES: usize = 512;
 
-/// A write that has not been synced. Its data is read from the file itself, and is copied only in the rare
-/// case that it is overwritten before a sync.
+/// A write that has not been synced. Its data normally stays in the file itself. A copy is made only if that
+/// range is overwritten before a sync.
 struct UnsyncedWrite {
     number: u64,
     change: Change,
@@ -41,7 +41,7 @@ impl UnsyncedWrite {
     fn written(&self, range: &Range<usize>, now: &Content) -> Cow<'_, [u8]> {
         match &self.saved {
             Some(bytes) => Cow::Borrowed(bytes),
-            None => Cow::Owned(now.part(range)),
+            None => Cow::Owned(now.read_range(range)),
         }
     }
 
@@ -109,7 +109,7 @@ impl File {
                 && written.start < place.end
                 && place.start < written.end
             {
-                write.saved = Some(self.now.part(written));
+                write.saved = Some(self.now.read_range(written));
             }
         }
     }
@@ -173,7 +173,8 @@ pub struct Device {
     pub sync_latency: Option<(Duration, Duration)>,
     /// Whether the device has a flipped bit that has not been repaired.
     pub has_rot: bool,
-    /// When the device last started or stopped failing, being full or being corrupted.
+    /// When the device last became faulty or recovered. A device is faulty while it is failing, full or
+    /// corrupted.
     faulty_at: Option<Instant>,
     pub counters: DeviceCounters,
 }
@@ -199,23 +200,23 @@ impl Device {
         self.faulty_at = Some(Instant::now());
     }
 
-    /// Returns whether the device was failing, full or corrupted at any time within the last `last`.
-    pub fn was_faulty_within(&self, last: Duration) -> bool {
+    /// Returns whether the device was failing, full or corrupted at any time in the past `window`.
+    pub fn was_faulty_within(&self, window: Duration) -> bool {
         self.errors != DiskErrorRates::default()
             || self.capacity.is_some()
             || self.has_rot
-            || self.faulty_at.is_some_and(|at| at.elapsed() <= last)
+            || self.faulty_at.is_some_and(|at| at.elapsed() <= window)
     }
 
     pub fn exists(&self, file: &str) -> bool {
         self.files.contains_key(file)
     }
 
-    pub fn names(&self) -> Vec<String> {
+    pub fn file_names(&self) -> Vec<String> {
         self.files.keys().cloned().collect()
     }
 
-    pub fn len(&self, file: &str) -> Result<usize, SimDiskError> {
+    pub fn file_len(&self, file: &str) -> Result<usize, SimDiskError> {
         let file = self.files.get(file).ok_or(SimDiskError::NotFound)?;
         Ok(file.now.len())
     }
@@ -226,14 +227,14 @@ impl Device {
     }
 
     fn maybe_fail(&mut self, permille: u64) -> Result<(), SimDiskError> {
-        if permille > 0 && self.rng.chance(permille) {
+        if permille > 0 && self.rng.chance_permille(permille) {
             Err(SimDiskError::Io)
         } else {
             Ok(())
         }
     }
 
-    /// Reads into `into` starting at `offset`, and returns the number of bytes read.
+    /// Fills the buffer from the file at `offset`, and returns the number of bytes read.
     pub fn read(
         &mut self,
         file: &str,
@@ -246,8 +247,8 @@ impl Device {
         Ok(now.read(offset, into))
     }
 
-    pub fn read_whole(&mut self, file: &str) -> Result<Vec<u8>, SimDiskError> {
-        let mut bytes = vec![0; self.len(file)?];
+    pub fn read_file(&mut self, file: &str) -> Result<Vec<u8>, SimDiskError> {
+        let mut bytes = vec![0; self.file_len(file)?];
         self.read(file, 0, &mut bytes)?;
         Ok(bytes)
     }
@@ -257,14 +258,14 @@ impl Device {
         self.maybe_fail(self.errors.writes_permille)?;
         self.check_capacity(file, offset + bytes.len())?;
         let place = offset..offset + bytes.len();
-        let file = self.change(file, Change::Write(place))?;
+        let file = self.record_change(file, Change::Write(place))?;
         file.now.write(offset, bytes);
         Ok(())
     }
 
     pub fn truncate(&mut self, file: &str, len: usize) -> Result<(), SimDiskError> {
         self.counters.writes += 1;
-        let file = self.change(file, Change::Truncate(len))?;
+        let file = self.record_change(file, Change::Truncate(len))?;
         file.now.truncate(len);
         Ok(())
     }
@@ -274,7 +275,7 @@ impl Device {
             return Ok(());
         };
         let taken: usize = self.files.values().map(|file| file.now.len()).sum();
-        let grows = len.saturating_sub(self.len(file)?);
+        let grows = len.saturating_sub(self.file_len(file)?);
         if grows > 0 && taken + grows > capacity {
             Err(SimDiskError::Full)
         } else {
@@ -283,7 +284,7 @@ impl Device {
     }
 
     /// Records a change and returns the file to apply it to.
-    fn change(&mut self, file: &str, change: Change) -> Result<&mut File, SimDiskError> {
+    fn record_change(&mut self, file: &str, change: Change) -> Result<&mut File, SimDiskError> {
         self.complete_due_syncs();
         let file = self.files.get_mut(file).ok_or(SimDiskError::NotFound)?;
         self.writes += 1;
@@ -307,23 +308,23 @@ impl Device {
         if !self.exists(file) {
             return Err(SimDiskError::NotFound);
         }
-        let takes = self.sync_latency.map_or(Duration::ZERO, |(low, high)| {
+        let latency = self.sync_latency.map_or(Duration::ZERO, |(low, high)| {
             let us = |duration: Duration| duration.as_micros() as u64;
             Duration::from_micros(self.rng.between(us(low), us(high)))
         });
         // The device performs syncs one at a time.
-        let begins = self.done_at().unwrap_or_else(Instant::now);
+        let begins = self.syncs_done_at().unwrap_or_else(Instant::now);
         self.pending.push(PendingSync {
             file: file.to_owned(),
             up_to,
-            done_at: begins + takes,
+            done_at: begins + latency,
         });
         self.complete_due_syncs();
         Ok(())
     }
 
     /// Returns when all pending syncs will complete, or `None` if there are none.
-    pub fn done_at(&self) -> Option<Instant> {
+    pub fn syncs_done_at(&self) -> Option<Instant> {
         self.pending.last().map(|pending| pending.done_at)
     }
 
@@ -340,10 +341,11 @@ impl Device {
                 let is_all = later == file.unsynced.len() && !file.has_failed_sync;
                 for write in file.unsynced.drain(..later) {
                     match &write.change {
-                        // When every write is synced, the durable data can share the current contents.
+                        // If this sync covers every write, the durable copy can share memory with the current
+                        // contents.
                         Change::Write(place) if is_all => {
                             let len = place.end.min(file.now.len()).saturating_sub(place.start);
-                            durable.share(&file.now, place.start, len);
+                            durable.share_chunks_from(&file.now, place.start, len);
                         }
                         _ => write.apply(&file.now, durable),
                     }
@@ -382,24 +384,27 @@ impl Device {
             self.files.remove(file);
         }
         made?;
-        self.files
-            .insert(file.to_owned(), File::from_durable(Content::of(bytes)));
+        self.files.insert(
+            file.to_owned(),
+            File::from_durable(Content::from_bytes(bytes)),
+        );
         Ok(())
     }
 
     /// Simulates a power cut, in which each unsynced write is lost, kept or torn.
-    pub fn power_cut(&mut self, mode: PowerCutMode) {
+    pub fn cut_power(&mut self, mode: PowerCutMode) {
         self.complete_due_syncs();
-        // Writes issued after an incomplete sync never happened.
+        // A real process blocks during a sync, so discard the writes that were issued after an incomplete
+        // sync.
         let written_to = self.pending.first().map_or(u64::MAX, |sync| sync.up_to);
         self.pending.clear();
         for (name, file) in std::mem::take(&mut self.removed) {
-            if self.rng.chance(500) && !self.exists(&name) {
+            if self.rng.chance_permille(500) && !self.exists(&name) {
                 self.files.insert(name, file);
             }
         }
         for (name, mut file) in std::mem::take(&mut self.files) {
-            let had_name = file.durable.is_some() || self.rng.chance(500);
+            let had_name = file.durable.is_some() || self.rng.chance_permille(500);
             let mut durable = file.durable.take().unwrap_or_default();
             for write in std::mem::take(&mut file.unsynced) {
                 if write.number <= written_to {
@@ -429,7 +434,7 @@ impl Device {
             Change::Write(place) if drawn > 70 => {
                 let bytes = write.written(place, now);
                 for (n, sector) in bytes.chunks(SECTOR_BYTES).enumerate() {
-                    if self.rng.chance(500) {
+                    if self.rng.chance_permille(500) {
                         durable.write(place.start + n * SECTOR_BYTES, sector);
                     }
                 }
@@ -438,20 +443,20 @@ impl Device {
         }
     }
 
-    /// Flips a random bit after the first page of a file and returns its byte offset, or `None` if the file
-    /// has only one page.
+    /// Flips a random bit in a file, anywhere past the first page. Returns the offset of the affected byte,
+    /// or `None` if the file has only one page.
     pub fn flip_random_bit(&mut self, file: &str) -> Option<usize> {
         const PAGE_BYTES: usize = 4096;
-        let len = self.len(file).ok()?;
+        let len = self.file_len(file).ok()?;
         if len <= PAGE_BYTES {
             return None;
         }
-        let place = PAGE_BYTES + self.rng.index(len - PAGE_BYTES);
-        let bit = 1 << self.rng.index(8);
+        let place = PAGE_BYTES + self.rng.pick_index(len - PAGE_BYTES);
+        let bit = 1 << self.rng.pick_index(8);
         let file = self.files.get_mut(file)?;
-        file.now.flip(place, bit);
+        file.now.flip_bits(place, bit);
         if let Some(durable) = &mut file.durable {
-            durable.flip(place, bit);
+            durable.flip_bits(place, bit);
         }
         Some(place)
     }
@@ -485,7 +490,7 @@ mod tests {
     }
 
     fn content(device: &mut Device, file: &str) -> Option<Vec<u8>> {
-        device.read_whole(file).ok()
+        device.read_file(file).ok()
     }
 
     #[tokio::test(start_paused = true)]
@@ -498,7 +503,7 @@ mod tests {
             device.sync("a").unwrap();
             device.write("a", 0, &[2; 2048]).unwrap();
             assert_eq!(content(&mut device, "a"), Some(vec![2; 2048]));
-            device.power_cut(PowerCutMode::AnyPart);
+            device.cut_power(PowerCutMode::AnyPart);
             let after = content(&mut device, "a").unwrap();
             let sectors: Vec<u8> = after.chunks(512).map(|sector| sector[0]).collect();
             assert!(after.chunks(512).all(|s| s == [s[0]; 512]), "seed {seed}");
@@ -515,22 +520,22 @@ mod tests {
     async fn a_slow_sync_is_durable_only_once_it_completes() {
         for seed in 0..50 {
             let mut device = device(seed);
-            let takes = Duration::from_millis(30);
+            let latency = Duration::from_millis(30);
             device.create("a");
             device.write("a", 0, b"old").unwrap();
             device.sync("a").unwrap();
-            device.sync_latency = Some((takes, takes));
+            device.sync_latency = Some((latency, latency));
             device.write("a", 0, b"new").unwrap();
             device.sync("a").unwrap();
             // A real process would still be blocked in the sync, so this write must not survive.
             device.write("a", 0, b"too").unwrap();
             if seed % 2 == 0 {
-                tokio::time::sleep_until(device.done_at().unwrap()).await;
-                device.power_cut(PowerCutMode::AnyPart);
+                tokio::time::sleep_until(device.syncs_done_at().unwrap()).await;
+                device.cut_power(PowerCutMode::AnyPart);
                 let after = content(&mut device, "a").unwrap();
                 assert!(after == b"new" || after == b"too", "seed {seed}");
             } else {
-                device.power_cut(PowerCutMode::AnyPart);
+                device.cut_power(PowerCutMode::AnyPart);
                 let after = content(&mut device, "a").unwrap();
                 assert!(after == b"old" || after == b"new", "seed {seed}");
             }
@@ -539,16 +544,16 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_sync_covers_only_earlier_writes() {
-        let takes = Duration::from_millis(30);
+        let latency = Duration::from_millis(30);
         let mut device = device(1);
         device.create("a");
-        device.sync_latency = Some((takes, takes));
+        device.sync_latency = Some((latency, latency));
         device.write("a", 0, b"a long text").unwrap();
         device.write("a", 2, b"LONG").unwrap();
         device.sync("a").unwrap();
         device.write("a", 4, b"...").unwrap();
         device.truncate("a", 3).unwrap();
-        tokio::time::sleep_until(device.done_at().unwrap()).await;
+        tokio::time::sleep_until(device.syncs_done_at().unwrap()).await;
         let mut copy = Device::new(SimRng::new(2));
         copy.clone_from_device(&mut device);
         assert_eq!(content(&mut copy, "a"), Some(b"a LONG text".to_vec()));
@@ -566,7 +571,7 @@ mod tests {
         device.write("a", 5, b"second").unwrap();
         device.sync("a").unwrap();
         assert_eq!(content(&mut device, "a"), Some(b"firstsecond".to_vec()));
-        device.power_cut(PowerCutMode::AnyPart);
+        device.cut_power(PowerCutMode::AnyPart);
         assert_eq!(
             content(&mut device, "a"),
             Some(b"\0\0\0\0\0second".to_vec())
@@ -583,7 +588,7 @@ mod tests {
         device.write("a", 900, &[3; 100]).unwrap();
         assert_eq!(device.replace("b", &[4; 200]), Err(SimDiskError::Full));
         assert!(!device.exists("b"));
-        assert_eq!(device.len("a"), Ok(1000));
+        assert_eq!(device.file_len("a"), Ok(1000));
     }
 
     #[tokio::test(start_paused = true)]
@@ -594,7 +599,7 @@ mod tests {
             device.replace("a", b"here").unwrap();
             device.remove("a", false).unwrap();
             assert!(!device.exists("a"));
-            device.power_cut(PowerCutMode::AnyPart);
+            device.cut_power(PowerCutMode::AnyPart);
             back += usize::from(device.exists("a"));
         }
         assert!((20..80).contains(&back), "{back}");
@@ -607,7 +612,7 @@ mod tests {
             let mut device = device(seed);
             device.replace("a", &[1; 4096]).unwrap();
             device.write("a", 0, &[2; 4096]).unwrap();
-            device.power_cut(PowerCutMode::TornWrites);
+            device.cut_power(PowerCutMode::TornWrites);
             let after = content(&mut device, "a").unwrap();
             torn += usize::from(after.contains(&1) && after.contains(&2));
         }
@@ -626,7 +631,7 @@ mod tests {
             assert_eq!(device.flip_random_bit("none"), None);
             let place = device.flip_random_bit("a").unwrap();
             // The corruption is in the durable data too, so a power cut does not undo it.
-            device.power_cut(PowerCutMode::AnyPart);
+            device.cut_power(PowerCutMode::AnyPart);
             let after = content(&mut device, "a").unwrap();
             let flipped: Vec<usize> = (0..LEN).filter(|at| after[*at] != 0).collect();
             assert_eq!(flipped, [place], "seed {seed}");

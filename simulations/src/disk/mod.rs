@@ -3,7 +3,7 @@
 //! [`SimDevice`] outlives processes. Its methods inject the faults: I/O errors, a full disk, slow syncs, bit
 //! rot, a wiped disk, a cloned disk and power cuts. [`SimDisk`] is one process's handle to the device
 //! (`providers::Disk`), and can kill that process after a given number of operations. SQLite accesses it
-//! through a custom VFS ([`vfs`]), and small files are stored on the same device.
+//! through a custom VFS (`vfs`), and small files are stored on the same device.
 //!
 //! Everything that a killed process (SIGKILL) wrote survives, while a power cut may discard unsynced data
 //! (see [`device`]). The model does not reorder reads, lose synced data, or fail partway through a sync.
@@ -38,7 +38,6 @@ const QUARANTINE_MAX: u32 = 10_000;
 pub struct SimDevice(Arc<Mutex<Device>>);
 
 impl SimDevice {
-    /// Creates an empty device.
     pub fn new(rng: SimRng) -> SimDevice {
         SimDevice(Arc::new(Mutex::new(Device::new(rng))))
     }
@@ -48,43 +47,44 @@ impl SimDevice {
     }
 
     /// Sets the rates at which operations randomly fail with EIO.
-    pub fn set_errors(&self, errors: DiskErrorRates) {
+    pub fn set_error_rates(&self, errors: DiskErrorRates) {
         let mut device = self.lock();
         device.mark_faulty();
         device.errors = errors;
     }
 
-    /// Limits the device to `bytes` of additional data, or removes the limit if `None`.
+    /// Allows only `bytes` more bytes to be stored on the device. `None` removes the limit.
     pub fn limit_free_space(&self, bytes: Option<usize>) {
         let mut device = self.lock();
         device.mark_faulty();
         device.capacity = bytes.map(|bytes| bytes + used_bytes(&device));
     }
 
-    /// Returns whether the device was failing, full or corrupted at any time within the last `last`.
-    pub fn was_faulty_within(&self, last: Duration) -> bool {
-        self.lock().was_faulty_within(last)
+    /// Returns whether the device was failing, full or corrupted at any time in the past `window`.
+    pub fn was_faulty_within(&self, window: Duration) -> bool {
+        self.lock().was_faulty_within(window)
     }
 
     /// Sets the minimum and maximum latency of a sync. `None` makes syncs instant.
-    pub fn set_sync_latency(&self, takes: Option<(Duration, Duration)>) {
-        self.lock().sync_latency = takes;
+    pub fn set_sync_latency(&self, latency: Option<(Duration, Duration)>) {
+        self.lock().sync_latency = latency;
     }
 
     /// Returns whether syncs are currently slow.
     pub fn is_slow(&self) -> bool {
         let device = self.lock();
-        device.sync_latency.is_some() || device.done_at().is_some_and(|at| at > Instant::now())
+        device.sync_latency.is_some()
+            || device.syncs_done_at().is_some_and(|at| at > Instant::now())
     }
 
-    /// Flips a random bit after the first page of a file and returns its byte offset, or `None` if the file
-    /// is too small.
+    /// Flips a random bit in a file, anywhere past the first page. Returns the offset of the affected byte,
+    /// or `None` if the file is too small.
     pub fn flip_random_bit(&self, file: &str) -> Option<usize> {
         self.lock().flip_random_bit(file)
     }
 
-    /// Sets whether the device has unrepaired corruption, during which it counts as faulty.
-    pub fn set_rot(&self, has_rot: bool) {
+    /// Sets whether the device has unrepaired corruption. A corrupted device counts as faulty.
+    pub fn set_corrupted(&self, has_rot: bool) {
         let mut device = self.lock();
         device.mark_faulty();
         device.has_rot = has_rot;
@@ -95,7 +95,8 @@ impl SimDevice {
         self.lock().wipe();
     }
 
-    /// Replaces this device's contents with the durable contents of `other`. This lane must not be running.
+    /// Replaces this device's contents with the durable contents of `other`. The lane that uses this device
+    /// must not be running.
     pub fn clone_from_device(&self, other: &SimDevice) {
         if !Arc::ptr_eq(&self.0, &other.0) {
             self.lock().clone_from_device(&mut other.lock());
@@ -104,43 +105,40 @@ impl SimDevice {
 
     /// Simulates a power cut, in which unsynced writes are lost, kept or torn. The lane must already be
     /// stopped.
-    pub fn power_cut(&self) {
-        self.lock().power_cut(PowerCutMode::AnyPart);
+    pub fn cut_power(&self) {
+        self.lock().cut_power(PowerCutMode::AnyPart);
     }
 
-    /// Applies the effect of a crash of the given kind to unsynced data.
-    pub fn apply_crash(&self, death: CrashKind) {
-        match death {
+    /// Simulates what the given kind of crash does to unsynced data.
+    pub fn apply_crash(&self, crash_kind: CrashKind) {
+        match crash_kind {
             CrashKind::Killed => {}
-            CrashKind::PowerCut => self.power_cut(),
-            CrashKind::TornPowerCut => self.lock().power_cut(PowerCutMode::TornWrites),
+            CrashKind::PowerCut => self.cut_power(),
+            CrashKind::TornPowerCut => self.lock().cut_power(PowerCutMode::TornWrites),
         }
     }
 
-    /// Returns the names of all files.
-    pub fn files(&self) -> Vec<String> {
-        self.lock().names()
+    pub fn file_names(&self) -> Vec<String> {
+        self.lock().file_names()
     }
 
-    /// Returns the total size of all files.
-    pub fn bytes(&self) -> usize {
+    pub fn used_bytes(&self) -> usize {
         used_bytes(&self.lock())
     }
 
-    /// Returns the operation counts so far.
     pub fn counters(&self) -> DeviceCounters {
         self.lock().counters
     }
 }
 
 fn used_bytes(device: &Device) -> usize {
-    let names = device.names().into_iter();
-    names.filter_map(|name| device.len(&name).ok()).sum()
+    let names = device.file_names().into_iter();
+    names.filter_map(|name| device.file_len(&name).ok()).sum()
 }
 
 /// Determines how a disk's background workers are run.
 #[derive(Clone)]
-pub enum Workers {
+pub enum WorkerMode {
     /// The workers run as tasks of a simulated process.
     Process(Executor, ProcessId),
     /// The workers are collected in a list for the caller to poll.
@@ -150,33 +148,34 @@ pub enum Workers {
 /// One process's handle to a device.
 pub struct SimDisk {
     mount: Arc<Mount>,
-    workers: Workers,
+    workers: WorkerMode,
 }
 
 impl SimDisk {
-    /// Opens the device. `name` is the directory name and must be unique within a simulation. `on_countdown`
-    /// is called when the countdown set by [`SimDisk::die_after`] expires, after which no operation reaches
-    /// the device.
+    /// Opens the device. `name` is the directory name and must be unique within a simulation.
+    ///
+    /// `on_countdown` is called when the countdown set by [`SimDisk::kill_after_ops`] expires. No operation
+    /// reaches the device after that.
     pub fn new(
         name: &str,
         device: &SimDevice,
-        workers: Workers,
+        workers: WorkerMode,
         on_countdown: impl Fn() + Send + Sync + 'static,
     ) -> SimDisk {
-        let path = format!("/{}/{name}", vfs::VFS);
+        let path = format!("/{}/{name}", vfs::VFS_NAME);
         let mount = Mount::new(path, device.0.clone(), on_countdown);
-        vfs::register(&mount);
+        vfs::register_mount(&mount);
         SimDisk { mount, workers }
     }
 
     /// Marks the process as dead, so that none of its further operations reach the device.
-    pub fn die(&self) {
-        self.mount.die();
+    pub fn mark_dead(&self) {
+        self.mount.mark_dead();
     }
 
     /// Kills the process after `operations` more writes, syncs, deletions or other mutations.
-    pub fn die_after(&self, operations: u64) {
-        self.mount.die_after(operations);
+    pub fn kill_after_ops(&self, operations: u64) {
+        self.mount.kill_after_ops(operations);
     }
 
     fn failed(&self, action: &'static str, file: &str) -> impl Fn(SimDiskError) -> DiskError {
@@ -194,15 +193,15 @@ impl SimDisk {
 }
 
 impl Disk for SimDisk {
-    fn sqlite(&self, file: &str) -> SqliteLocation {
+    fn sqlite_location(&self, file: &str) -> SqliteLocation {
         SqliteLocation {
             path: PathBuf::from(format!("{}/{file}", self.mount.path())),
-            vfs: Some(vfs::VFS.to_owned()),
+            vfs: Some(vfs::VFS_NAME.to_owned()),
         }
     }
 
     fn read(&self, file: &str) -> Result<Option<Vec<u8>>, DiskError> {
-        match self.mount.with(|device| device.read_whole(file)) {
+        match self.mount.with_device(|device| device.read_file(file)) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(SimDiskError::NotFound) => Ok(None),
             Err(failure) => Err(self.failed("read", file)(failure)),
@@ -211,9 +210,11 @@ impl Disk for SimDisk {
 
     fn write(&self, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
         let fields = [0, bytes.len() as u64];
-        let replaced = self.mount.change("replaced", file, fields, |device| {
-            device.replace(file, bytes)
-        });
+        let replaced = self
+            .mount
+            .modify_device("replaced", file, fields, |device| {
+                device.replace(file, bytes)
+            });
         replaced.map_err(self.failed("write", file))
     }
 
@@ -221,11 +222,13 @@ impl Disk for SimDisk {
         let failed = self.failed("quarantine", file);
         for n in 1..=QUARANTINE_MAX {
             let name = format!("{file}.damaged-{n}");
-            let is_taken = self.mount.with(|device| Ok(device.exists(&name)));
+            let is_taken = self.mount.with_device(|device| Ok(device.exists(&name)));
             if !is_taken.map_err(&failed)? {
-                let renamed = self.mount.change("quarantine", file, [0, 0], |device| {
-                    device.rename(file, &name)
-                });
+                let renamed = self
+                    .mount
+                    .modify_device("quarantine", file, [0, 0], |device| {
+                        device.rename(file, &name)
+                    });
                 renamed.map_err(&failed)?;
                 return Ok(name);
             }
@@ -236,7 +239,7 @@ impl Disk for SimDisk {
     fn remove(&self, file: &str) -> Result<(), DiskError> {
         let removed = self
             .mount
-            .change("removed", file, [0, 0], |device| device.remove(file, true));
+            .modify_device("removed", file, [0, 0], |device| device.remove(file, true));
         match removed {
             Ok(()) | Err(SimDiskError::NotFound) => Ok(()),
             Err(failure) => Err(self.failed("remove", file)(failure)),
@@ -250,8 +253,8 @@ impl Disk for SimDisk {
             drop(gone);
         };
         match &self.workers {
-            Workers::Process(executor, process) => drop(executor.spawn(*process, worker)),
-            Workers::Manual(kept) => kept
+            WorkerMode::Process(executor, process) => drop(executor.spawn(*process, worker)),
+            WorkerMode::Manual(kept) => kept
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)
                 .push(Box::pin(worker)),
@@ -260,7 +263,7 @@ impl Disk for SimDisk {
     }
 
     fn flushed(&self) -> BoxFuture<'static, ()> {
-        let done_at = self.mount.with(|device| Ok(device.done_at()));
+        let done_at = self.mount.with_device(|device| Ok(device.syncs_done_at()));
         match done_at {
             Ok(Some(done_at)) => Box::pin(tokio::time::sleep_until(done_at)),
             _ => Box::pin(std::future::ready(())),
@@ -286,28 +289,33 @@ mod tests {
         let (_journal, journal_aside) = Journal::open(disk.clone(), StoreId([7; 16]))?;
         let (_log, log_aside) = RaftLogDb::open(disk.clone(), WriteRetry::disabled())?;
         let (_state, state_aside) = StateDb::open(disk.clone())?;
-        let aside = [journal_aside, log_aside, state_aside];
-        Ok(aside.iter().flatten().map(ToString::to_string).collect())
+        let quarantined = [journal_aside, log_aside, state_aside];
+        Ok(quarantined
+            .iter()
+            .flatten()
+            .map(ToString::to_string)
+            .collect())
     }
 
     fn mounted(device: &SimDevice, name: &str) -> SimDisk {
-        SimDisk::new(name, device, Workers::Manual(Arc::default()), || {})
+        SimDisk::new(name, device, WorkerMode::Manual(Arc::default()), || {})
     }
 
-    /// Regression test for `power-cut-all` seed 3. The rollback journal used to switch a database to WAL mode
-    /// was not deleted durably, so the next start rolled the database back to empty.
+    /// Regression test for `power-cut-all` seed 3. SQLite uses a rollback journal while it switches a
+    /// database to WAL mode. The deletion of that journal was not durable, so the next start rolled the
+    /// database back to empty.
     #[tokio::test(start_paused = true)]
     async fn databases_survive_a_power_cut_at_any_point_during_creation() {
         let mut finished = 0;
         for seed in 0..150 {
             let device = SimDevice::new(SimRng::new(seed));
             let first = mounted(&device, "first");
-            first.die_after(1 + seed);
+            first.kill_after_ops(1 + seed);
             finished += usize::from(open(&(Arc::new(first) as SharedDisk)).is_ok());
-            device.power_cut();
+            device.cut_power();
             let second: SharedDisk = Arc::new(mounted(&device, "second"));
-            let aside = open(&second).expect("the databases open");
-            assert_eq!(aside, [""; 0], "seed {seed}");
+            let quarantined = open(&second).expect("the databases open");
+            assert_eq!(quarantined, [""; 0], "seed {seed}");
         }
         assert!(
             finished > 10,
@@ -317,13 +325,13 @@ mod tests {
 
     type WorkerList = Arc<Mutex<Vec<BoxFuture<'static, ()>>>>;
 
-    /// Polls a future and the workers it depends on, in turn, until it completes.
+    /// Runs a future to completion by alternately polling it and the workers that it depends on.
     fn block_on<T>(workers: &WorkerList, future: impl Future<Output = T>) -> T {
         let mut future = pin!(future);
         let mut cx = Context::from_waker(Waker::noop());
         loop {
-            if let Poll::Ready(answer) = future.as_mut().poll(&mut cx) {
-                return answer;
+            if let Poll::Ready(output) = future.as_mut().poll(&mut cx) {
+                return output;
             }
             let mut workers = workers.lock().unwrap();
             workers.retain_mut(|worker| worker.as_mut().poll(&mut cx).is_pending());
@@ -332,7 +340,7 @@ mod tests {
 
     fn entries(mut head: Head, count: u64) -> Vec<Entry> {
         let entries = (0..count).map(|_| {
-            let entry = Entry::seal(&EntryBody {
+            let entry = Entry::from_body(&EntryBody {
                 v: ledger::CLUSTER_VERSION,
                 store: StoreId([7; 16]),
                 lane: LANE,
@@ -350,16 +358,16 @@ mod tests {
         entries.collect()
     }
 
-    /// Starts a process that appends to the journal and is then killed. Returns the result of the append and
-    /// the next sequence number at startup.
+    /// Starts a process that appends to the journal and is then killed. Returns the result of the append, and
+    /// what the journal's next sequence number was before the append.
     fn append(device: &SimDevice, name: &str, count: u64) -> (Result<(), StorageError>, u64) {
         let workers = WorkerList::default();
-        let disk = SimDisk::new(name, device, Workers::Manual(workers.clone()), || {});
+        let disk = SimDisk::new(name, device, WorkerMode::Manual(workers.clone()), || {});
         let disk = Arc::new(disk);
         let (journal, _) = Journal::open(disk.clone(), StoreId([7; 16])).unwrap();
         let head = journal.head(LANE);
         let appended = block_on(&workers, journal.append(entries(head, count)));
-        disk.die();
+        disk.mark_dead();
         (appended, head.next_seq)
     }
 
@@ -376,17 +384,17 @@ mod tests {
             let device = SimDevice::new(SimRng::new(seed));
             append(&device, "1", 3).0.unwrap();
             let workers = WorkerList::default();
-            let disk = SimDisk::new("2", &device, Workers::Manual(workers.clone()), || {});
+            let disk = SimDisk::new("2", &device, WorkerMode::Manual(workers.clone()), || {});
             let disk = Arc::new(disk);
             let (journal, _) = Journal::open(disk.clone(), StoreId([7; 16])).unwrap();
-            device.set_errors(broken);
+            device.set_error_rates(broken);
             let more = entries(journal.head(LANE), 2);
             block_on(&workers, journal.append(more)).unwrap_err();
-            disk.die();
-            device.set_errors(DiskErrorRates::default());
+            disk.mark_dead();
+            device.set_error_rates(DiskErrorRates::default());
             let (appended, began_at) = append(&device, "3", 2);
             appended.unwrap();
-            device.power_cut();
+            device.cut_power();
             let (_, next) = append(&device, "4", 0);
             assert_eq!(next, began_at + 2, "seed {seed}");
         }
@@ -410,15 +418,15 @@ mod tests {
         let disk = Arc::new(mounted(&device, "first"));
         let (mut state, _) = StateDb::open(disk.clone()).unwrap();
         fill(&mut state).unwrap();
-        disk.die();
+        disk.mark_dead();
         let (mut state, _) = StateDb::open(Arc::new(mounted(&device, "second"))).unwrap();
         let outcome = state.writer.transaction(|tables| {
-            device.set_errors(DiskErrorRates {
+            device.set_error_rates(DiskErrorRates {
                 reads_permille: 1_000,
                 ..DiskErrorRates::default()
             });
             tables.get(Table::Item, &900_u32.to_be_bytes()).unwrap_err();
-            device.set_errors(DiskErrorRates::default());
+            device.set_error_rates(DiskErrorRates::default());
             // The writer ignores the error and continues.
             tables.set(Table::Stock, &KEY, Some(&[1])).unwrap_err();
             tables.set_applied_index(2).unwrap_err();
@@ -430,8 +438,8 @@ mod tests {
         assert_eq!(stock.unwrap().unwrap(), None);
     }
 
-    /// If a bit flips in a long-durable page while a lane is running, every journal read must either return
-    /// the original data or report corruption.
+    /// A bit flips in a page that was synced long ago, while the lane is running. Every journal read must
+    /// then either return the original data or report corruption.
     #[test]
     fn a_flipped_bit_never_yields_wrong_journal_entries() {
         let (mut damaged, mut harmless) = (0, 0);
@@ -452,7 +460,7 @@ mod tests {
                     harmless += 1;
                 }
                 Err(StorageError::Damaged { .. }) => {
-                    assert!(journal.damage().is_some(), "seed {seed}");
+                    assert!(journal.first_damage().is_some(), "seed {seed}");
                     damaged += 1;
                 }
                 Err(other) => panic!("seed {seed}: {other}"),
@@ -479,9 +487,9 @@ mod tests {
             apply(&mut state, 1);
             state.writer.make_durable().unwrap();
             apply(&mut state, 2);
-            disk.die();
+            disk.mark_dead();
             drop(state);
-            device.power_cut();
+            device.cut_power();
             let (state, _) = StateDb::open(Arc::new(mounted(&device, "second"))).unwrap();
             let applied = state.reader.applied_index().unwrap();
             assert!(applied >= 1, "seed {seed}: {applied}");
@@ -499,11 +507,11 @@ mod tests {
         let check = |errors: DiskErrorRates, expected: &[&str]| {
             let device = SimDevice::new(SimRng::new(1));
             let workers = WorkerList::default();
-            let disk = SimDisk::new("1", &device, Workers::Manual(workers.clone()), || {});
+            let disk = SimDisk::new("1", &device, WorkerMode::Manual(workers.clone()), || {});
             let (journal, _) = Journal::open(Arc::new(disk), StoreId([7; 16])).unwrap();
             let first = entries(journal.head(LANE), 3);
             block_on(&workers, journal.append(first.clone())).unwrap();
-            device.set_errors(errors);
+            device.set_error_rates(errors);
             let more = entries(journal.head(LANE), 1);
             let error = match errors.reads_permille {
                 0 => block_on(&workers, journal.append(more.clone())).unwrap_err(),
@@ -513,7 +521,7 @@ mod tests {
                 assert!(error.to_string().contains(part), "{error}");
             }
             assert!(!error.to_string().contains("is full"), "{error}");
-            device.set_errors(DiskErrorRates::default());
+            device.set_error_rates(DiskErrorRates::default());
             assert_eq!(journal.read(LANE, 1, 9, usize::MAX).unwrap(), first);
             block_on(&workers, journal.append(more)).unwrap();
         };
@@ -541,8 +549,8 @@ mod tests {
         );
     }
 
-    /// If the caller ignored a failed read, the error used to be about the transaction that SQLite had
-    /// already rolled back. It must be about the read.
+    /// Regression test: when the caller ignores a failed read, the error must describe that read. It used to
+    /// describe the transaction that SQLite had already rolled back.
     #[tokio::test(start_paused = true)]
     async fn an_ignored_read_failure_is_reported_as_a_read_failure() {
         let device = SimDevice::new(SimRng::new(1));
@@ -557,7 +565,7 @@ mod tests {
         });
         filled.unwrap();
         drop(state);
-        disk.die();
+        disk.mark_dead();
         let (state, _) = StateDb::open(Arc::new(mounted(&device, "second"))).unwrap();
         let read = |n: u32| {
             let key = n.to_be_bytes();
@@ -565,14 +573,14 @@ mod tests {
                 .reader
                 .read(|tables| tables.get(Table::Item, &key).ok().flatten())
         };
-        device.set_errors(DiskErrorRates {
+        device.set_error_rates(DiskErrorRates {
             reads_permille: 1_000,
             ..DiskErrorRates::default()
         });
         let error = read(900).unwrap_err().to_string();
         assert!(error.contains("failed a read"), "{error}");
         assert!(!error.contains("no transaction"), "{error}");
-        device.set_errors(DiskErrorRates::default());
+        device.set_error_rates(DiskErrorRates::default());
         assert_eq!(read(900).unwrap(), Some(vec![1; 100]));
     }
 }

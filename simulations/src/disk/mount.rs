@@ -40,7 +40,7 @@ struct Region(UnsafeCell<[u8; REGION_BYTES]>);
 struct Shm {
     mapped_by: usize,
     regions: Vec<Box<Region>>,
-    /// The number of shared holders of each lock, or -1 if it is held exclusively.
+    /// For each lock, the number of handles that hold it in shared mode, or -1 if it is held exclusively.
     locks: [i32; SHM_LOCKS],
 }
 
@@ -72,14 +72,14 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Mount {
-    /// `on_countdown` is called when the countdown set by [`Mount::die_after`] expires.
+    /// Mounts a device. `on_countdown` is called when the countdown set by [`Mount::kill_after_ops`] expires.
     pub fn new(
         path: String,
         device: Arc<Mutex<Device>>,
         on_countdown: impl Fn() + Send + Sync + 'static,
     ) -> Arc<Mount> {
         Arc::new(Mount {
-            tag: trace::hash_of(path.as_bytes()),
+            tag: trace::hash_bytes(path.as_bytes()),
             path,
             device,
             dead: AtomicBool::new(false),
@@ -99,12 +99,12 @@ impl Mount {
     }
 
     /// Marks the process as dead, so that none of its further operations reach the device.
-    pub fn die(&self) {
+    pub fn mark_dead(&self) {
         self.dead.store(true, Ordering::Relaxed);
     }
 
     /// Kills the process after `operations` more operations that modify the device.
-    pub fn die_after(&self, operations: u64) {
+    pub fn kill_after_ops(&self, operations: u64) {
         self.operations_left
             .store(operations.max(1), Ordering::Relaxed);
     }
@@ -114,7 +114,7 @@ impl Mount {
     }
 
     /// Runs `work` on the device, or fails if the process is dead.
-    pub fn with<T>(
+    pub fn with_device<T>(
         &self,
         work: impl FnOnce(&mut Device) -> Result<T, SimDiskError>,
     ) -> Result<T, SimDiskError> {
@@ -125,8 +125,9 @@ impl Mount {
         }
     }
 
-    /// Like [`Mount::with`], but for operations that modify the device. These advance the countdown.
-    pub fn change<T>(
+    /// Like [`Mount::with_device`], but for operations that modify the device. Each call counts toward the
+    /// number of operations after which the process is killed.
+    pub fn modify_device<T>(
         &self,
         operation: &'static str,
         file: &str,
@@ -140,7 +141,7 @@ impl Mount {
         if left > 0 {
             self.operations_left.store(left - 1, Ordering::Relaxed);
             if left == 1 {
-                self.die();
+                self.mark_dead();
                 (self.on_countdown)();
                 return Err(SimDiskError::Io);
             }
@@ -156,13 +157,13 @@ impl Mount {
     }
 
     pub fn has_content(&self, file: &str) -> bool {
-        let len = self.with(|device| device.len(file));
+        let len = self.with_device(|device| device.file_len(file));
         len.is_ok_and(|len| len > 0)
     }
 
     pub fn delete(&self, file: &str, durable: bool) -> Result<(), c_int> {
         let fields = [u64::from(durable), 0];
-        match self.change("deleted", file, fields, |device| {
+        match self.modify_device("deleted", file, fields, |device| {
             device.remove(file, durable)
         }) {
             Ok(()) => Ok(()),
@@ -176,11 +177,11 @@ impl Mount {
     }
 }
 
-/// Maps a failure to a SQLite result code. `broken` is the code to use for EIO in this operation.
-fn code(failure: SimDiskError, broken: c_int) -> c_int {
+/// Maps a failure to a SQLite result code. `io_code` is the code to use for EIO in this operation.
+fn code(failure: SimDiskError, io_code: c_int) -> c_int {
     match failure {
         SimDiskError::Full => ffi::SQLITE_FULL,
-        SimDiskError::Io | SimDiskError::NotFound => broken,
+        SimDiskError::Io | SimDiskError::NotFound => io_code,
     }
 }
 
@@ -191,7 +192,7 @@ pub struct Handle {
     number: u64,
     delete_at_close: bool,
     maps_shm: bool,
-    /// The shared memory locks that this handle holds in shared mode.
+    /// For each shared-memory lock, whether this handle holds it in shared (non-exclusive) mode.
     shm_shared: [bool; SHM_LOCKS],
     shm_exclusive: [bool; SHM_LOCKS],
 }
@@ -205,7 +206,7 @@ impl Handle {
         must_be_new: bool,
         delete_at_close: bool,
     ) -> Result<Handle, c_int> {
-        let opened = mount.with(|device| match device.exists(&file) {
+        let opened = mount.with_device(|device| match device.exists(&file) {
             true if must_be_new => Err(SimDiskError::Io),
             true => Ok(()),
             false if create => {
@@ -234,15 +235,17 @@ impl Handle {
     pub fn read(&self, offset: usize, into: &mut [u8]) -> Result<usize, c_int> {
         let read = self
             .mount
-            .with(|device| device.read(&self.file, offset, into));
+            .with_device(|device| device.read(&self.file, offset, into));
         read.map_err(|failure| code(failure, ffi::SQLITE_IOERR_READ))
     }
 
     pub fn write(&self, offset: usize, bytes: &[u8]) -> Result<(), c_int> {
         let fields = [offset as u64, bytes.len() as u64];
-        let written = self.mount.change("written", &self.file, fields, |device| {
-            device.write(&self.file, offset, bytes)
-        });
+        let written = self
+            .mount
+            .modify_device("written", &self.file, fields, |device| {
+                device.write(&self.file, offset, bytes)
+            });
         written.map_err(|failure| code(failure, ffi::SQLITE_IOERR_WRITE))
     }
 
@@ -250,21 +253,23 @@ impl Handle {
         let fields = [len as u64, 0];
         let cut = self
             .mount
-            .change("truncated", &self.file, fields, |device| {
+            .modify_device("truncated", &self.file, fields, |device| {
                 device.truncate(&self.file, len)
             });
         cut.map_err(|failure| code(failure, ffi::SQLITE_IOERR_TRUNCATE))
     }
 
     pub fn sync(&self) -> Result<(), c_int> {
-        let synced = self.mount.change("synced", &self.file, [0, 0], |device| {
-            device.sync(&self.file)
-        });
+        let synced = self
+            .mount
+            .modify_device("synced", &self.file, [0, 0], |device| {
+                device.sync(&self.file)
+            });
         synced.map_err(|failure| code(failure, ffi::SQLITE_IOERR_FSYNC))
     }
 
-    pub fn size(&self) -> Result<usize, c_int> {
-        let len = self.mount.with(|device| device.len(&self.file));
+    pub fn size_bytes(&self) -> Result<usize, c_int> {
+        let len = self.mount.with_device(|device| device.file_len(&self.file));
         len.map_err(|failure| code(failure, ffi::SQLITE_IOERR_FSTAT))
     }
 

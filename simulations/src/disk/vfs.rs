@@ -1,7 +1,8 @@
 //! A SQLite VFS backed by a [`Mount`]. This is the simulator's only unsafe module.
 //!
-//! A VFS named [`VFS`] is registered with SQLite once. It looks up the mount for a path in a thread-local
-//! table, because each simulation runs on one thread. A path whose mount has been dropped cannot be opened.
+//! A VFS named [`VFS_NAME`] is registered with SQLite once. It looks up the mount for a path in a
+//! thread-local table, because each simulation runs on one thread. A path whose mount has been dropped cannot
+//! be opened.
 //!
 //! The unsafe code relies on SQLite calling a file's methods one at a time, only between a successful `xOpen`
 //! and `xClose`, and with buffers of the stated length. A [`SimFile`] holds one pointer, created by
@@ -20,13 +21,13 @@ use rusqlite::ffi;
 
 use super::mount::{Handle, LockLevel, Mount, REGION_BYTES};
 
-/// The VFS's name.
-pub const VFS: &str = "simulated";
+/// The name under which the VFS is registered with SQLite.
+pub const VFS_NAME: &str = "simulated";
 const VFS_C: &CStr = c"simulated";
 /// The maximum path length, in bytes.
 const PATH_BYTES_MAX: c_int = 255;
-/// The Unix epoch as a Julian day in milliseconds. SQLite's clock is fixed at this value, since our SQL never
-/// reads the time.
+/// The Unix epoch, in milliseconds since Julian day 0. SQLite's clock is fixed at this value, since our SQL
+/// never reads the time.
 const EPOCH_JULIAN_MS: i64 = 210_866_760_000_000;
 
 thread_local! {
@@ -34,7 +35,7 @@ thread_local! {
 }
 
 /// Makes a mount available to SQLite on this thread.
-pub fn register(mount: &Arc<Mount>) {
+pub fn register_mount(mount: &Arc<Mount>) {
     static ONCE: Once = Once::new();
     ONCE.call_once(register_vfs);
     MOUNTS.with_borrow_mut(|mounts| {
@@ -45,8 +46,8 @@ pub fn register(mount: &Arc<Mount>) {
 
 /// Returns the mount for a path and the file name within it.
 fn find(path: &str) -> Option<(Arc<Mount>, String)> {
-    let (folder, file) = path.rsplit_once('/')?;
-    let mount = MOUNTS.with_borrow(|mounts| mounts.get(folder).and_then(Weak::upgrade))?;
+    let (dir, file) = path.rsplit_once('/')?;
+    let mount = MOUNTS.with_borrow(|mounts| mounts.get(dir).and_then(Weak::upgrade))?;
     Some((mount, file.to_owned()))
 }
 
@@ -151,7 +152,7 @@ unsafe extern "C" fn open(
     // SAFETY: SQLite provides `szOsFile` bytes, and never closes a file whose methods are null.
     unsafe { (*file).base.pMethods = ptr::null() };
     // SAFETY: SQLite passes a C string, or null for a temporary file. Our connections keep temporary data in
-    // memory and never open one.
+    // memory, so they never open a temporary file.
     let Some((mount, name)) = (unsafe { text(path) }).and_then(|path| find(&path)) else {
         return ffi::SQLITE_CANTOPEN;
     };
@@ -241,7 +242,7 @@ unsafe extern "C" fn file_size(
 ) -> c_int {
     // SAFETY: the file is open, and `size` is a valid pointer from SQLite.
     unsafe {
-        match handle(file).size() {
+        match handle(file).size_bytes() {
             Ok(len) => {
                 *size = len as ffi::sqlite3_int64;
                 ffi::SQLITE_OK
@@ -338,11 +339,11 @@ unsafe extern "C" fn shm_unmap(file: *mut ffi::sqlite3_file, _delete: c_int) -> 
 unsafe extern "C" fn delete(
     _vfs: *mut ffi::sqlite3_vfs,
     path: *const c_char,
-    sync_folder: c_int,
+    sync_dir: c_int,
 ) -> c_int {
     // SAFETY: SQLite passes a C string.
     match unsafe { text(path) }.and_then(|path| find(&path)) {
-        Some((mount, file)) => code(mount.delete(&file, sync_folder != 0)),
+        Some((mount, file)) => code(mount.delete(&file, sync_dir != 0)),
         None => ffi::SQLITE_IOERR_DELETE,
     }
 }
@@ -385,8 +386,8 @@ unsafe extern "C" fn randomness(
     len: c_int,
     out: *mut c_char,
 ) -> c_int {
-    // SAFETY: SQLite passes a buffer of `len` bytes. In practice it gets randomness from the default VFS
-    // instead.
+    // SAFETY: SQLite passes a buffer of `len` bytes. In practice SQLite never calls this, because it gets
+    // randomness from the default VFS.
     unsafe { ptr::write_bytes(out, 0, len as usize) };
     len
 }

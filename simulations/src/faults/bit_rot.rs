@@ -22,24 +22,24 @@ const WARNING_TEXT: &str = "store.db is damaged";
 
 impl FaultDriver {
     /// Flips one bit while a lane is running, and restarts the lane once it reports the damage.
-    pub(super) async fn bit_rot(&mut self, end: Instant) {
+    pub(super) async fn inject_bit_rot(&mut self, end: Instant) {
         let Some((slot, _)) = self.pick_target() else {
             return;
         };
-        let aside = quarantined_files(&slot);
+        let count_before = quarantined_files(&slot);
         let Some(place) = slot.device.flip_random_bit(FILE) else {
             return;
         };
-        slot.device.set_rot(true);
+        slot.device.set_corrupted(true);
         let fault_id = self.record_start(&[&slot], Vec::new());
-        let note = |message: String| self.store.timeline.note(&slot.name, message);
+        let note = |message: String| self.store.timeline.record_event(&slot.name, message);
         note(format!("a bit flips in byte {place} of its {FILE}"));
         let deadline = Instant::now() + DETECTION_TIMEOUT;
-        let is_repaired = || quarantined_files(&slot) > aside;
+        let is_repaired = || quarantined_files(&slot) > count_before;
         while !is_repaired() && Instant::now() < deadline {
             if shows_warning(&slot) {
-                self.store.close(&slot).await;
-                self.store.start(&slot).await;
+                self.store.close_lane(&slot).await;
+                self.store.start_lane(&slot).await;
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -49,15 +49,15 @@ impl FaultDriver {
             format!("found no damage in its {FILE}")
         });
         sleep_until(end).await;
-        slot.device.set_rot(false);
+        slot.device.set_corrupted(false);
         self.store.timeline.end_fault(fault_id);
     }
 }
 
 fn quarantined_files(slot: &LaneSlot) -> usize {
-    let files = slot.device.files().into_iter();
-    let aside = format!("{FILE}.damaged-");
-    files.filter(|name| name.starts_with(&aside)).count()
+    let files = slot.device.file_names().into_iter();
+    let prefix = format!("{FILE}.damaged-");
+    files.filter(|name| name.starts_with(&prefix)).count()
 }
 
 fn shows_warning(slot: &Arc<LaneSlot>) -> bool {

@@ -13,7 +13,7 @@ use crate::checks::Check;
 use crate::scenario::Range;
 use crate::store::{CrashKind, LaneSlot};
 
-/// How long a machine whose journal has forked from the store's may run before it must show a warning.
+/// How long a machine may run without showing a warning after its journal has forked from the store's copy.
 const WARNING_TIMEOUT: Duration = Duration::from_secs(30);
 /// Text that the warning must contain.
 const WARNING_TEXT: &str = "with a copy of";
@@ -22,7 +22,7 @@ const OPERATOR_DELAY_MS: Range = (0, 4_000);
 
 impl FaultDriver {
     /// Starts a second machine with a clone of a lane's disk, alongside the original.
-    pub(super) async fn cloned_disk(&mut self, end: Instant) {
+    pub(super) async fn inject_cloned_disk(&mut self, end: Instant) {
         let Some((slot, _)) = self.pick_target() else {
             return;
         };
@@ -34,8 +34,9 @@ impl FaultDriver {
         self.store.timeline.end_fault(fault_id);
     }
 
-    /// Starts a clone, waits for it to be detected, then joins it as a new lane with its sales.
-    pub(super) async fn clone_joins(&mut self) {
+    /// Starts a clone and waits for it to be detected. The clone then joins the store as a new lane, keeping
+    /// its sales.
+    pub(super) async fn inject_clone_join(&mut self) {
         let Some((slot, process)) = self.pick_target() else {
             return;
         };
@@ -47,8 +48,8 @@ impl FaultDriver {
         self.store.timeline.end_fault(fault_id);
     }
 
-    /// Like `clone_joins`, but the clone sells while partitioned from all other lanes until `end`.
-    pub(super) async fn clone_offline(&mut self, end: Instant) {
+    /// Like `inject_clone_join`, but the clone sells while partitioned from all other lanes until `end`.
+    pub(super) async fn inject_offline_clone(&mut self, end: Instant) {
         let Some((slot, process)) = self.pick_target() else {
             return;
         };
@@ -59,54 +60,55 @@ impl FaultDriver {
         for (from, to) in &cuts {
             self.store.fabric.cut(from, to);
         }
-        self.store.start(&copy).await;
+        self.store.start_lane(&copy).await;
         drop(self.joined.send(copy.clone()));
         sleep_until(end).await;
         for (from, to) in &cuts {
             self.store.fabric.heal(from, to);
         }
-        let note = |message| self.store.timeline.note(&copy.name, message);
+        let note = |message| self.store.timeline.record_event(&copy.name, message);
         note("is no longer partitioned".to_owned());
-        self.store.announce_again();
+        self.store.repeat_announcements();
         self.join_after_warning(&copy, lane).await;
         self.store.timeline.end_fault(fault_id);
     }
 
     async fn join_after_warning(&mut self, copy: &Arc<LaneSlot>, lane: LaneId) {
         if self.wait_for_warning(copy).await {
-            self.store.adopt(copy, lane);
+            self.store.adopt_clone(copy, lane);
             self.join_as_new_lane(copy, lane).await;
         }
     }
 
-    /// Fails a lane's machine and runs a spare with an image of its disk until `end`. The original then
-    /// returns with a forked journal, is warned, and joins as a new lane with its sales.
-    pub(super) async fn spare_machine(&mut self, end: Instant) {
+    /// Takes down a lane's machine and runs a spare machine from an image of its disk until `end`. The
+    /// original machine then returns with a forked journal. It shows a warning and joins as a new lane,
+    /// keeping its sales.
+    pub(super) async fn inject_spare_machine(&mut self, end: Instant) {
         let Some((slot, process)) = self.pick_target() else {
             return;
         };
         let lane = process.lane.identity().lane;
         let fault_id = self.record_start(&[&slot], Vec::new());
-        let death = if self.rng.chance(500) {
+        let crash_kind = if self.rng.chance_permille(500) {
             CrashKind::Killed
         } else {
             CrashKind::PowerCut
         };
-        self.store.kill(&slot, death);
+        self.store.kill_lane(&slot, crash_kind);
         let spare = self.store.start_clone(&slot).await;
         drop(self.joined.send(spare.clone()));
         sleep_until(end).await;
         self.store.remove_spare(&spare, &slot, lane).await;
-        self.store.start(&slot).await;
+        self.store.start_lane(&slot).await;
         if self.wait_for_warning(&slot).await {
             self.join_as_new_lane(&slot, lane).await;
-            self.retire(lane).await;
+            self.retire_lane(lane).await;
         }
         self.store.timeline.end_fault(fault_id);
     }
 
     async fn wait_for_warning(&mut self, slot: &Arc<LaneSlot>) -> bool {
-        let shows_it = || {
+        let shows_warning = || {
             let process = slot.process();
             process.is_some_and(|process| {
                 let view = process.lane.view().borrow().clone();
@@ -116,24 +118,24 @@ impl FaultDriver {
                     .any(|warning| warning.contains(WARNING_TEXT))
             })
         };
-        let was_warned = wait_until(WARNING_TIMEOUT, shows_it).await;
+        let was_warned = wait_until(WARNING_TIMEOUT, shows_warning).await;
         if !was_warned {
             let message =
                 format!("runs on a cloned disk, but showed no warning within {WARNING_TIMEOUT:?}");
             let timeline = &self.store.timeline;
-            timeline.violation(Check::Starts, &slot.name, message);
+            timeline.record_violation(Check::Starts, &slot.name, message);
         }
         sleep(self.random_duration(OPERATOR_DELAY_MS)).await;
         was_warned
     }
 
     async fn join_as_new_lane(&mut self, machine: &Arc<LaneSlot>, lane: LaneId) {
-        self.store.close(machine).await;
+        self.store.close_lane(machine).await;
         let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
-            let mut running = self.store.running();
+            let mut running = self.store.running_lanes();
             if !running.is_empty() {
-                let inviter = running.swap_remove(self.rng.index(running.len()));
+                let inviter = running.swap_remove(self.rng.pick_index(running.len()));
                 let joined = self.store.rejoin(machine, lane, &inviter).await;
                 if let Some(successor) = joined {
                     drop(self.joined.send(successor));

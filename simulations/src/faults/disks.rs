@@ -14,13 +14,13 @@ use crate::store::LaneSlot;
 
 /// The default failure rate of disk operations, per thousand.
 const DEFAULT_ERRORS_PERMILLE: u64 = 30;
-/// The most free space that a full disk has left, in bytes.
+/// The maximum free space left on a disk that has been filled, in bytes.
 const FREE_BYTES_MAX: u64 = 64 * 1024;
 
 impl FaultDriver {
-    /// Makes some disk operations fail. Consensus may have stopped on that lane, so it is restarted once the
-    /// disk recovers, as store staff would do.
-    pub(super) async fn disk_errors(&mut self, end: Instant) {
+    /// Makes some disk operations fail. The errors may stop Raft on the lane, so the lane is restarted once
+    /// the disk recovers, as store staff would do.
+    pub(super) async fn inject_disk_errors(&mut self, end: Instant) {
         let Some((slot, _)) = self.pick_target() else {
             return;
         };
@@ -29,38 +29,39 @@ impl FaultDriver {
             .spec
             .io_errors_permille
             .unwrap_or(DEFAULT_ERRORS_PERMILLE);
-        slot.device.set_errors(DiskErrorRates {
+        slot.device.set_error_rates(DiskErrorRates {
             reads_permille: permille,
             writes_permille: permille,
             syncs_permille: self.spec.sync_errors_permille.unwrap_or(0),
         });
-        let note = |message: &str| self.store.timeline.note(&slot.name, message);
+        let note = |message: &str| self.store.timeline.record_event(&slot.name, message);
         note("its disk fails intermittently");
         sleep_until(end).await;
-        slot.device.set_errors(DiskErrorRates::default());
+        slot.device.set_error_rates(DiskErrorRates::default());
         note("its disk has recovered");
         self.store.timeline.end_fault(fault_id);
         self.restart_if_running(&slot).await;
     }
 
     /// Leaves only enough free space for a few more writes.
-    pub(super) async fn disk_full(&mut self, end: Instant) {
+    pub(super) async fn fill_disk(&mut self, end: Instant) {
         let Some((slot, _)) = self.pick_target() else {
             return;
         };
         let fault_id = self.record_start(&[&slot], Vec::new());
         let left = self.rng.between(0, FREE_BYTES_MAX) as usize;
         slot.device.limit_free_space(Some(left));
-        let note = |message: String| self.store.timeline.note(&slot.name, message);
+        let note = |message: String| self.store.timeline.record_event(&slot.name, message);
         note(format!("its disk has {left} bytes free"));
         if self.store.scenario.expect.failover_max.is_some() && self.is_leader(&slot) {
-            // The log file may have free pages inside it, so make every write fail.
-            slot.device.set_errors(DiskErrorRates {
+            // A full disk may not stop the leader, because the Raft log's file may still have unused pages.
+            // Make every write fail as well.
+            slot.device.set_error_rates(DiskErrorRates {
                 writes_permille: 1000,
                 ..DiskErrorRates::default()
             });
             self.check_progress_without(&slot, end).await;
-            slot.device.set_errors(DiskErrorRates::default());
+            slot.device.set_error_rates(DiskErrorRates::default());
         }
         sleep_until(end).await;
         slot.device.limit_free_space(None);
@@ -70,8 +71,8 @@ impl FaultDriver {
 
     async fn restart_if_running(&self, slot: &Arc<LaneSlot>) {
         if slot.process().is_some() {
-            self.store.close(slot).await;
-            self.store.start(slot).await;
+            self.store.close_lane(slot).await;
+            self.store.start_lane(slot).await;
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use tokio::time::{Instant, sleep_until};
 
-use wire::{HqPublish, HqRecord};
+use wire::{HqPublishRequest, HqRecord};
 
 use super::FaultDriver;
 use crate::checks::{Check, PublishAttempt};
@@ -10,91 +10,99 @@ use crate::fixtures;
 use crate::scenario::Range;
 use crate::store::CrashKind;
 
-/// The default extra latency of a slow head office, in milliseconds. The range spans a lane's request
-/// timeout.
+/// The default extra latency of a slow head office, in milliseconds. Some values in this range exceed a
+/// lane's request timeout and some do not.
 const LATE_MS: Range = (500, 12_000);
 /// The maximum number of disk operations before head office's process is killed.
 const OPERATIONS_MAX: u64 = 40;
 
 impl FaultDriver {
-    pub(super) async fn wan_down(&self, end: Instant) {
+    pub(super) async fn take_wan_down(&self, end: Instant) {
         let fault_id = self.record_start(&[], Vec::new());
-        self.store.timeline.note("wan", "is down");
-        self.store.office.wan_down();
+        self.store.timeline.record_event("wan", "is down");
+        self.store.office.cut_wan();
         sleep_until(end).await;
-        self.store.office.wan_up();
+        self.store.office.restore_wan();
         self.store.timeline.end_fault(fault_id);
-        self.store.timeline.note("wan", "is up");
+        self.store.timeline.record_event("wan", "is up");
     }
 
     /// Crashes head office, either immediately or while it ingests a batch, with or without a power cut.
-    pub(super) async fn office_crash(&mut self, end: Instant) {
+    pub(super) async fn crash_hq(&mut self, end: Instant) {
         let fault_id = self.record_start(&[], Vec::new());
         let office = &self.store.office;
-        let death = if self.rng.chance(500) {
+        let crash_kind = if self.rng.chance_permille(500) {
             CrashKind::Killed
         } else {
             CrashKind::PowerCut
         };
-        if self.rng.chance(500) {
-            office.die_after(self.rng.between(1, OPERATIONS_MAX), death)
+        if self.rng.chance_permille(500) {
+            office.kill_after_ops(self.rng.between(1, OPERATIONS_MAX), crash_kind)
         } else {
-            office.kill(death)
+            office.kill(crash_kind)
         }
-        self.store.timeline.note("hq", "is about to crash");
+        self.store.timeline.record_event("hq", "is about to crash");
         sleep_until(end).await;
-        // An idle process may not have reached the countdown, so kill it now.
-        office.kill(death);
+        // An idle process may not have done enough work for the countdown to expire, so kill it now.
+        office.kill(crash_kind);
         match office.start() {
-            Ok(()) => self.store.timeline.note("hq", "is running again"),
-            Err(message) => self.store.timeline.violation(Check::Starts, "hq", message),
+            Ok(()) => self.store.timeline.record_event("hq", "is running again"),
+            Err(message) => self
+                .store
+                .timeline
+                .record_violation(Check::Starts, "hq", message),
         }
         self.store.timeline.end_fault(fault_id);
     }
 
     /// Has head office publish new prices, sometimes with a record that this store cannot use.
-    pub(super) fn office_publishes(&mut self) {
-        let Some(number) = self.store.record(|history| history.begin()) else {
+    pub(super) fn publish_from_hq(&mut self) {
+        let Some(number) = self
+            .store
+            .update_history(|history| history.next_change_number())
+        else {
             return;
         };
-        let (mut records, prices) = fixtures::new_prices(&mut self.rng, number);
-        let has_unusable_record = self.rng.chance(250);
+        let (mut records, prices) = fixtures::random_prices(&mut self.rng, number);
+        let has_unusable_record = self.rng.chance_permille(250);
         if has_unusable_record {
             records.insert(0, fixtures::foreign_currency_item());
         }
-        let publish = HqPublish {
+        let publish = HqPublishRequest {
             author: number.to_string(),
             stores: None,
-            records: records.iter().flat_map(HqRecord::of).collect(),
+            records: records.iter().flat_map(HqRecord::from_record).collect(),
         };
         let fault_id = self.record_start(&[], Vec::new());
         let requested_us = self.now_us();
-        let answer = self.store.office.publish(publish);
-        let message = match &answer {
+        let response = self.store.office.publish(publish);
+        let message = match &response {
             Ok(number) => format!("publishes {number}"),
             Err(error) => format!("fails to publish: {error}"),
         };
-        self.store.timeline.note("hq", message);
+        self.store.timeline.record_event("hq", message);
         self.store.timeline.end_fault(fault_id);
-        self.store.record(|history| {
-            history.publishing(PublishAttempt {
+        self.store.update_history(|history| {
+            history.record_publish_attempt(PublishAttempt {
                 number,
                 requested_us,
-                response: answer.ok(),
+                response: response.ok(),
                 prices,
                 has_unusable_record,
             });
         });
     }
 
-    pub(super) async fn office_slow(&mut self, end: Instant) {
+    pub(super) async fn slow_down_hq(&mut self, end: Instant) {
         let fault_id = self.record_start(&[], Vec::new());
         let late_ms = self.spec.delay_ms.unwrap_or(LATE_MS);
         self.store.office.set_extra_delay(Some(late_ms));
-        self.store.timeline.note("hq", "responds slowly");
+        self.store.timeline.record_event("hq", "responds slowly");
         sleep_until(end).await;
         self.store.office.set_extra_delay(None);
-        self.store.timeline.note("hq", "responds normally again");
+        self.store
+            .timeline
+            .record_event("hq", "responds normally again");
         self.store.timeline.end_fault(fault_id);
     }
 }

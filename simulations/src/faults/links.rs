@@ -39,21 +39,21 @@ impl FaultDriver {
                 ..LinkQuality::default()
             },
         };
-        let links = self.links().unwrap_or_else(|| self.both_ways());
-        let fault_id = self.record_start(&[], self.numbered(&links));
+        let links = self.links().unwrap_or_else(|| self.pick_two_way_link());
+        let fault_id = self.record_start(&[], self.to_lane_numbers(&links));
         for (from, to) in &links {
             self.store.fabric.degrade(from, to, self.number, quality);
         }
         sleep_until(end).await;
         for (from, to) in &links {
-            self.store.fabric.restore(from, to, self.number);
+            self.store.fabric.remove_degradation(from, to, self.number);
         }
         self.store.timeline.end_fault(fault_id);
     }
 
     /// Returns the links in both directions between two random lanes.
-    fn both_ways(&mut self) -> Vec<(PeerId, PeerId)> {
-        let one_way = self.one_way();
+    fn pick_two_way_link(&mut self) -> Vec<(PeerId, PeerId)> {
+        let one_way = self.pick_one_way_link();
         let back = one_way.iter().map(|(from, to)| (to.clone(), from.clone()));
         one_way.iter().cloned().chain(back).collect()
     }

@@ -14,7 +14,7 @@ const DRIFT_PPM_MAX: u64 = 50_000;
 /// The maximum wall clock error after a suspend, in milliseconds.
 const WAKE_OFFSET_MS_MAX: u64 = 5_000;
 const DAY_MS: i64 = 24 * 60 * 60 * 1000;
-/// The longest that a slow-starting process runs before it stalls, in milliseconds.
+/// The maximum time that a slow-starting process runs before it stalls, in milliseconds.
 const STALL_AFTER_MS_MAX: u64 = 20;
 
 impl FaultDriver {
@@ -36,7 +36,7 @@ impl FaultDriver {
         });
         let begun = Instant::now();
         let links = links_between(&slot.peer, &self.peers());
-        self.store.freeze(&slot);
+        self.store.freeze_lane(&slot);
         links
             .iter()
             .for_each(|(from, to)| self.store.fabric.cut(from, to));
@@ -44,54 +44,54 @@ impl FaultDriver {
         links
             .iter()
             .for_each(|(from, to)| self.store.fabric.heal(from, to));
-        // Another fault may have let the process run in the meantime, and its monotonic clock must not go
-        // backward.
+        // Another fault may have let the process run in the meantime. Count only the time that it was frozen,
+        // so that its monotonic clock does not go backward.
         slot.clock
-            .record_suspend(begun.elapsed().min(slot.frozen_for()));
-        slot.clock.jump(off_ms);
-        self.store.thaw(&slot);
-        self.store.announce_again();
+            .record_suspend(begun.elapsed().min(slot.frozen_duration()));
+        slot.clock.jump_by_ms(off_ms);
+        self.store.thaw_lane(&slot);
+        self.store.repeat_announcements();
         self.store.timeline.end_fault(fault_id);
     }
 
-    /// Kills a lane's process and stalls the next one during startup until `end`.
-    pub(super) async fn slow_start(&mut self, end: Instant) {
+    /// Kills a lane's process and restarts it. The new process stalls during startup until `end`.
+    pub(super) async fn stall_startup(&mut self, end: Instant) {
         let Some((slot, _)) = self.pick_target() else {
             return;
         };
         let fault_id = self.record_start(&[&slot], Vec::new());
-        self.store.kill(&slot, CrashKind::Killed);
+        self.store.kill_lane(&slot, CrashKind::Killed);
         let stall_after_ms = self.rng.between(0, STALL_AFTER_MS_MAX);
         let stall = async {
             sleep(Duration::from_millis(stall_after_ms)).await;
-            self.store.freeze(&slot);
+            self.store.freeze_lane(&slot);
             sleep_until(end).await;
-            self.store.thaw(&slot);
+            self.store.thaw_lane(&slot);
         };
-        futures::join!(self.store.start(&slot), stall);
+        futures::join!(self.store.start_lane(&slot), stall);
         self.store.timeline.end_fault(fault_id);
     }
 
-    pub(super) async fn drift(&mut self, end: Instant) {
+    pub(super) async fn inject_clock_drift(&mut self, end: Instant) {
         let Some(slot) = self.pick_machine() else {
             return;
         };
         let drawn_ppm = self.rng.between(0, 2 * DRIFT_PPM_MAX) as i64 - DRIFT_PPM_MAX as i64;
         let ppm = self.spec.ppm.unwrap_or(drawn_ppm);
         let fault_id = self.record_start(&[&slot], Vec::new());
-        let note = |message: String| self.store.timeline.note(&slot.name, message);
-        let before = slot.clock.set_drift(ppm);
+        let note = |message: String| self.store.timeline.record_event(&slot.name, message);
+        let before = slot.clock.set_drift_ppm(ppm);
         note(format!("its wall clock drifts by {ppm} ppm"));
         sleep_until(end).await;
-        slot.clock.set_drift(before);
+        slot.clock.set_drift_ppm(before);
         note("its wall clock drift is back to normal".to_owned());
         self.store.timeline.end_fault(fault_id);
     }
 
     /// Sets head office's clock to a different day from the lanes' clocks.
-    pub(super) async fn wrong_day(&mut self, end: Instant) {
+    pub(super) async fn set_wrong_hq_day(&mut self, end: Instant) {
         debug_assert_eq!(self.spec.kind, FaultKind::WrongDay);
-        let drawn_ms = if self.rng.chance(500) {
+        let drawn_ms = if self.rng.chance_permille(500) {
             DAY_MS
         } else {
             -DAY_MS
@@ -104,14 +104,14 @@ impl FaultDriver {
             ..InjectedFault::default()
         });
         let clock = self.store.office.clock();
-        clock.jump(by_ms);
+        clock.jump_by_ms(by_ms);
         let message = format!("its wall clock is {by_ms} ms off");
-        self.store.timeline.note("hq", message);
+        self.store.timeline.record_event("hq", message);
         sleep_until(end).await;
-        clock.jump(-by_ms);
+        clock.jump_by_ms(-by_ms);
         self.store
             .timeline
-            .note("hq", "its wall clock is correct again");
+            .record_event("hq", "its wall clock is correct again");
         self.store.timeline.end_fault(fault_id);
     }
 }

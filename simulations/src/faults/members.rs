@@ -15,11 +15,11 @@ use crate::store::{CrashKind, LaneSlot, SimProcess};
 
 /// How long a newly opened store may take to reach its planned number of voters.
 const VOTERS_READY_TIMEOUT: Duration = Duration::from_secs(20);
-/// How long a dead voter may take to be replaced. A voter counts as dead after 30 s, and a leader change
-/// restarts that timer.
+/// How long the store may take to replace a dead voter. A voter counts as dead after 30 s, and a leader
+/// change restarts that timer.
 const VOTER_REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// How long to wait for a lane whose permanent loss the store can tolerate.
+/// How long to wait for the store to reach a state in which it can permanently lose a lane.
 const DISPENSABLE_TIMEOUT: Duration = Duration::from_secs(20);
 /// How often to poll while waiting for a condition.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -32,21 +32,23 @@ pub(super) const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(120);
 const CHANGE_POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// How far into a membership change the leader is killed, in milliseconds.
 const INTO_CHANGE_MS: Range = (0, 8);
-/// The probability of waiting specifically for a voter change, since most changes only add a lane.
+/// The probability of waiting for a change to the set of voters, rather than for any membership change. Most
+/// membership changes only add a lane.
 const VOTERS_ONLY_PERMILLE: u64 = 700;
-/// The delay between consecutive lanes closing or opening, in milliseconds.
+/// The delay between one lane and the next when the store closes or reopens, in milliseconds.
 const NEXT_LANE_MS: Range = (0, 2_000);
-/// How long a store may be leaderless after its leader shuts down. This is shorter than an election.
+/// How long a store may be leaderless after its leader shuts down. An election takes longer, so only a
+/// leadership transfer can meet this limit.
 const HANDOVER_TIMEOUT: Duration = Duration::from_millis(150);
 
 impl FaultDriver {
     /// Kills the leader partway through the next membership or voter change.
     pub(super) async fn crash_during_reconfig(&mut self, duration: Duration) {
-        let voters_only = self.rng.chance(VOTERS_ONLY_PERMILLE);
+        let voters_only = self.rng.chance_permille(VOTERS_ONLY_PERMILLE);
         let mut settled = None;
         while Instant::now() < self.until {
             if let Some((slot, process)) = self.store.leader() {
-                let raft = process.lane.raft();
+                let raft = process.lane.raft_status();
                 if !raft.is_changing {
                     settled = Some(raft.voters);
                 } else if !voters_only
@@ -67,14 +69,14 @@ impl FaultDriver {
         }
     }
 
-    /// Kills a voter until `end` and checks that another lane replaces it. Does nothing if too little time
-    /// remains to expect a replacement.
-    pub(super) async fn dead_voter(&mut self, end: Instant) {
+    /// Kills a voter, keeps it down until `end`, and checks that another lane replaces it. Does nothing if
+    /// too little time remains to expect a replacement.
+    pub(super) async fn kill_voter(&mut self, end: Instant) {
         let deadline = Instant::now() + VOTERS_READY_TIMEOUT;
         while voter_mismatch(&self.store).is_some() && Instant::now() < deadline {
             sleep(POLL_INTERVAL).await;
         }
-        let Some((slot, process)) = self.voter() else {
+        let Some((slot, process)) = self.pick_voter() else {
             return;
         };
         if end.saturating_duration_since(Instant::now()) < VOTER_REPLACEMENT_TIMEOUT {
@@ -82,15 +84,16 @@ impl FaultDriver {
         }
         let node = process.lane.identity().node;
         let fault_id = self.record_start(&[&slot], Vec::new());
-        let death = if self.rng.chance(500) {
+        let crash_kind = if self.rng.chance_permille(500) {
             CrashKind::Killed
         } else {
             CrashKind::PowerCut
         };
-        self.store.kill(&slot, death);
+        self.store.kill_lane(&slot, crash_kind);
         let is_replaced = || {
             let leader = self.store.leader();
-            let votes = leader.is_some_and(|(_, leader)| leader.lane.raft().voters.contains(&node));
+            let votes =
+                leader.is_some_and(|(_, leader)| leader.lane.raft_status().voters.contains(&node));
             !votes && voter_mismatch(&self.store).is_none()
         };
         if !wait_until(VOTER_REPLACEMENT_TIMEOUT, is_replaced).await {
@@ -98,28 +101,28 @@ impl FaultDriver {
                 "is dead, but was not replaced as a voter within {VOTER_REPLACEMENT_TIMEOUT:?}"
             );
             let timeline = &self.store.timeline;
-            timeline.violation(Check::VotersAsPlanned, &slot.name, message);
+            timeline.record_violation(Check::VotersAsPlanned, &slot.name, message);
         }
         sleep_until(end).await;
-        self.store.start(&slot).await;
+        self.store.start_lane(&slot).await;
         self.store.timeline.end_fault(fault_id);
     }
 
     /// Picks a running voter: the one that the scenario names, or a random one.
-    fn voter(&mut self) -> Option<(Arc<LaneSlot>, SimProcess)> {
+    fn pick_voter(&mut self) -> Option<(Arc<LaneSlot>, SimProcess)> {
         let (_, leader) = self.store.leader()?;
-        let voters = leader.lane.raft().voters;
+        let voters = leader.lane.raft_status().voters;
         let votes = |process: &SimProcess| voters.contains(&process.lane.identity().node);
         if self.spec.lane != FaultTarget::Any {
             return self.pick_target().filter(|(_, process)| votes(process));
         }
-        let mut running = self.store.running();
+        let mut running = self.store.running_lanes();
         running.retain(|(_, process)| votes(process));
-        (!running.is_empty()).then(|| running.swap_remove(self.rng.index(running.len())))
+        (!running.is_empty()).then(|| running.swap_remove(self.rng.pick_index(running.len())))
     }
 
     /// Closes all lanes in turn, waits until `end`, and reopens them in turn.
-    pub(super) async fn night_shutdown(&mut self, end: Instant) {
+    pub(super) async fn shut_down_overnight(&mut self, end: Instant) {
         let mut slots = self.store.slots();
         let hit: Vec<&LaneSlot> = slots.iter().map(Arc::as_ref).collect();
         let fault_id = self.record_start(&hit, Vec::new());
@@ -128,11 +131,13 @@ impl FaultDriver {
             self.close_for_the_night(slot).await;
             sleep(self.random_duration(NEXT_LANE_MS)).await;
         }
-        self.store.timeline.note("store", "is closed for the night");
+        self.store
+            .timeline
+            .record_event("store", "is closed for the night");
         sleep_until(end).await;
         self.rng.shuffle(&mut slots);
         for slot in &slots {
-            self.store.start(slot).await;
+            self.store.start_lane(slot).await;
             sleep(self.random_duration(NEXT_LANE_MS)).await;
         }
         self.store.timeline.end_fault(fault_id);
@@ -143,9 +148,9 @@ impl FaultDriver {
         let Some(process) = slot.process() else {
             return;
         };
-        let raft = process.lane.raft();
+        let raft = process.lane.raft_status();
         let others = || {
-            let running = self.store.running().into_iter();
+            let running = self.store.running_lanes().into_iter();
             running.filter(|(other, _)| !Arc::ptr_eq(other, slot))
         };
         let is_voter = |process: &SimProcess| raft.voters.contains(&process.lane.identity().node);
@@ -155,17 +160,17 @@ impl FaultDriver {
             && voters > raft.voters.len() / 2
             && !raft.is_changing;
         drop(process);
-        self.store.close(slot).await;
+        self.store.close_lane(slot).await;
         if !must_hand_over {
             return;
         }
         let deadline = Instant::now() + HANDOVER_TIMEOUT;
-        while !others().any(|(_, process)| process.lane.raft().is_leader) {
+        while !others().any(|(_, process)| process.lane.raft_status().is_leader) {
             if Instant::now() > deadline {
                 let message =
                     format!("closed, but there was no new leader within {HANDOVER_TIMEOUT:?}");
                 let timeline = &self.store.timeline;
-                return timeline.violation(Check::LeadershipTransfer, &slot.name, message);
+                return timeline.record_violation(Check::LeadershipTransfer, &slot.name, message);
             }
             sleep(CHANGE_POLL_INTERVAL).await;
         }
@@ -173,8 +178,8 @@ impl FaultDriver {
 
     /// Destroys a lane's disk. A replacement machine joins as a new lane and the lost lane is retired, in
     /// either order.
-    pub(super) async fn wiped_disk(&mut self, end: Instant) {
-        let Some(slot) = self.dispensable().await else {
+    pub(super) async fn wipe_disk(&mut self, end: Instant) {
+        let Some(slot) = self.wait_for_dispensable_lane().await else {
             return;
         };
         let Some(process) = slot.process() else {
@@ -185,19 +190,19 @@ impl FaultDriver {
         let fault_id = self.record_start(&[&slot], Vec::new());
         if self.store.destroy_lane(&slot) {
             sleep_until(end).await;
-            if self.rng.chance(500) {
+            if self.rng.chance_permille(500) {
                 self.replace().await;
-                self.retire(lane).await;
+                self.retire_lane(lane).await;
             } else {
-                self.retire(lane).await;
+                self.retire_lane(lane).await;
                 self.replace().await;
             }
         }
         self.store.timeline.end_fault(fault_id);
     }
 
-    /// Waits for a lane whose permanent loss the store can tolerate.
-    async fn dispensable(&mut self) -> Option<Arc<LaneSlot>> {
+    /// Waits until the store can tolerate permanently losing a target lane, and returns that lane.
+    async fn wait_for_dispensable_lane(&mut self) -> Option<Arc<LaneSlot>> {
         let deadline = Instant::now() + DISPENSABLE_TIMEOUT;
         while Instant::now() < deadline.min(self.until) {
             if let Some((slot, process)) = self.pick_target()
@@ -215,10 +220,10 @@ impl FaultDriver {
         let Some((_, leader)) = self.store.leader() else {
             return false;
         };
-        let raft = leader.lane.raft();
+        let raft = leader.lane.raft_status();
         let node = process.lane.identity().node;
         let lives = |node: &u64| {
-            let running = self.store.running();
+            let running = self.store.running_lanes();
             let mut nodes = running.iter().map(|(_, other)| other.lane.identity().node);
             nodes.any(|other| other == *node)
         };
@@ -238,10 +243,10 @@ impl FaultDriver {
     async fn replace(&mut self) {
         let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
-            let mut running = self.store.running();
+            let mut running = self.store.running_lanes();
             if !running.is_empty() {
-                let inviter = running.swap_remove(self.rng.index(running.len()));
-                if let Some(slot) = self.store.join(&inviter).await {
+                let inviter = running.swap_remove(self.rng.pick_index(running.len()));
+                if let Some(slot) = self.store.join_new_lane(&inviter).await {
                     // The receiver is gone once the store has closed.
                     drop(self.joined.send(slot));
                     return;
@@ -252,15 +257,15 @@ impl FaultDriver {
     }
 
     /// Has a manager retire a lane, retrying until the store commits the change.
-    pub(super) async fn retire(&mut self, lane: LaneId) {
+    pub(super) async fn retire_lane(&mut self, lane: LaneId) {
         let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
-            let mut running = self.store.running();
+            let mut running = self.store.running_lanes();
             if !running.is_empty() {
-                let (slot, process) = running.swap_remove(self.rng.index(running.len()));
-                if process.retire(lane).await.is_ok() {
+                let (slot, process) = running.swap_remove(self.rng.pick_index(running.len()));
+                if process.retire_lane(lane).await.is_ok() {
                     let message = format!("a manager retires lane {}", lane.short());
-                    self.store.timeline.note(&slot.name, message);
+                    self.store.timeline.record_event(&slot.name, message);
                     return;
                 }
             }

@@ -22,16 +22,15 @@ const WARNING_TIMEOUT: Duration = Duration::from_secs(30);
 const WARNING_TEXT: &str = "recovered on another register";
 /// How long a returning machine keeps running after it shows the warning, in milliseconds.
 const OPERATOR_DELAY_MS: Range = (0, 4_000);
-/// The probability that a lane is spared when the quorum is lost even without killing it.
+/// The probability that a lane is left running, if the store would lose its quorum even with that lane up.
 const SPARED_PERMILLE: u64 = 400;
 
-/// A lane and its process.
 type Running = (Arc<LaneSlot>, SimProcess);
 
 impl FaultDriver {
-    /// Kills enough voters to lose the quorum and has a manager recover the store on one lane. At `end` the
-    /// other lanes return, learn of the recovery, and rejoin with their sales.
-    pub(super) async fn majority_lost(&mut self, end: Instant) {
+    /// Kills enough voters that the store loses its quorum, then has a manager recover the store on one lane.
+    /// At `end` the other lanes return, learn of the recovery, and rejoin, keeping their sales.
+    pub(super) async fn inject_majority_loss(&mut self, end: Instant) {
         let Some((survivor, others)) = self.pick_survivor() else {
             return;
         };
@@ -39,14 +38,14 @@ impl FaultDriver {
         let fault_id = self.record_start(&hit, Vec::new());
         self.lose_majority(&survivor, &others);
         sleep(self.random_duration(DECISION_DELAY_MS)).await;
-        self.store.close(&survivor).await;
-        match self.store.recover(&survivor).await {
+        self.store.close_lane(&survivor).await;
+        match self.store.recover_on_lane(&survivor).await {
             Ok(survey) => self.check_survey(&survivor, &survey),
             Err(reason) => self.report_violation(&survivor, format!("recovery failed: {reason}")),
         }
-        self.store.start(&survivor).await;
+        self.store.start_lane(&survivor).await;
         let leads = |process: &SimProcess| {
-            let raft = process.lane.raft();
+            let raft = process.lane.raft_status();
             raft.is_leader && raft.has_quorum
         };
         if !wait_until(RECOVERY_TIMEOUT, || {
@@ -61,7 +60,7 @@ impl FaultDriver {
         }
         sleep_until(end).await;
         for (slot, _) in &others {
-            self.store.start(slot).await;
+            self.store.start_lane(slot).await;
         }
         for (slot, process) in &others {
             self.readmit(slot, process, &survivor).await;
@@ -69,38 +68,38 @@ impl FaultDriver {
         self.store.timeline.end_fault(fault_id);
     }
 
-    /// Picks the lane to recover on, and returns it with all the other lanes.
+    /// Picks the lane on which to recover the store. Returns that lane and a list of all the others.
     fn pick_survivor(&mut self) -> Option<(Arc<LaneSlot>, Vec<Running>)> {
         let (survivor, _) = self.pick_target()?;
-        let mut others = self.store.running();
+        let mut others = self.store.running_lanes();
         others.retain(|(slot, _)| !Arc::ptr_eq(slot, &survivor));
         self.rng.shuffle(&mut others);
         (!others.is_empty()).then_some((survivor, others))
     }
 
-    /// Kills enough lanes to lose the quorum, plus a random subset of the rest.
+    /// Kills enough lanes that the store loses its quorum, plus a random subset of the rest.
     fn lose_majority(&mut self, survivor: &LaneSlot, others: &[Running]) {
-        let voters = others[0].1.lane.raft().voters;
+        let voters = others[0].1.lane.raft_status().voters;
         let votes = |process: &SimProcess| voters.contains(&process.lane.identity().node);
         let mut left = usize::from(survivor.process().is_some_and(|process| votes(&process)));
         for (slot, process) in others {
             let stays = left + usize::from(votes(process));
-            if stays <= voters.len() / 2 && self.rng.chance(SPARED_PERMILLE) {
+            if stays <= voters.len() / 2 && self.rng.chance_permille(SPARED_PERMILLE) {
                 left = stays;
                 continue;
             }
-            let death = if self.rng.chance(500) {
+            let crash_kind = if self.rng.chance_permille(500) {
                 CrashKind::Killed
             } else {
                 CrashKind::PowerCut
             };
-            self.store.kill(slot, death);
+            self.store.kill_lane(slot, crash_kind);
         }
     }
 
     /// Checks that the recovery survey lists every other lane and correctly shows which ones are reachable.
     fn check_survey(&self, survivor: &LaneSlot, survey: &RecoverySurvey) {
-        let running = self.store.running();
+        let running = self.store.running_lanes();
         let mut running: Vec<_> = running
             .iter()
             .map(|(_, process)| process.lane.identity().lane)
@@ -119,7 +118,8 @@ impl FaultDriver {
         }
     }
 
-    /// Lets a returning machine sell until it shows the warning, then rejoins it to the store.
+    /// Lets a returning machine sell until it warns that the store recovered without it, then has it rejoin
+    /// the store.
     async fn readmit(
         &mut self,
         slot: &Arc<LaneSlot>,
@@ -142,7 +142,7 @@ impl FaultDriver {
         }
         sleep(self.random_duration(OPERATOR_DELAY_MS)).await;
         let lane = before.lane.identity().lane;
-        self.store.close(slot).await;
+        self.store.close_lane(slot).await;
         let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
             if let Some(process) = survivor.process() {
@@ -159,7 +159,7 @@ impl FaultDriver {
 
     fn report_violation(&self, slot: &LaneSlot, message: String) {
         let timeline = &self.store.timeline;
-        timeline.violation(Check::Recovers, &slot.name, message);
+        timeline.record_violation(Check::Recovers, &slot.name, message);
     }
 }
 

@@ -70,7 +70,7 @@ impl SimEndpoint {
         self.lock().incoming = None;
     }
 
-    pub(super) fn admits(&self, peer: &PeerId) -> bool {
+    pub(super) fn admits_peer(&self, peer: &PeerId) -> bool {
         self.lock().members.contains(peer)
     }
 
@@ -83,7 +83,7 @@ impl SimEndpoint {
         self.lock().known_addresses.contains(peer)
     }
 
-    pub(super) fn offer(&self, stream: Incoming) -> bool {
+    pub(super) fn offer_stream(&self, stream: Incoming) -> bool {
         let incoming = self.lock().incoming.clone();
         incoming.is_some_and(|incoming| incoming.try_send(stream).is_ok())
     }
@@ -114,7 +114,7 @@ impl SimNet {
         }
     }
 
-    pub fn end(&self) -> &Arc<SimEndpoint> {
+    pub fn endpoint(&self) -> &Arc<SimEndpoint> {
         &self.end
     }
 }
@@ -132,21 +132,21 @@ impl Network for SimNet {
     fn set_members(&self, members: BTreeSet<PeerId>) {
         self.end.lock().members = members;
         self.fabric.close_unauthorized_streams(&self.end);
-        self.fabric.changed();
+        self.fabric.notify_changed();
     }
 
-    fn set_joining(&self, open: bool) {
+    fn set_joining_allowed(&self, open: bool) {
         let before = std::mem::replace(&mut self.end.lock().joining, open);
         if before != open {
             self.fabric.close_unauthorized_streams(&self.end);
-            self.fabric.changed();
+            self.fabric.notify_changed();
         }
     }
 
     fn add_address(&self, peer: &PeerId, address: &str) {
         if address == address_of(peer) {
             self.end.lock().known_addresses.insert(peer.clone());
-            self.fabric.changed();
+            self.fabric.notify_changed();
         }
     }
 
@@ -158,9 +158,9 @@ impl Network for SimNet {
         self.incoming.lock().await.recv().await
     }
 
-    fn connected(&self) -> BTreeSet<PeerId> {
+    fn connected_peers(&self) -> BTreeSet<PeerId> {
         let members = self.end.lock().members.clone();
-        let connected = |peer: &PeerId| self.fabric.connected(&self.end, peer);
+        let connected = |peer: &PeerId| self.fabric.is_connected(&self.end, peer);
         members.into_iter().filter(connected).collect()
     }
 }

@@ -1,14 +1,14 @@
 //! The simulated network: framed streams between lanes, with delays, partitions and crashes.
 //!
 //! It honors the contract of `providers::Network` and exercises every failure that the contract allows. The
-//! frames of a stream arrive whole and in order. Cutting a link drops all frames in flight and all later
-//! ones, and each side of a stream notices after its own delay, as with a real transport. Both sides also
+//! frames in a stream arrive whole and in order. Cutting a link drops all frames in flight and all later
+//! ones. Each side of a stream notices the cut after its own delay, as with a real transport. Both sides also
 //! notice a one-way cut, but until they do, the other direction still delivers frames.
 //!
 //! Each direction between two lanes can have its own [`LinkQuality`]. Lost packets are retransmitted, which
-//! delays the frame and those after it on the same stream but not other streams, so streams can overtake each
-//! other. A throttled link sends one frame at a time across all streams, so bulk transfers compete with
-//! heartbeats.
+//! delays the affected frame and all later frames on the same stream. Other streams are not delayed, so
+//! streams can overtake each other. A throttled link sends one frame at a time across all streams, so bulk
+//! transfers compete with heartbeats.
 
 mod endpoint;
 mod stream;
@@ -28,20 +28,19 @@ use stream::Stream;
 
 /// How long a side takes to notice that a stream is cut, in milliseconds.
 const DETECTION_DELAY_MS: (u64, u64) = (50, 3_000);
-/// The dial timeout.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a dial to an exited process takes to be refused, in milliseconds.
+/// The delay before a dial is refused when the target process has exited, in milliseconds.
 const REFUSED_AFTER_MS: (u64, u64) = (1, 400);
 
 /// The retransmission delay in milliseconds. It doubles with each further loss.
 const RETRANSMIT_MS: u64 = 200;
-/// The maximum number of consecutive losses of one frame.
+/// The maximum number of times in a row that one frame can be lost.
 const LOSSES_MAX: u32 = 5;
 
 /// The maximum number of times that the range of a jittery delay is doubled.
 const DOUBLINGS_MAX: u32 = 6;
 
-/// The degradation of one direction between two lanes.
+/// Describes how a link between two lanes is degraded in one direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkQuality {
     /// The minimum and maximum latency in milliseconds, or `None` for the network's default.
@@ -58,7 +57,7 @@ pub struct LinkQuality {
 }
 
 impl LinkQuality {
-    /// Combines two degradations, taking the worse value of each.
+    /// Combines two degradations, taking the worse value for each property.
     fn combine(self, other: LinkQuality) -> LinkQuality {
         LinkQuality {
             delay_ms: match (self.delay_ms, other.delay_ms) {
@@ -93,7 +92,7 @@ struct Inner {
     /// The directions that are currently cut.
     cuts: BTreeMap<Direction, Cut>,
     streams: Vec<Weak<Stream>>,
-    /// The degradations of each direction, keyed by the fault that caused them.
+    /// The degradations that apply to each direction, keyed by the fault that caused them.
     qualities: BTreeMap<Direction, BTreeMap<usize, LinkQuality>>,
     /// The time until which each throttled direction is busy sending.
     busy_until: BTreeMap<Direction, Instant>,
@@ -102,7 +101,6 @@ struct Inner {
 /// The outcome of sending a frame.
 enum Delivery {
     Arrives(Instant),
-    /// The stream breaks.
     Breaks,
 }
 
@@ -129,12 +127,15 @@ fn millis(rng: &mut SimRng, range: (u64, u64)) -> Duration {
     Duration::from_millis(rng.between(range.0, range.1))
 }
 
-/// Returns a delay with a long tail. Most delays are close to the minimum, and each doubling of the range, up
-/// to the maximum, has a probability of one in four.
+/// Returns a delay from a long-tailed distribution.
+///
+/// The delay is drawn from a range that starts small. The range has a one-in-four chance of doubling, then
+/// the same chance of doubling again, and so on up to the maximum. Most delays are therefore close to the
+/// minimum.
 fn jittery_millis(rng: &mut SimRng, (shortest, longest): (u64, u64)) -> Duration {
     let most = longest.saturating_sub(shortest);
     let mut reach = (most >> DOUBLINGS_MAX).max(1);
-    while reach < most && rng.chance(250) {
+    while reach < most && rng.chance_permille(250) {
         reach *= 2;
     }
     millis(rng, (shortest, shortest + reach.min(most)))
@@ -162,17 +163,17 @@ impl Fabric {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn changed(&self) {
+    fn notify_changed(&self) {
         self.changes.send_modify(|changes| *changes += 1);
     }
 
     /// Connects a process to the network. Any earlier process at the same location must be unplugged first.
-    /// The same peer at another location is a clone.
+    /// To simulate a clone, connect the same peer id at a second location.
     pub fn plug_in(self: &Arc<Self>, location: PeerId, peer: PeerId) -> SimNet {
         let (end, incoming) = SimEndpoint::new(location.clone(), peer);
         let before = self.lock().ends.insert(location, end.clone());
         assert!(before.is_none(), "two processes at the same location");
-        self.changed();
+        self.notify_changed();
         SimNet::new(self.clone(), end, incoming)
     }
 
@@ -185,9 +186,9 @@ impl Fabric {
         };
         end.unplug();
         // Peers notice immediately if the kernel closes the sockets, and only after a timeout otherwise.
-        let is_immediate = inner.rng.chance(500);
+        let is_immediate = inner.rng.chance_permille(500);
         for stream in inner.live_streams() {
-            if !stream.touches(&end) {
+            if !stream.has_endpoint(&end) {
                 continue;
             }
             let noticed = if is_immediate {
@@ -195,9 +196,9 @@ impl Fabric {
             } else {
                 millis(&mut inner.rng, DETECTION_DELAY_MS)
             };
-            stream.lose_both_ways();
-            stream.end_for(&end, Duration::ZERO);
-            stream.end_for_other_than(&end, noticed);
+            stream.drop_all_frames();
+            stream.break_side(&end, Duration::ZERO);
+            stream.break_other_side(&end, noticed);
         }
     }
 
@@ -212,17 +213,17 @@ impl Fabric {
         });
         cut.faults += 1;
         for stream in inner.live_streams() {
-            if stream.lose(from, to) {
+            if stream.drop_frames_between(from, to) {
                 let (one, other) = (
                     millis(&mut inner.rng, DETECTION_DELAY_MS),
                     millis(&mut inner.rng, DETECTION_DELAY_MS),
                 );
-                stream.end(one, other);
+                stream.break_both_sides(one, other);
             }
         }
     }
 
-    /// Undoes one cut of a direction. Streams that were cut stay broken.
+    /// Undoes one cut in the given direction. Streams that were cut stay broken.
     pub fn heal(&self, from: &PeerId, to: &PeerId) {
         let direction = (from.clone(), to.clone());
         {
@@ -234,7 +235,7 @@ impl Fabric {
                 }
             }
         }
-        self.changed();
+        self.notify_changed();
     }
 
     /// Degrades one direction. Several faults can do so at once, each identified by `fault`.
@@ -245,8 +246,8 @@ impl Fabric {
         qualities.insert(fault, quality);
     }
 
-    /// Removes a fault's degradation of a direction.
-    pub fn restore(&self, from: &PeerId, to: &PeerId, fault: usize) {
+    /// Removes the degradation that `fault` applied to the given direction.
+    pub fn remove_degradation(&self, from: &PeerId, to: &PeerId, fault: usize) {
         let direction = (from.clone(), to.clone());
         let mut inner = self.lock();
         if let Some(qualities) = inner.qualities.get_mut(&direction) {
@@ -259,12 +260,12 @@ impl Fabric {
     }
 
     /// Returns whether a direction currently delivers frames.
-    pub fn is_up(&self, from: &PeerId, to: &PeerId) -> bool {
+    pub fn is_link_up(&self, from: &PeerId, to: &PeerId) -> bool {
         self.lock().is_up(from, to)
     }
 
     /// Returns whether `end` believes that it is connected to `peer`.
-    fn connected(&self, end: &Arc<SimEndpoint>, peer: &PeerId) -> bool {
+    fn is_connected(&self, end: &Arc<SimEndpoint>, peer: &PeerId) -> bool {
         let inner = self.lock();
         let noticed = |from: &PeerId, to: &PeerId| {
             if inner.cuts.is_empty() {
@@ -277,8 +278,8 @@ impl Fabric {
         others.into_iter().any(|other| {
             let acquainted = end.knows_address_of(peer) || other.knows_address_of(end.peer());
             acquainted
-                && end.admits(peer)
-                && other.admits(end.peer())
+                && end.admits_peer(peer)
+                && other.admits_peer(end.peer())
                 && !noticed(end.location(), other.location())
                 && !noticed(other.location(), end.location())
         })
@@ -288,11 +289,13 @@ impl Fabric {
     fn close_unauthorized_streams(&self, end: &Arc<SimEndpoint>) {
         let mut inner = self.lock();
         for stream in inner.live_streams() {
-            if stream.touches(end) && !end.admits_stream(stream.other(end), stream.class()) {
+            if stream.has_endpoint(end)
+                && !end.admits_stream(stream.other_peer(end), stream.class())
+            {
                 let noticed = inner.delay();
-                stream.lose_both_ways();
-                stream.end_for(end, Duration::ZERO);
-                stream.end_for_other_than(end, noticed);
+                stream.drop_all_frames();
+                stream.break_side(end, Duration::ZERO);
+                stream.break_other_side(end, noticed);
             }
         }
     }
@@ -303,7 +306,7 @@ impl Fabric {
         peer: &PeerId,
         class: StreamClass,
     ) -> Result<providers::FrameStream, NetworkError> {
-        if class != StreamClass::Join && !end.admits(peer) {
+        if class != StreamClass::Join && !end.admits_peer(peer) {
             return Err(NetworkError::NotAMember(peer.clone()));
         }
         let unreachable = |reason: &str| NetworkError::Unreachable {
@@ -325,7 +328,7 @@ impl Fabric {
                 DialOutcome::Stream(stream) => {
                     tokio::time::sleep(round_trip).await;
                     let NewStream { ours, theirs, to } = *stream;
-                    return if to.offer(theirs) {
+                    return if to.offer_stream(theirs) {
                         Ok(ours)
                     } else {
                         Err(unreachable("the peer accepts no more streams"))
@@ -363,7 +366,7 @@ impl Inner {
         };
         let all = qualities.values().copied();
         let quality = all.fold(LinkQuality::default(), LinkQuality::combine);
-        if quality.breaks_permille > 0 && self.rng.chance(quality.breaks_permille) {
+        if quality.breaks_permille > 0 && self.rng.chance_permille(quality.breaks_permille) {
             return Delivery::Breaks;
         }
         let mut sent_at = Instant::now();
@@ -375,7 +378,7 @@ impl Inner {
         }
         let mut late_ms = 0;
         for loss in 0..LOSSES_MAX {
-            if quality.lost_permille == 0 || !self.rng.chance(quality.lost_permille) {
+            if quality.lost_permille == 0 || !self.rng.chance_permille(quality.lost_permille) {
                 break;
             }
             late_ms += RETRANSMIT_MS << loss;
@@ -428,14 +431,14 @@ impl Inner {
         }
         let other = match others.len() {
             0 => {
-                return if self.rng.chance(500) {
+                return if self.rng.chance_permille(500) {
                     DialOutcome::NoResponse
                 } else {
                     DialOutcome::Refused("connection refused")
                 };
             }
             1 => others.swap_remove(0),
-            several => others.swap_remove(self.rng.index(several)),
+            several => others.swap_remove(self.rng.pick_index(several)),
         };
         if !end.knows_address_of(peer) && !other.knows_address_of(end.peer()) {
             return DialOutcome::Refused("no address is known");
@@ -445,7 +448,7 @@ impl Inner {
         }
         let stream = Stream::new(end.clone(), other.clone(), class);
         self.streams.push(Arc::downgrade(&stream));
-        let (ours, theirs) = stream.halves(fabric);
+        let (ours, theirs) = stream.create_halves(fabric);
         let theirs = Incoming {
             peer: end.peer().clone(),
             class,

@@ -17,13 +17,13 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::time::Instant;
 
 use super::{Delivery, Fabric, SimEndpoint};
-use crate::executor::spawn_world;
+use crate::executor::spawn_in_world;
 use crate::trace::{self, TraceKind};
 
 /// The maximum number of frames in flight in one direction. The sender waits when the limit is reached.
 const IN_FLIGHT_MAX: usize = 256;
 
-/// The network's view of a stream. Its two halves keep it alive.
+/// The arrival time of the last frame that this side sent. Later frames never arrive before it.
 pub struct Stream {
     class: StreamClass,
     /// The opening side and the accepting side.
@@ -39,7 +39,8 @@ struct Side {
     last_arrival: Mutex<Instant>,
 }
 
-/// Whether a side has noticed that its stream is broken, with the wakers to notify when it does.
+/// A flag that is set when a side notices that its stream is broken. Setting it wakes that side's reader and
+/// writer.
 #[derive(Default)]
 struct BrokenFlag {
     is_set: AtomicBool,
@@ -98,18 +99,18 @@ impl Stream {
         self.class
     }
 
-    pub fn touches(&self, end: &Arc<SimEndpoint>) -> bool {
+    pub fn has_endpoint(&self, end: &Arc<SimEndpoint>) -> bool {
         self.sides.iter().any(|side| Arc::ptr_eq(&side.end, end))
     }
 
     /// Returns the peer on the opposite side from `end`.
-    pub fn other(&self, end: &Arc<SimEndpoint>) -> &PeerId {
+    pub fn other_peer(&self, end: &Arc<SimEndpoint>) -> &PeerId {
         let other = usize::from(Arc::ptr_eq(&self.sides[0].end, end));
         self.sides[other].end.peer()
     }
 
     /// Drops all frames in one direction. Returns whether the stream uses that direction.
-    pub fn lose(&self, from: &PeerId, to: &PeerId) -> bool {
+    pub fn drop_frames_between(&self, from: &PeerId, to: &PeerId) -> bool {
         for (side, other) in [(0, 1), (1, 0)] {
             if self.sides[side].end.location() == from && self.sides[other].end.location() == to {
                 self.sides[side].lost.store(true, Ordering::Relaxed);
@@ -119,41 +120,41 @@ impl Stream {
         false
     }
 
-    pub fn lose_both_ways(&self) {
+    pub fn drop_all_frames(&self) {
         for side in &self.sides {
             side.lost.store(true, Ordering::Relaxed);
         }
     }
 
     /// Makes each side notice the broken stream after its own delay.
-    pub fn end(self: &Arc<Self>, opener_after: Duration, acceptor_after: Duration) {
-        self.end_side(0, opener_after);
-        self.end_side(1, acceptor_after);
+    pub fn break_both_sides(self: &Arc<Self>, opener_after: Duration, acceptor_after: Duration) {
+        self.break_side_after(0, opener_after);
+        self.break_side_after(1, acceptor_after);
     }
 
-    pub fn end_for(self: &Arc<Self>, end: &Arc<SimEndpoint>, after: Duration) {
-        self.end_side(usize::from(!Arc::ptr_eq(&self.sides[0].end, end)), after);
+    pub fn break_side(self: &Arc<Self>, end: &Arc<SimEndpoint>, after: Duration) {
+        self.break_side_after(usize::from(!Arc::ptr_eq(&self.sides[0].end, end)), after);
     }
 
-    pub fn end_for_other_than(self: &Arc<Self>, end: &Arc<SimEndpoint>, after: Duration) {
-        self.end_side(usize::from(Arc::ptr_eq(&self.sides[0].end, end)), after);
+    pub fn break_other_side(self: &Arc<Self>, end: &Arc<SimEndpoint>, after: Duration) {
+        self.break_side_after(usize::from(Arc::ptr_eq(&self.sides[0].end, end)), after);
     }
 
-    fn end_side(self: &Arc<Self>, side: usize, after: Duration) {
+    fn break_side_after(self: &Arc<Self>, side: usize, after: Duration) {
         if after.is_zero() {
             self.sides[side].broken.set();
             return;
         }
         let stream = self.clone();
-        spawn_world(async move {
+        spawn_in_world(async move {
             tokio::time::sleep(after).await;
-            stream.lose_both_ways();
+            stream.drop_all_frames();
             stream.sides[side].broken.set();
         });
     }
 
     /// Returns the opener's half and the acceptor's half.
-    pub fn halves(self: &Arc<Self>, fabric: &Arc<Fabric>) -> (FrameStream, FrameStream) {
+    pub fn create_halves(self: &Arc<Self>, fabric: &Arc<Fabric>) -> (FrameStream, FrameStream) {
         let (to_acceptor, from_opener) = mpsc::channel(IN_FLIGHT_MAX);
         let (to_opener, from_acceptor) = mpsc::channel(IN_FLIGHT_MAX);
         let half = |side: usize, frames, arriving| FrameStream {
@@ -206,8 +207,8 @@ impl FrameSink for Sink {
         let [from, to] = self.direction();
         let passage = self.fabric.lock().delivery(from, to, frame.len());
         let Delivery::Arrives(arrives_at) = passage else {
-            self.stream.lose_both_ways();
-            self.stream.end(Duration::ZERO, Duration::ZERO);
+            self.stream.drop_all_frames();
+            self.stream.break_both_sides(Duration::ZERO, Duration::ZERO);
             return Err(closed());
         };
         let arrives_at = {
@@ -239,7 +240,7 @@ impl Sink {
     fn trace(&self, frame: &Bytes) {
         let [from, to] = self.direction();
         let (class, len) = (self.stream.class, frame.len());
-        let hash = trace::hash_of(frame);
+        let hash = trace::hash_bytes(frame);
         let fields = [class as u64, len as u64, hash];
         trace::record(TraceKind::Frame, &fields, || {
             format!("{from} to {to} {class:?} {len} bytes {hash:016x}")
@@ -256,7 +257,7 @@ struct Source {
 
 impl Source {
     /// Waits for the next frame, or returns `None` at the end of the stream.
-    async fn arrive(&mut self) -> Option<Bytes> {
+    async fn next_frame(&mut self) -> Option<Bytes> {
         loop {
             if self.pending.is_none() {
                 self.pending = self.arriving.recv().await;
@@ -288,7 +289,7 @@ impl FrameSource for Source {
         tokio::select! {
             biased;
             () = broken.wait(&broken.reader) => Err(closed()),
-            frame = self.arrive() => Ok(frame),
+            frame = self.next_frame() => Ok(frame),
         }
     }
 }

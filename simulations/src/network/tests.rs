@@ -73,12 +73,12 @@ async fn a_cut_drops_frames_in_flight_and_is_noticed_later() {
         ours.source.recv().await.unwrap_err();
         assert!(cut_at.elapsed() <= Duration::from_millis(DETECTION_DELAY_MS.1));
         tokio::time::sleep(Duration::from_secs(3)).await;
-        assert!(a.connected().is_empty());
+        assert!(a.connected_peers().is_empty());
         let refused = a.open(&peer("b"), StreamClass::Replication).await.err();
         assert!(matches!(refused, Some(NetworkError::Unreachable { .. })));
         fabric.heal(&peer("a"), &peer("b"));
         stream(&a, &b).await;
-        assert_eq!(a.connected(), BTreeSet::from([peer("b")]));
+        assert_eq!(a.connected_peers(), BTreeSet::from([peer("b")]));
     }
 }
 
@@ -86,11 +86,11 @@ async fn a_cut_drops_frames_in_flight_and_is_noticed_later() {
 async fn a_dial_succeeds_if_the_cut_heals_in_time() {
     let (fabric, a, b) = two_lanes(1);
     fabric.cut(&peer("b"), &peer("a"));
-    let mend = async {
+    let heal = async {
         tokio::time::sleep(Duration::from_secs(1)).await;
         fabric.heal(&peer("b"), &peer("a"));
     };
-    tokio::join!(mend, stream(&a, &b));
+    tokio::join!(heal, stream(&a, &b));
 }
 
 #[tokio::test(start_paused = true)]
@@ -102,12 +102,12 @@ async fn non_members_can_open_only_join_streams_while_joining_is_enabled() {
     let open = async |class| stranger.open(&peer("a"), class).await.is_ok();
     assert!(!open(StreamClass::Replication).await);
     assert!(!open(StreamClass::Join).await);
-    a.set_joining(true);
+    a.set_joining_allowed(true);
     assert!(!open(StreamClass::Replication).await);
     assert!(open(StreamClass::Join).await);
     let not_a_member = b.open(&peer("s"), StreamClass::Control).await.err();
     assert_eq!(not_a_member, Some(NetworkError::NotAMember(peer("s"))));
-    assert!(stranger.connected().is_empty());
+    assert!(stranger.connected_peers().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
@@ -163,7 +163,7 @@ async fn bulk_traffic_delays_heartbeats_on_a_throttled_link() {
     beat_end.source.recv().await.unwrap();
     let took = sent_at.elapsed().as_millis();
     assert!((500..510).contains(&took), "{took}");
-    fabric.restore(&peer("a"), &peer("b"), 1);
+    fabric.remove_degradation(&peer("a"), &peer("b"), 1);
     let sent_at = Instant::now();
     beat.sink.send(Bytes::from_static(b"beat")).await.unwrap();
     beat_end.source.recv().await.unwrap();
@@ -229,7 +229,7 @@ async fn a_stream_that_breaks_is_broken_for_both_sides() {
         .await
         .unwrap_err();
     theirs.source.recv().await.unwrap_err();
-    fabric.restore(&peer("a"), &peer("b"), 1);
+    fabric.remove_degradation(&peer("a"), &peer("b"), 1);
     stream(&a, &b).await;
 }
 
@@ -256,8 +256,8 @@ async fn degradations_of_one_direction_combine() {
     check(100..102).await;
     fabric.degrade(&peer("a"), &peer("b"), 2, narrow);
     check(150..152).await;
-    fabric.restore(&peer("a"), &peer("b"), 1);
+    fabric.remove_degradation(&peer("a"), &peer("b"), 1);
     check(50..60).await;
-    fabric.restore(&peer("a"), &peer("b"), 2);
+    fabric.remove_degradation(&peer("a"), &peer("b"), 2);
     check(0..10).await;
 }

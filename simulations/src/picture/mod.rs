@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::scenario::Scenario;
 use crate::simulation::RunReport;
 
-const PAGE: &str = include_str!("page.html");
+const PAGE_TEMPLATE: &str = include_str!("page.html");
 const STYLE: &str = include_str!("style.css");
 const SCRIPT: &str = include_str!("script.js");
 
@@ -22,20 +22,21 @@ const SCRIPT: &str = include_str!("script.js");
 const PLACEHOLDERS: [&str; 3] = ["/*STYLE*/", "/*DATA*/", "/*SCRIPT*/"];
 
 /// Writes the timeline page for a simulation.
-pub fn write(path: &Path, scenario: &Scenario, report: &RunReport) -> anyhow::Result<()> {
+pub fn write_page(path: &Path, scenario: &Scenario, report: &RunReport) -> anyhow::Result<()> {
     let page = page(scenario, report);
     fs::write(path, page).with_context(|| format!("cannot write {}", path.display()))
 }
 
 fn page(scenario: &Scenario, report: &RunReport) -> String {
     let [style, data, script] = PLACEHOLDERS;
-    PAGE.replace(style, STYLE)
+    PAGE_TEMPLATE
+        .replace(style, STYLE)
         .replace(script, SCRIPT)
-        .replace(data, &inline(&page_data(scenario, report)))
+        .replace(data, &to_inline_json(&page_data(scenario, report)))
 }
 
 /// Serializes JSON so that a browser cannot mistake any of it for the end of the script element.
-fn inline(data: &Value) -> String {
+fn to_inline_json(data: &Value) -> String {
     data.to_string().replace('<', "\\u003c")
 }
 
@@ -71,9 +72,13 @@ mod tests {
     #[test]
     fn the_page_is_self_contained() {
         for placeholder in PLACEHOLDERS {
-            assert_eq!(PAGE.matches(placeholder).count(), 1, "{placeholder}");
+            assert_eq!(
+                PAGE_TEMPLATE.matches(placeholder).count(),
+                1,
+                "{placeholder}"
+            );
         }
-        for part in [PAGE, STYLE, SCRIPT] {
+        for part in [PAGE_TEMPLATE, STYLE, SCRIPT] {
             for outside in ["http:", "https:", "src=", "@import", "fetch("] {
                 assert!(!part.contains(outside), "{outside}");
             }
@@ -90,7 +95,7 @@ mod tests {
 
     #[test]
     fn data_cannot_close_the_script_element() {
-        let text = inline(&json!({ "what": "</script><b>" }));
+        let text = to_inline_json(&json!({ "what": "</script><b>" }));
         assert!(!text.contains('<'), "{text}");
         let back: Value = serde_json::from_str(&text).unwrap();
         assert_eq!(back["what"], "</script><b>");

@@ -1,5 +1,5 @@
-//! Two reduced stores in which the same customer has points. The adversary also plays head office: it
-//! requests a transfer at any time, and delivers each response any number of times, at any time, or never.
+//! Simulates two reduced stores that share one customer's points. The adversary also plays the role of head
+//! office. It may request a transfer at any time, and may deliver each response late, repeatedly or never.
 
 use catalog::{Record, Reference};
 use ledger::{Outcome, Proposal, StoreId, StoreView, Transfer};
@@ -14,9 +14,9 @@ fn id(store: usize) -> StoreId {
 }
 
 /// Makes a store give up its points, and returns the transfer to deliver to the other store.
-fn give(stores: &mut [ReducedStore; 2], from: usize) -> Transfer {
-    let points = LimitedResource::Points(fixtures::CUSTOMERS[0].into());
-    let named = StoreView::new(stores[from].store.as_ref()).chain_name(&points);
+fn withdraw_points(stores: &mut [ReducedStore; 2], from: usize) -> Transfer {
+    let points = LimitedResource::Points(fixtures::CUSTOMER_IDS[0].into());
+    let named = StoreView::new(stores[from].store.as_ref()).chain_wide_name(&points);
     let balance = named.expect(IN_MEMORY).expect("the customer was published");
     let outgoing = vec![Transfer {
         balance,
@@ -43,8 +43,8 @@ fn deliver(stores: &mut [ReducedStore; 2], transfer: Transfer) {
     });
 }
 
-pub fn run(mut start: ReducedStore, mut rng: SimRng) -> Result<(), String> {
-    let customer = StoreView::new(start.store.as_ref()).customer(&fixtures::CUSTOMERS[0].into());
+pub fn run_two_stores(mut start: ReducedStore, mut rng: SimRng) -> Result<(), String> {
+    let customer = StoreView::new(start.store.as_ref()).customer(&fixtures::CUSTOMER_IDS[0].into());
     start.commit(&Proposal::Publish {
         number: 1,
         after: 0,
@@ -53,12 +53,12 @@ pub fn run(mut start: ReducedStore, mut rng: SimRng) -> Result<(), String> {
         records: customer.into_iter().map(Record::Customer).collect(),
         skipped: Vec::new(),
     });
-    let supply = 2 * start.contest.supply();
+    let supply = 2 * start.contest.total_supply();
     let (mut stores, mut transfers) = ([start.clone(), start], Vec::new());
     for _ in 0..rng.between(1, 80) {
-        let store = rng.index(2);
+        let store = rng.pick_index(2);
         match rng.between(1, 10) {
-            1 => transfers.push(give(&mut stores, store)),
+            1 => transfers.push(withdraw_points(&mut stores, store)),
             2 | 3 if !transfers.is_empty() => deliver(&mut stores, rng.pick(&transfers).clone()),
             _ => stores[store].random_move(&mut rng),
         }
@@ -66,7 +66,7 @@ pub fn run(mut start: ReducedStore, mut rng: SimRng) -> Result<(), String> {
     // The link is restored, and all points move to the second store.
     stores.iter_mut().for_each(ReducedStore::heal);
     for from in [1, 0] {
-        let transfer = give(&mut stores, from);
+        let transfer = withdraw_points(&mut stores, from);
         deliver(&mut stores, transfer);
     }
     let [first, second] = stores;

@@ -30,9 +30,10 @@ pub struct CustomerSpec {
     pub at: StartTime,
     pub lanes: Vec<usize>,
     pub action: ScriptedAction,
-    /// An arbitrary name for the resource, which is bought at the first listed lane when the store opens.
+    /// An arbitrary name for the resource. The resource is bought at the first lane in `lanes` when the store
+    /// opens.
     pub resource: String,
-    /// The delay between consecutive lanes.
+    /// The delay between the customer's attempt at one lane and the attempt at the next, in milliseconds.
     #[serde(default)]
     pub interval_ms: Range,
     /// The number of lanes at which the action must succeed.
@@ -41,7 +42,7 @@ pub struct CustomerSpec {
 
 impl CustomerSpec {
     pub fn validation_error(&self, scenario: &Scenario) -> Option<String> {
-        let fewest = scenario.lanes().0;
+        let fewest = scenario.lane_count_range().0;
         if let Some(lane) = self
             .lanes
             .iter()
@@ -72,7 +73,7 @@ impl CustomerSpec {
                 "coupons require all_tenders = true",
             ),
             (
-                scenario.start_ms(self.at).1 >= scenario.virtual_ms(scenario.duration),
+                scenario.start_range_ms(self.at).1 >= scenario.to_virtual_ms(scenario.duration),
                 "the customer arrives after the store has closed",
             ),
         ];

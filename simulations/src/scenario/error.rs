@@ -26,7 +26,7 @@ pub enum ScenarioError {
 }
 
 impl ScenarioError {
-    pub fn unknown(name: &str, known: &[&str]) -> ScenarioError {
+    pub fn unknown_scenario(name: &str, known: &[&str]) -> ScenarioError {
         ScenarioError::Unknown {
             name: name.to_owned(),
             hint: hint(name, known),
@@ -34,8 +34,8 @@ impl ScenarioError {
         }
     }
 
-    /// Creates an error for byte offset `at` in the file's text.
-    pub fn at(file: &str, text: &str, at: usize, reason: String) -> ScenarioError {
+    /// Creates an error that points to byte offset `at` in the file's text.
+    pub fn at_offset(file: &str, text: &str, at: usize, reason: String) -> ScenarioError {
         ScenarioError::Invalid {
             file: file.to_owned(),
             line: line_at(text, at),
@@ -46,7 +46,7 @@ impl ScenarioError {
 
     pub fn from_toml(file: &str, text: &str, error: &toml::de::Error) -> ScenarioError {
         let message = error.message();
-        // The message quotes the unknown word in backticks first, followed by the valid ones.
+        // The message first quotes the unknown word in backticks, and then the valid words.
         let words: Vec<&str> = message.split('`').skip(1).step_by(2).collect();
         let hint = match words.split_first() {
             Some((unknown, known)) if message.starts_with("unknown") => hint(unknown, known),

@@ -8,8 +8,8 @@ use strum::VariantArray;
 
 use super::{Range, Scenario, SpanRange, StartTime};
 
-/// A kind of fault or operator action. The `swarm` scenario derives its RNG from these names, so renaming a
-/// kind that it uses changes its runs.
+/// A kind of fault or operator action. The `swarm` scenario seeds its RNG from the variant names, so renaming
+/// a variant changes that scenario's runs.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, VariantArray, strum::Display,
 )]
@@ -81,12 +81,13 @@ pub enum FaultKind {
     HqPublishes,
     /// A second machine starts with a clone of a lane's disk, and a cashier sells on it.
     ClonedDisk,
-    /// Like `ClonedDisk`, but once the clone is detected it joins as a new lane with its sales.
+    /// Like `ClonedDisk`, but once the clone is detected, it joins as a new lane and keeps its sales.
     CloneJoins,
     /// Like `CloneJoins`, but the clone first sells offline and only later connects to the store.
     CloneOffline,
-    /// A lane's machine fails and a spare runs in its place with an image of its disk. When the fault ends,
-    /// the spare is removed, and the original returns, detects the fork and joins as a new lane.
+    /// A lane's machine fails, and a spare machine takes its place, running from an image of its disk. When
+    /// the fault ends, the spare is removed and the original returns. The original detects that its journal
+    /// has forked and joins as a new lane.
     SpareMachine,
     /// A lane's disk is lost. The lane is retired and a new one joins in its place.
     WipedDisk,
@@ -94,7 +95,7 @@ pub enum FaultKind {
     DeadVoter,
     /// The leader is killed during a membership or voter change.
     CrashDuringReconfig,
-    /// All lanes shut down in turn for the night and start in turn in the morning.
+    /// The lanes shut down one at a time for the night, and start one at a time in the morning.
     NightShutdown,
     /// The store loses its majority and recovers on one lane in a new epoch. The lost lanes return later.
     MajorityLost,
@@ -109,7 +110,7 @@ impl FaultKind {
     }
 
     /// Returns whether this fault adds a lane with a new number.
-    pub fn adds_a_lane(self) -> bool {
+    pub fn adds_lane(self) -> bool {
         matches!(
             self,
             FaultKind::Join
@@ -179,7 +180,7 @@ impl FaultKind {
         )
     }
 
-    /// Returns whether this kind accepts the named optional setting of [`FaultSpec`].
+    /// Returns whether this kind of fault accepts `setting`, which names an optional field of [`FaultSpec`].
     fn accepts_setting(self, setting: &str) -> bool {
         match setting {
             "by_ms" => matches!(
@@ -289,8 +290,8 @@ pub struct FaultSpec {
     /// The groups of lanes that stay connected during a split.
     #[serde(default)]
     pub groups: Vec<Vec<usize>>,
-    /// The size of a clock jump in milliseconds, unaffected by the time scale. Negative values set the clock
-    /// back.
+    /// The size of a clock jump, in milliseconds. The scenario's time scale does not apply to it. Negative
+    /// values set the clock back.
     pub by_ms: Option<i64>,
     /// The clock drift in parts per million. Negative values make the clock run slow.
     pub ppm: Option<i64>,
@@ -307,7 +308,7 @@ pub struct FaultSpec {
 }
 
 impl FaultSpec {
-    /// Returns the reason why this fault is invalid in the scenario, if it is.
+    /// Returns an error message if this fault is invalid in the scenario.
     pub fn validation_error(&self, scenario: &Scenario) -> Option<String> {
         let word = self.kind.name();
         if let Some(reason) = self.at.validation_error(scenario.opening_minute()) {

@@ -1,6 +1,8 @@
-//! Scenarios describe a store, the faults to inject into it and when, and any expectations beyond the
-//! guarantees that always apply. Each scenario is a TOML file (see `node/docs/simulator/scenarios.md`), and
-//! the seed picks times, lanes and durations from the ranges in it.
+//! Scenarios for the simulator.
+//!
+//! A scenario describes a store, which faults to inject and when, and any expectations beyond the guarantees
+//! that always apply. Each scenario is a TOML file (see `node/docs/simulator/scenarios.md`). The seed picks
+//! times, lanes and durations from the ranges in that file.
 //!
 //! Parsing is strict. An unknown key or value is an error that gives the line number and suggests a similar
 //! valid word.
@@ -18,13 +20,13 @@ use lane::LogLimits;
 use serde::Deserialize;
 use toml::Spanned;
 
-use crate::head_office::Wan;
+use crate::head_office::WanQuality;
 use crate::random::SimRng;
 pub use amount::Cents;
 pub use customer::{CustomerSpec, ScriptedAction};
 pub use error::ScenarioError;
 pub use fault::{FaultKind, FaultSpec, FaultTarget, Link};
-use span::minutes_of_day;
+use span::parse_minute_of_day;
 pub use span::{CountRange, Span, SpanRange, StartTime};
 
 macro_rules! scenario {
@@ -108,10 +110,11 @@ pub struct Scenario {
     /// Whether the scenario is too slow to be included in `all`.
     #[serde(default)]
     pub long_running: bool,
-    /// The time of day at which the store opens, such as `9:40`. This allows `at` to use times of day.
+    /// The time of day at which the store opens, such as `9:40`. If this is set, the `at` field of a fault or
+    /// customer can be a time of day.
     pub opening_time: Option<Spanned<String>>,
-    /// The factor by which the scenario's times are compressed. At 20, an hour is simulated in three minutes.
-    /// Network delays and the pace of cashiers are not affected.
+    /// The factor by which the scenario's times are compressed. With a factor of 20, one hour in the scenario
+    /// takes three minutes of virtual time. Network delays and the pace of cashiers are not affected.
     pub time_scale: Option<Spanned<u64>>,
     /// Whether each lane first runs a fictional old release, and upgrades at its next restart.
     #[serde(default)]
@@ -131,16 +134,16 @@ pub struct Scenario {
     /// Whether each seed disables a random half of the faults and workload features.
     #[serde(default)]
     pub swarm: bool,
-    /// Whether there is a second store. If so, the only customers are those who spend one balance in both
-    /// stores.
+    /// Whether there is a second store. If so, both stores share one gift card and one points balance, and
+    /// every customer spends from one or the other.
     #[serde(default)]
     pub second_store: bool,
     #[serde(default, rename = "customer")]
     pub customers: Vec<Spanned<CustomerSpec>>,
-    /// How long cashiers sell and faults are injected.
+    /// The length of the selling period, during which cashiers work and faults are injected.
     pub duration: Span,
-    /// Overrides the number of log entries after which a lane takes a snapshot. Half that many entries are
-    /// kept afterward.
+    /// Overrides the number of log entries after which a lane takes a snapshot. After a snapshot, the log
+    /// keeps half this number of entries.
     pub snapshot_after: Option<u64>,
     pub expect: ScenarioExpectations,
     #[serde(default)]
@@ -153,7 +156,7 @@ pub struct Scenario {
     pub workload: WorkloadSpec,
     #[serde(default, rename = "fault")]
     spanned_faults: Vec<Spanned<FaultSpec>>,
-    /// The faults without their source positions.
+    /// The faults, without their positions in the scenario file.
     #[serde(skip)]
     pub faults: Vec<FaultSpec>,
     /// The file that the scenario was read from, or `None` for a built-in scenario.
@@ -170,13 +173,13 @@ pub struct ScenarioExpectations {
     /// The longest that a cashier's command may take.
     #[serde(default = "latency_max")]
     pub latency_max: Span,
-    /// The longest time from losing a leader to the next committed fact, when the remaining lanes can form a
-    /// quorum.
+    /// The maximum time from losing a leader until the next fact is committed. This applies only when the
+    /// remaining lanes can form a quorum.
     pub failover_max: Option<Span>,
     /// The minimum number of completed sales.
     #[serde(default)]
     pub sales_min: u64,
-    /// The minimum number of sales on clones that later joined as new lanes.
+    /// The minimum number of sales that must be made on clones that later join as new lanes.
     #[serde(default)]
     pub clone_sales_min: u64,
     /// The maximum total overpayment from gift cards, store credit, refunds and other limited resources.
@@ -231,9 +234,9 @@ impl Default for WanSpec {
     }
 }
 
-impl From<&WanSpec> for Wan {
-    fn from(part: &WanSpec) -> Wan {
-        Wan {
+impl From<&WanSpec> for WanQuality {
+    fn from(part: &WanSpec) -> WanQuality {
+        WanQuality {
             delay_ms: part.delay_ms,
             lost_requests_permille: part.lost_requests_permille,
             lost_responses_permille: part.lost_responses_permille,
@@ -245,7 +248,8 @@ impl From<&WanSpec> for Wan {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct WorkloadSpec {
-    /// The load relative to a normal day, on which each lane has a customer every 45 seconds.
+    /// The load as a multiple of a normal day's load. On a normal day, each lane has a customer every 45
+    /// seconds.
     pub rate: f64,
     /// The number of scans per cart.
     pub scans: CountRange,
@@ -253,7 +257,7 @@ pub struct WorkloadSpec {
     pub abandoned_carts_permille: u64,
     /// The fraction of scans after which the cashier changes a quantity or voids a line.
     pub corrections_permille: u64,
-    /// The fraction of responses that are lost between a lane and its window, causing a retry.
+    /// The fraction of responses that are lost between a lane and its UI, causing a retry.
     pub lost_responses_permille: u64,
     /// The fraction of unpaid or partly paid carts that are suspended, to be resumed at any lane.
     pub suspends_permille: u64,
@@ -267,8 +271,8 @@ pub struct WorkloadSpec {
     pub cashier_changes_permille: u64,
     /// The fraction of customers with a loyalty number. They earn points and may pay on account.
     pub loyalty_permille: u64,
-    /// The fraction of customers who pay with points, an account, a gift card or store credit. The same
-    /// fraction buy a gift card or pay off their account.
+    /// The fraction of customers who pay on account, or with points, a gift card or store credit. The same
+    /// fraction of customers buy a gift card or pay off their account.
     pub credit_permille: u64,
     /// The fraction of sales during which the lane crashes or freezes and another lane takes over.
     pub takeovers_permille: u64,
@@ -300,8 +304,8 @@ impl Scenario {
         self.file.as_deref().unwrap_or(&self.name)
     }
 
-    /// Returns the range of the initial lane count.
-    pub fn lanes(&self) -> Range {
+    /// Returns the minimum and maximum number of lanes that the store starts with.
+    pub fn lane_count_range(&self) -> Range {
         let CountRange(low, high) = *self.lanes.get_ref();
         (low, high)
     }
@@ -318,37 +322,37 @@ impl Scenario {
     }
 
     /// Limits the selling period to the given number of virtual milliseconds.
-    pub fn shorten(&mut self, sells_ms: u64) {
-        self.duration = Span(self.duration.0.min(sells_ms * self.time_scale()));
+    pub fn limit_duration_ms(&mut self, limit_ms: u64) {
+        self.duration = Span(self.duration.0.min(limit_ms * self.time_scale()));
         self.expect.sales_min = 0;
         self.expect.sells_out = false;
         let mut customers = std::mem::take(&mut self.customers);
-        customers.retain(|customer| self.start_ms(customer.get_ref().at).1 < sells_ms);
+        customers.retain(|customer| self.start_range_ms(customer.get_ref().at).1 < limit_ms);
         self.customers = customers;
     }
 
-    pub fn set_lanes(&mut self, (low, high): Range) {
+    pub fn set_lane_count_range(&mut self, (low, high): Range) {
         *self.lanes.get_mut() = CountRange(low, high);
     }
 
-    /// Returns the same scenario with the given lane count and faults, and with all times converted to
-    /// unscaled offsets from opening.
+    /// Returns a copy of the scenario with the given lane count and faults. The copy has no time scale or
+    /// opening time, so all of its times are in virtual time, measured from when the store opens.
     pub fn with_faults(&self, lanes: u64, faults: Vec<FaultSpec>) -> Scenario {
         let mut scenario = self.clone();
-        scenario.duration = Span(self.virtual_ms(self.duration));
+        scenario.duration = Span(self.to_virtual_ms(self.duration));
         for customer in &mut scenario.customers {
-            let (low, high) = self.start_ms(customer.get_ref().at);
+            let (low, high) = self.start_range_ms(customer.get_ref().at);
             customer.get_mut().at = StartTime::After(SpanRange(low, high));
         }
         scenario.opening_time = None;
         scenario.time_scale = None;
-        scenario.set_lanes((lanes, lanes));
+        scenario.set_lane_count_range((lanes, lanes));
         scenario.faults = faults;
         scenario
     }
 
     /// Converts a scenario duration to virtual milliseconds by applying the time scale.
-    pub fn virtual_ms(&self, span: Span) -> u64 {
+    pub fn to_virtual_ms(&self, span: Span) -> u64 {
         span.0 / self.time_scale()
     }
 
@@ -362,17 +366,18 @@ impl Scenario {
     pub fn opening_minute(&self) -> Option<u64> {
         self.opening_time
             .as_ref()
-            .and_then(|text| minutes_of_day(text.get_ref()))
+            .and_then(|text| parse_minute_of_day(text.get_ref()))
     }
 
     /// Converts a start time to a range of virtual milliseconds after opening.
-    pub fn start_ms(&self, at: StartTime) -> Range {
+    pub fn start_range_ms(&self, at: StartTime) -> Range {
         match (at, self.opening_minute()) {
-            (StartTime::After(SpanRange(low, high)), _) => {
-                (self.virtual_ms(Span(low)), self.virtual_ms(Span(high)))
-            }
+            (StartTime::After(SpanRange(low, high)), _) => (
+                self.to_virtual_ms(Span(low)),
+                self.to_virtual_ms(Span(high)),
+            ),
             (StartTime::At(ms), opens) => {
-                let ms = self.virtual_ms(Span(
+                let ms = self.to_virtual_ms(Span(
                     opens.map_or(0, |opens| ms.saturating_sub(opens * 60_000)),
                 ));
                 (ms, ms)
@@ -381,17 +386,20 @@ impl Scenario {
     }
 
     /// Converts a range of scenario durations to virtual milliseconds.
-    pub fn range_ms(&self, SpanRange(low, high): SpanRange) -> Range {
-        (self.virtual_ms(Span(low)), self.virtual_ms(Span(high)))
+    pub fn to_virtual_range_ms(&self, SpanRange(low, high): SpanRange) -> Range {
+        (
+            self.to_virtual_ms(Span(low)),
+            self.to_virtual_ms(Span(high)),
+        )
     }
 
     /// Returns an error message if a fault cannot refer to this lane number.
     fn check_lane_number(&self, number: usize) -> Option<String> {
-        let (_, most) = self.lanes();
+        let (_, most) = self.lane_count_range();
         let grows = self
             .spanned_faults
             .iter()
-            .any(|fault| fault.get_ref().kind.adds_a_lane());
+            .any(|fault| fault.get_ref().kind.adds_lane());
         (number == 0 || (number as u64 > most && !grows))
             .then(|| format!("there is no lane {number} in a store of {most}"))
     }
@@ -400,7 +408,8 @@ impl Scenario {
     /// that the rest are tested more deeply (Groce et al., "Swarm Testing", ISSTA 2012).
     pub(crate) fn for_seed(&self, rng: &SimRng) -> Scenario {
         let mut scenario = self.clone();
-        let is_off = |name: String| self.swarm && rng.fork(&format!("swarm {name}")).chance(500);
+        let is_off =
+            |name: String| self.swarm && rng.fork(&format!("swarm {name}")).chance_permille(500);
         for fault in scenario
             .faults
             .iter_mut()
@@ -428,7 +437,8 @@ impl Scenario {
         scenario
     }
 
-    /// Checks the constraints that serde cannot, and returns the byte offset and reason of the first error.
+    /// Checks the constraints that serde cannot check. Returns the byte offset of the first error and a
+    /// description of it.
     fn validation_error(&self) -> Option<(usize, String)> {
         let wrong = |at: usize, reason: &str| Some((at, reason.to_owned()));
         let CountRange(fewest, most) = *self.lanes.get_ref();
@@ -485,7 +495,7 @@ impl fmt::Display for Scenario {
         let quoted = |text: &str| toml::Value::from(text).to_string();
         writeln!(f, "name = {}", quoted(&self.name))?;
         writeln!(f, "description = {}", quoted(&self.description))?;
-        match self.lanes() {
+        match self.lane_count_range() {
             (low, high) if low == high => writeln!(f, "lanes = {low}")?,
             (low, high) => writeln!(f, "lanes = [{low}, {high}]")?,
         }
@@ -614,18 +624,22 @@ impl fmt::Display for WorkloadSpec {
 }
 
 /// Returns all built-in scenarios, in list order.
-pub fn all() -> Result<Vec<Scenario>, ScenarioError> {
+pub fn load_built_in() -> Result<Vec<Scenario>, ScenarioError> {
     let parsed = FILES.iter().map(|(name, text)| parse(name, text));
     parsed.collect()
 }
 
-/// Returns the scenarios selected by `name`: a built-in scenario, `all` for every built-in scenario except
-/// the long-running ones, `everything` to include those too, or the path of a `.toml` file.
-pub fn named(name: &str) -> Result<Vec<Scenario>, ScenarioError> {
+/// Returns the scenarios selected by `name`, which is one of:
+///
+/// - the name of a built-in scenario
+/// - `all`, for every built-in scenario that is not long-running
+/// - `everything`, for every built-in scenario
+/// - the path of a `.toml` file
+pub fn load_by_name(name: &str) -> Result<Vec<Scenario>, ScenarioError> {
     if name.ends_with(".toml") {
         return read(Path::new(name)).map(|scenario| vec![scenario]);
     }
-    let mut scenarios = all()?;
+    let mut scenarios = load_built_in()?;
     if name == "all" {
         scenarios.retain(|scenario| !scenario.long_running);
     }
@@ -633,7 +647,7 @@ pub fn named(name: &str) -> Result<Vec<Scenario>, ScenarioError> {
         return Ok(scenarios);
     }
     let names: Vec<&str> = scenarios.iter().map(|s| s.name.as_str()).collect();
-    let unknown = ScenarioError::unknown(name, &names);
+    let unknown = ScenarioError::unknown_scenario(name, &names);
     scenarios.retain(|scenario| scenario.name == name);
     if scenarios.is_empty() {
         Err(unknown)
@@ -658,7 +672,7 @@ pub fn parse(file: &str, text: &str) -> Result<Scenario, ScenarioError> {
     let parsed: Result<Scenario, _> = toml::from_str(text);
     let mut scenario = parsed.map_err(|error| ScenarioError::from_toml(file, text, &error))?;
     if let Some((at, reason)) = scenario.validation_error() {
-        return Err(ScenarioError::at(file, text, at, reason));
+        return Err(ScenarioError::at_offset(file, text, at, reason));
     }
     let faults = std::mem::take(&mut scenario.spanned_faults).into_iter();
     scenario.faults = faults.map(Spanned::into_inner).collect();
@@ -679,7 +693,7 @@ mod tests {
 
     #[test]
     fn built_in_scenarios_are_valid_and_named_after_their_files() {
-        for (scenario, (name, _)) in all().unwrap().iter().zip(FILES) {
+        for (scenario, (name, _)) in load_built_in().unwrap().iter().zip(FILES) {
             assert_eq!(scenario.name, *name);
         }
     }
@@ -768,7 +782,7 @@ mod tests {
 
     #[test]
     fn scenarios_round_trip_through_text() {
-        for scenario in all().unwrap() {
+        for scenario in load_built_in().unwrap() {
             let text = scenario.to_string();
             let back = parse("written.toml", &text).unwrap();
             assert_eq!(back.to_string(), text);
@@ -778,7 +792,7 @@ mod tests {
 
     #[test]
     fn an_unknown_name_suggests_a_similar_one() {
-        let error = named("split-in-too").unwrap_err().to_string();
+        let error = load_by_name("split-in-too").unwrap_err().to_string();
         assert!(error.contains("did you mean `split-in-two`?"), "{error}");
     }
 }

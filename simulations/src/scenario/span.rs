@@ -27,7 +27,8 @@ pub enum StartTime {
     At(u64),
 }
 
-/// An inclusive range of integers to pick from. A single number is a range of one.
+/// An inclusive range of integers to pick from. A single number stands for a range that contains only that
+/// number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CountRange(pub u64, pub u64);
 
@@ -66,7 +67,7 @@ impl fmt::Display for SpanRange {
 }
 
 /// Parses a time such as `9:47` into minutes since midnight.
-pub fn minutes_of_day(text: &str) -> Option<u64> {
+pub fn parse_minute_of_day(text: &str) -> Option<u64> {
     let (hours, minutes) = text.trim().split_once(':')?;
     let (hours, minutes): (u64, u64) = (hours.parse().ok()?, minutes.parse().ok()?);
     (hours < 24 && minutes < 60).then_some(hours * 60 + minutes)
@@ -167,14 +168,14 @@ impl<'de> Deserialize<'de> for SpanRange {
     }
 }
 
-fn when(text: &str) -> Result<StartTime, String> {
-    match ms_of_day(text) {
+fn parse_start_time(text: &str) -> Result<StartTime, String> {
+    match parse_ms_of_day(text) {
         Some(ms) => Ok(StartTime::At(ms)),
         None => span(text).map(StartTime::After),
     }
 }
 
-fn when_range(low: StartTime, high: StartTime) -> Result<StartTime, String> {
+fn start_time_range(low: StartTime, high: StartTime) -> Result<StartTime, String> {
     match (low, high) {
         (StartTime::After(low), StartTime::After(high)) => {
             span_range(low, high).map(StartTime::After)
@@ -186,8 +187,8 @@ fn when_range(low: StartTime, high: StartTime) -> Result<StartTime, String> {
 impl<'de> Deserialize<'de> for StartTime {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<StartTime, D::Error> {
         deserializer.deserialize_any(OneOrTwo {
-            parse: when,
-            range: when_range,
+            parse: parse_start_time,
+            range: start_time_range,
             expected: "an offset from opening such as \"3s\", a time of day such as \"9:47\", or a \
              range such as [\"3s\", \"10s\"]",
         })
@@ -223,7 +224,7 @@ impl<'de> Deserialize<'de> for CountRange {
 }
 
 /// Parses a time such as `9:47` or `9:47:00.2` into milliseconds since midnight.
-fn ms_of_day(text: &str) -> Option<u64> {
+fn parse_ms_of_day(text: &str) -> Option<u64> {
     let (minutes, seconds) = text
         .rsplit_once(':')
         .filter(|(minutes, _)| minutes.contains(':'))
@@ -232,18 +233,18 @@ fn ms_of_day(text: &str) -> Option<u64> {
         .parse::<f64>()
         .ok()
         .filter(|seconds| (0.0..60.0).contains(seconds))?;
-    Some(minutes_of_day(minutes)? * 60_000 + (seconds * 1000.0).round() as u64)
+    Some(parse_minute_of_day(minutes)? * 60_000 + (seconds * 1000.0).round() as u64)
 }
 
 impl StartTime {
-    /// Returns the reason why this time is invalid for a store that opens `opens` minutes after midnight, if
-    /// it is.
-    pub fn validation_error(self, opens: Option<u64>) -> Option<&'static str> {
-        match (self, opens) {
+    /// Returns an error message if this start time is invalid. `opening_minute` is the store's opening time,
+    /// in minutes since midnight.
+    pub fn validation_error(self, opening_minute: Option<u64>) -> Option<&'static str> {
+        match (self, opening_minute) {
             (StartTime::At(_), None) => Some(
                 "a time of day requires an opening time: add opening_time = \"9:00\" at the top",
             ),
-            (StartTime::At(ms), Some(opens)) if ms < opens * 60_000 => {
+            (StartTime::At(ms), Some(opening_minute)) if ms < opening_minute * 60_000 => {
                 Some("the start time is before the store opens")
             }
             _ => None,
@@ -293,7 +294,8 @@ mod tests {
 
     #[test]
     fn parses_times_of_day() {
-        let check = |text: &str, expected| assert_eq!(minutes_of_day(text), expected, "{text}");
+        let check =
+            |text: &str, expected| assert_eq!(parse_minute_of_day(text), expected, "{text}");
         check("9:47", Some(587));
         check("23:59", Some(1439));
         check("24:00", None);

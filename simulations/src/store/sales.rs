@@ -11,7 +11,7 @@ use crate::random::SimRng;
 const RETURN_WINDOW: usize = 40;
 
 impl Store {
-    pub fn acknowledge(&self, lane_name: &str, acknowledged: AcknowledgedSale) {
+    pub fn record_sale(&self, lane_name: &str, acknowledged: AcknowledgedSale) {
         self.timeline.record_sale(
             lane_name,
             &acknowledged.receipt,
@@ -29,23 +29,23 @@ impl Store {
         }
     }
 
-    /// Returns the sales acknowledged by clones.
-    pub fn acknowledged_by_clones(&self) -> Vec<AcknowledgedSale> {
+    pub fn clone_sales(&self) -> Vec<AcknowledgedSale> {
         self.observations().clone_receipts.clone()
     }
 
-    /// Moves the sales of a lane's clone to the set that must eventually reach all lanes.
+    /// Treats the sales made on a lane's clone as regular sales, which must eventually reach all lanes.
     pub(super) fn adopt_clone_receipts(&self, lane: LaneId) {
         let mut observations = self.observations();
-        let at_copies = std::mem::take(&mut observations.clone_receipts);
-        let (taken, left) = at_copies.into_iter().partition(|given| given.lane == lane);
+        let clone_receipts = std::mem::take(&mut observations.clone_receipts);
+        let (taken, left) = clone_receipts
+            .into_iter()
+            .partition(|given| given.lane == lane);
         observations.clone_receipts = left;
         let taken: Vec<AcknowledgedSale> = taken;
         observations.counts.clone_sales += taken.len() as u64;
         observations.receipts.extend(taken);
     }
 
-    /// Picks a random recent sale.
     pub fn random_recent_sale(&self, rng: &mut SimRng) -> Option<AcknowledgedSale> {
         let observations = self.observations();
         let newest =
@@ -54,7 +54,7 @@ impl Store {
     }
 
     /// Returns the number of the gift card that paid for a receipt, if any.
-    pub fn card_that_paid(&self, receipt: &str) -> Option<String> {
+    pub fn gift_card_for_receipt(&self, receipt: &str) -> Option<String> {
         let observations = self.observations();
         let mut sold = observations.receipts.iter().rev();
         let sale = sold.find(|sale| sale.receipt.id == receipt)?;
@@ -67,7 +67,8 @@ impl Store {
         })
     }
 
-    /// Returns the quantity sold on a line in thousandths, or 0 if there was no such sale.
+    /// Returns the quantity sold on a receipt line, in thousandths of a unit. Returns 0 if there was no such
+    /// sale.
     pub fn sold_milli(&self, receipt: &str, line: u32) -> i64 {
         let observations = self.observations();
         let sold = observations.receipts.iter().rev();
@@ -78,7 +79,7 @@ impl Store {
         sold.next().map_or(0, |line| line.quantity.milli())
     }
 
-    pub fn acknowledged(&self) -> Vec<AcknowledgedSale> {
+    pub fn acknowledged_sales(&self) -> Vec<AcknowledgedSale> {
         self.observations().receipts.clone()
     }
 }

@@ -58,17 +58,20 @@ impl SlotState {
         true
     }
 
-    /// Returns the length of the current freeze, or of one that ended less than `last` ago.
-    fn recent_freeze_duration(&self, last: Duration) -> Duration {
+    /// Returns how long the current freeze has lasted. If the process is not frozen, returns the duration of
+    /// the last freeze, provided that it ended within the past `window`.
+    fn recent_freeze_duration(&self, window: Duration) -> Duration {
         if let Some(since) = self.frozen_at {
             return since.elapsed();
         }
-        let last_freeze = self.last_freeze.filter(|(_, until)| until.elapsed() < last);
+        let last_freeze = self
+            .last_freeze
+            .filter(|(_, until)| until.elapsed() < window);
         last_freeze.map_or(Duration::ZERO, |(since, until)| until - since)
     }
 }
 
-/// The simulator's handles to a process, which exist before the lane has finished starting.
+/// The simulator's handles to a process. They are available even while the lane is still starting.
 #[derive(Clone)]
 pub(super) struct ProcessHandles {
     pub(super) id: ProcessId,
@@ -97,7 +100,7 @@ impl SimProcess {
     {
         let lane = self.lane.clone();
         let work = async move { work(lane).await };
-        self.executor.call(self.id, work).await
+        self.executor.run_in_process(self.id, work).await
     }
 
     /// Proposes a change and waits for the store to commit it.
@@ -108,7 +111,7 @@ impl SimProcess {
     }
 
     /// Retires a lane from the store on behalf of a manager.
-    pub async fn retire(&self, lane: LaneId) -> Result<Outcome, ProposeFailure> {
+    pub async fn retire_lane(&self, lane: LaneId) -> Result<Outcome, ProposeFailure> {
         let command = Proposal::Retire {
             lane,
             reason: DepartureReason::Retired,
@@ -119,21 +122,21 @@ impl SimProcess {
     }
 
     /// Executes a register command. Returns `None` if the process is killed before it responds.
-    pub async fn command(&self, command: model::Command) -> Option<api::CommandResult> {
+    pub async fn execute_command(&self, command: model::Command) -> Option<api::CommandResult> {
         let request = CommandRequest { id: None, command };
-        self.run_in_process(async move |lane: Lane| lane.command(request).await)
+        self.run_in_process(async move |lane: Lane| lane.execute(request).await)
             .await
     }
 
-    /// Waits up to `limit` for the store to apply this lane's journal through `seq`, and returns the last
-    /// applied sequence number.
+    /// Waits up to `limit` for the store to apply this lane's journal entries up to and including `seq`.
+    /// Returns the last applied sequence number.
     pub async fn wait_committed(&self, seq: Seq, limit: Duration) -> Option<Seq> {
-        let waited =
-            self.run_in_process(async move |lane: Lane| lane.wait_committed(seq, limit).await);
+        let waited = self
+            .run_in_process(async move |lane: Lane| lane.wait_until_committed(seq, limit).await);
         waited.await?.ok()
     }
 
-    pub async fn invite(&self) -> Result<InvitationCode, ProposeFailure> {
+    pub async fn create_invitation(&self) -> Result<InvitationCode, ProposeFailure> {
         self.run_in_process(async move |lane: Lane| lane.invite().await)
             .await
             .unwrap_or(Err(ProposeFailure::NoQuorum))
@@ -145,7 +148,7 @@ impl LaneSlot {
         self.process.borrow().clone()
     }
 
-    pub fn watch(&self) -> watch::Receiver<Option<SimProcess>> {
+    pub fn watch_process(&self) -> watch::Receiver<Option<SimProcess>> {
         self.process.subscribe()
     }
 
@@ -168,11 +171,11 @@ impl LaneSlot {
     /// Completes once the process has stopped selling because another machine has its lane identity.
     pub async fn wait_fenced(&self) {
         if !self.is_clone() {
-            let (mut superseded, mut process) = (self.superseded.subscribe(), self.watch());
+            let (mut superseded, mut process) = (self.superseded.subscribe(), self.watch_process());
             let fails = superseded.wait_for(|superseded| *superseded).await.is_err()
                 || process.wait_for(Option::is_some).await.is_err();
             if fails {
-                // The sender is gone, so this can never happen.
+                // The sender was dropped, so the lane will never be fenced.
                 std::future::pending().await
             }
         }
@@ -183,7 +186,7 @@ impl LaneSlot {
     pub async fn wait_gone(&self) {
         let mut gone = self.gone.subscribe();
         if gone.wait_for(|gone| *gone).await.is_err() {
-            // The sender is gone, so this can never happen.
+            // The sender was dropped, so the lane will never be marked as gone.
             std::future::pending().await
         }
     }
@@ -210,27 +213,27 @@ impl LaneSlot {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns whether the process is currently frozen.
     pub fn is_frozen(&self) -> bool {
         self.state().frozen_at.is_some()
     }
 
     /// Returns how long the process has been frozen.
-    pub fn frozen_for(&self) -> Duration {
+    pub fn frozen_duration(&self) -> Duration {
         self.state()
             .frozen_at
             .map_or(Duration::ZERO, |at| at.elapsed())
     }
 
-    /// Returns whether the lane may refuse to sell because its disk is or recently was faulty. Time spent
-    /// frozen extends the grace period, since a frozen process cannot notice the recovery.
+    /// Returns whether the lane is allowed to refuse sales, because its disk is faulty or was faulty
+    /// recently. Time spent frozen extends the grace period, since a frozen process cannot notice that its
+    /// disk recovered.
     pub fn may_be_stopped(&self) -> bool {
         let recent_freeze_duration = self.state().recent_freeze_duration(DISK_RECOVERY_MAX);
         self.device
             .was_faulty_within(DISK_RECOVERY_MAX + recent_freeze_duration)
     }
 
-    /// Returns whether the process was frozen at any time since `then`, or has a slow disk.
+    /// Returns whether the process has a slow disk or has been frozen at any time since `then`.
     pub fn was_stalled_since(&self, then: Instant) -> bool {
         let state = self.state();
         let thawed = state.last_freeze.is_some_and(|(_, until)| until >= then);
@@ -238,9 +241,9 @@ impl LaneSlot {
     }
 
     /// Kills the process after `operations` more disk operations.
-    pub fn die_after_operations(&self, operations: u64) {
+    pub fn kill_after_disk_ops(&self, operations: u64) {
         if let Some(handles) = &self.state().handles {
-            handles.disk.die_after(operations);
+            handles.disk.kill_after_ops(operations);
         }
     }
 }

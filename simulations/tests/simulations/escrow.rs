@@ -1,5 +1,5 @@
-//! Checks escrow exhaustively with stateright for a bounded number of moves, and with random move sequences
-//! beyond that.
+//! Checks the escrow protocol. Stateright explores all move sequences up to a fixed length, and longer
+//! sequences are tested at random.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -44,7 +44,7 @@ impl Model for Race {
     type Action = Move;
 
     fn init_states(&self) -> Vec<State> {
-        let mut store = self.contest.start(LANES.len());
+        let mut store = self.contest.create_store(LANES.len());
         for lane in LANES {
             store.apply_move(Move::StopWaiting(lane));
             store.apply_move(Move::Ingest(lane, usize::MAX));
@@ -70,7 +70,7 @@ impl Model for Race {
             }
         }
         moves.extend(
-            (0..state.store.requests())
+            (0..state.store.request_count())
                 .flat_map(|index| [Move::Commit(index), Move::Respond(index)]),
         );
     }
@@ -82,18 +82,18 @@ impl Model for Race {
             next,
             Move::Crash(_) | Move::Review(..) | Move::Leave(_)
         ));
-        (state.store.requests() <= REQUESTS_MAX).then_some(state)
+        (state.store.request_count() <= REQUESTS_MAX).then_some(state)
     }
 
     fn properties(&self) -> Vec<Property<Race>> {
         vec![
             Property::always(
                 "payouts never exceed the supply",
-                |race: &Race, state: &State| state.store.paid_out <= race.contest.supply(),
+                |race: &Race, state: &State| state.store.paid_out <= race.contest.total_supply(),
             ),
             Property::sometimes(
                 "the whole supply is paid out",
-                |race: &Race, state: &State| state.store.paid_out == race.contest.supply(),
+                |race: &Race, state: &State| state.store.paid_out == race.contest.total_supply(),
             ),
         ]
     }
@@ -118,9 +118,13 @@ fn no_order_of_moves_refunds_a_receipt_twice() {
 #[test]
 fn random_runs_pay_out_exactly_the_supply() {
     for contest in Contest::ALL {
-        let start = contest.start(contest.lanes());
+        let start = contest.create_store(contest.lane_count());
         for seed in 0..20 {
-            assert_eq!(start.clone().run(seed), Ok(()), "{contest:?} {seed}");
+            assert_eq!(
+                start.clone().run_contest(seed),
+                Ok(()),
+                "{contest:?} {seed}"
+            );
         }
     }
 }

@@ -6,17 +6,18 @@ use simulations::scenario::{self, Scenario};
 use simulations::trace::{Trace, TraceDetail, first_difference};
 use simulations::{Options, simulate};
 
-/// Scenarios with network faults, storage faults and head office. `simulations sweep --twice` checks them all.
+/// A sample of scenarios that covers network faults, storage faults and head office. `simulations sweep
+/// --twice` checks every scenario.
 const SCENARIOS: [&str; 3] = ["mixed", "bad-disks", "two-stores"];
 
 /// The length of the selling period, in virtual seconds.
 const SELLING_S: u64 = 8;
 
 fn shortened(name: &str) -> Scenario {
-    let mut scenario = scenario::named(name)
+    let mut scenario = scenario::load_by_name(name)
         .expect("the scenario is built in")
         .remove(0);
-    scenario.shorten(SELLING_S * 1_000);
+    scenario.limit_duration_ms(SELLING_S * 1_000);
     scenario
 }
 

@@ -37,7 +37,7 @@ fn label(entry: &Entry) -> (String, u64, String) {
 
 #[test]
 fn exports_all_journals_or_a_single_one() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     let by_lane = |lanes: &[usize]| -> Vec<_> {
         let own = lanes.iter().flat_map(|lane| store.entries_of(*lane));
         own.map(label).collect()
@@ -54,14 +54,14 @@ fn exports_all_journals_or_a_single_one() {
     };
     check(&[], &[0, 1, 2]);
     check(&["--lane", "3"], &[2]);
-    check(&["--lane", &store.lane(0).to_string()], &[0]);
+    check(&["--lane", &store.lane_id(0).to_string()], &[0]);
     check(&["--json", "--lane", "2"], &[1]);
     check(&["--lane", &"ab".repeat(16)], &[]);
 }
 
 #[test]
 fn exported_lines_are_self_describing() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     let lines = lines(&export(&store.dir(0), &["--lane", "1"]).stdout);
     let started = &lines[0];
     assert_eq!(started["number"], 1);
@@ -77,7 +77,7 @@ fn exported_lines_are_self_describing() {
 
 #[test]
 fn an_entry_from_a_later_release_is_exported_as_raw_bytes() {
-    let store = StoreFixture::built_after(|store| {
+    let store = StoreFixture::create_with(|store| {
         store.record_with_version(LATER_VERSION, 0, Fact::LaneClosed)
     });
     let output = export(&store.dir(0), &["--lane", "1"]);
@@ -98,7 +98,7 @@ fn an_entry_from_a_later_release_is_exported_as_raw_bytes() {
 
 #[test]
 fn the_output_file_is_written_atomically() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     let file = store.root().join("entries.jsonl");
     let out = file.display().to_string();
     let output = export(&store.dir(0), &["--json", "--out", &out]);
@@ -114,7 +114,7 @@ fn the_output_file_is_written_atomically() {
 
     // If the export fails partway through a damaged journal, the old file is kept and no temporary file
     // remains.
-    super::overwrite(&store.journal(0), 4096, &[0x55; 4096]);
+    super::overwrite(&store.journal_path(0), 4096, &[0x55; 4096]);
     let output = export(&store.dir(0), &["--out", &out]);
     assert_eq!(output.status.code(), Some(1));
     assert_eq!(lines(&fs::read(&file).unwrap()).len(), entries);
@@ -123,7 +123,7 @@ fn the_output_file_is_written_atomically() {
 
 #[test]
 fn reports_export_errors() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     let check = |dir: &Path, more: &[&str], message: &str| {
         let output = export(dir, more);
         assert_eq!(output.status.code(), Some(1));
@@ -142,13 +142,13 @@ fn reports_export_errors() {
         &["--out", "/nowhere/x"],
         "/nowhere/x cannot be written",
     );
-    fs::remove_file(store.journal(0)).unwrap();
+    fs::remove_file(store.journal_path(0)).unwrap();
     check(&store.dir(0), &[], "journal.db");
 }
 
 #[test]
 fn receipts_are_exported_as_a_table_and_as_a_poslog() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     let receipts = |text: &str| -> usize { text.matches("<ReceiptNumber>").count() };
     let run = |more: &[&str]| {
         let output = export(&store.dir(1), more);
@@ -180,7 +180,7 @@ fn receipts_are_exported_as_a_table_and_as_a_poslog() {
 
 #[test]
 fn the_day_filter_needs_a_receipt_format_and_a_valid_date() {
-    let store = StoreFixture::built(1);
+    let store = StoreFixture::create(1);
     let check = |more: &[&str], expected: &str| {
         let output = export(&store.dir(0), more);
         assert_eq!(output.status.code(), Some(1));

@@ -1,5 +1,5 @@
-//! An on-disk store of three lanes and a head office, built with the ledger's own rules but without running a
-//! lane, and helpers to damage it.
+//! A fixture with the on-disk data of three lanes and a head office, and helpers to corrupt that data. The
+//! data is produced by the ledger's own code, without running a lane.
 
 use std::fs::{self, OpenOptions};
 use std::io::{Seek, SeekFrom, Write};
@@ -20,10 +20,10 @@ use storage::{FileDisk, Journal, RaftLogDb, StateDb, StateTransaction, StorageEr
 use wire::{HqBatch, HqEntry, HqLane};
 
 const DAY: &str = "2026-11-27";
-pub const LANES: usize = 3;
+pub const LANE_COUNT: usize = 3;
 /// 10:00 on [`DAY`].
 const OPENED_MS: u64 = 1_795_773_600_000;
-/// The log index after creating the store, admitting the lanes and adding the first item.
+/// The log index reached after creating the store, admitting the lanes and adding the first item.
 const SETUP_INDEX: u64 = 6;
 
 /// The state of one lane's journal.
@@ -111,7 +111,7 @@ pub fn receipt(lane: LaneId, id: &str, minor: i64) -> Receipt {
     }
 }
 
-pub fn sold(receipt: Receipt) -> Fact {
+pub fn sale_fact(receipt: Receipt) -> Fact {
     Fact::Register {
         event: Event::Sale(SaleEvent::Completed {
             cart: receipt.cart,
@@ -140,7 +140,7 @@ fn item() -> Item {
 }
 
 impl StoreFixture {
-    /// Creates the store `id` in memory, with each lane started and three sales per lane.
+    /// Creates the store `id` in memory. Each lane has started and made three sales.
     fn new(id: u8) -> StoreFixture {
         let lane = |number: usize| Lane {
             id: LaneId([id * 16 + number as u8; 16]),
@@ -150,10 +150,10 @@ impl StoreFixture {
         let mut store = StoreFixture {
             root: tempfile::tempdir().unwrap(),
             store: StoreId([id; 16]),
-            lanes: (1..=LANES).map(lane).collect(),
+            lanes: (1..=LANE_COUNT).map(lane).collect(),
             entries: Vec::new(),
         };
-        for lane in 0..LANES {
+        for lane in 0..LANE_COUNT {
             let (name, release) = (format!("Lane {}", lane + 1), "1".to_owned());
             store.record(
                 lane,
@@ -165,36 +165,36 @@ impl StoreFixture {
             );
         }
         for _ in 0..3 {
-            (0..LANES).for_each(|lane| store.sell(lane));
+            (0..LANE_COUNT).for_each(|lane| store.sell(lane));
         }
         store
     }
 
     /// Creates the store on disk, with every entry applied, replicated and uploaded to head office.
-    pub fn built(id: u8) -> StoreFixture {
+    pub fn create(id: u8) -> StoreFixture {
         let store = StoreFixture::new(id);
-        store.build();
+        store.write_to_disk();
         store
     }
 
-    /// Like `built`, but calls `prepare` before writing the store to disk.
-    pub fn built_after(prepare: impl FnOnce(&mut StoreFixture)) -> StoreFixture {
+    /// Like `create`, but calls `prepare` before writing the store to disk.
+    pub fn create_with(prepare: impl FnOnce(&mut StoreFixture)) -> StoreFixture {
         let mut store = StoreFixture::new(1);
         prepare(&mut store);
-        store.build();
+        store.write_to_disk();
         store
     }
 
-    pub fn build(&self) {
-        for lane in 0..LANES {
+    pub fn write_to_disk(&self) {
+        for lane in 0..LANE_COUNT {
             self.write_lane_file(lane);
             self.write_journal(lane, &self.entries);
-            self.apply(lane, &self.entries);
+            self.apply_entries(lane, &self.entries);
         }
-        self.send(self.entries.len());
+        self.send_to_hq(self.entries.len());
     }
 
-    pub fn lane(&self, lane: usize) -> LaneId {
+    pub fn lane_id(&self, lane: usize) -> LaneId {
         self.lanes[lane].id
     }
 
@@ -207,19 +207,19 @@ impl StoreFixture {
     }
 
     pub fn dirs(&self) -> Vec<PathBuf> {
-        (0..LANES).map(|lane| self.dir(lane)).collect()
+        (0..LANE_COUNT).map(|lane| self.dir(lane)).collect()
     }
 
     pub fn root(&self) -> &Path {
         self.root.path()
     }
 
-    /// Creates the entry of `lane` that follows `head`.
+    /// Creates the entry that follows `head` in the journal of `lane`.
     fn seal(&self, v: u16, lane: usize, head: Head, fact: Fact) -> Entry {
-        Entry::seal(&EntryBody {
+        Entry::from_body(&EntryBody {
             v,
             store: self.store,
-            lane: self.lane(lane),
+            lane: self.lane_id(lane),
             seq: head.next_seq,
             prev: head.hash,
             hlc: Hlc {
@@ -230,7 +230,6 @@ impl StoreFixture {
         })
     }
 
-    /// Records a fact on a lane.
     pub fn record(&mut self, lane: usize, fact: Fact) {
         self.record_with_version(1, lane, fact);
     }
@@ -246,22 +245,22 @@ impl StoreFixture {
         self.lanes[lane].sales += 1;
         let sales = self.lanes[lane].sales;
         let id = format!("{}-{sales:06}", lane + 1);
-        let receipt = receipt(self.lane(lane), &id, 200 + sales as i64);
-        self.record(lane, sold(receipt));
+        let receipt = receipt(self.lane_id(lane), &id, 200 + sales as i64);
+        self.record(lane, sale_fact(receipt));
     }
 
     /// Returns a lane's entries, in order.
     pub fn entries_of(&self, lane: usize) -> Vec<&Entry> {
-        let id = self.lane(lane);
+        let id = self.lane_id(lane);
         self.entries.iter().filter(|e| e.lane == id).collect()
     }
 
-    /// Returns the sequence number of a lane's last entry.
     pub fn last_seq(&self, lane: usize) -> u64 {
         self.lanes[lane].head.next_seq - 1
     }
 
-    /// Returns an alternative last entry for a lane, which is an equally valid continuation of its chain.
+    /// Returns an alternative to a lane's last entry. It has the same sequence number and also links
+    /// correctly to the previous entry.
     pub fn forked_last_entry(&self, lane: usize) -> Entry {
         let own = self.entries_of(lane);
         let before = own[own.len() - 2];
@@ -269,12 +268,12 @@ impl StoreFixture {
             next_seq: before.seq + 1,
             hash: before.hash(),
         };
-        let receipt = receipt(self.lane(lane), "9-000009", 999);
-        self.seal(1, lane, head, sold(receipt))
+        let receipt = receipt(self.lane_id(lane), "9-000009", 999);
+        self.seal(1, lane, head, sale_fact(receipt))
     }
 
     /// Locks a data directory, waiting until its previous owner has released it.
-    pub fn disk(&self, dir: &Path) -> SharedDisk {
+    pub fn lock_disk(&self, dir: &Path) -> SharedDisk {
         loop {
             match FileDisk::new(dir) {
                 Ok(disk) => return Arc::new(disk),
@@ -291,7 +290,7 @@ impl StoreFixture {
             "format = 1\nstore = \"{}\"\nstore_name = \"Corner shop\"\nlane = \"{}\"\n\
              lane_name = \"Lane\"\nnumber = {}\nnode = {}\n",
             self.store,
-            self.lane(lane),
+            self.lane_id(lane),
             lane + 1,
             lane + 1,
         );
@@ -299,19 +298,20 @@ impl StoreFixture {
         fs::write(self.dir(lane).join("lane.toml"), text).unwrap();
     }
 
-    /// Writes entries to a lane's journal, both its own and replicas of other lanes' entries.
+    /// Writes entries to a lane's journal. They can be the lane's own entries or replicas from other lanes.
     pub fn write_journal(&self, lane: usize, entries: &[Entry]) {
-        let disk = self.disk(&self.dir(lane));
+        let disk = self.lock_disk(&self.dir(lane));
         let (journal, _) = Journal::open(disk.clone(), self.store).unwrap();
         block_on(journal.append(entries.to_vec())).unwrap();
         let (raft, _) = RaftLogDb::open(disk, WriteRetry::disabled()).unwrap();
         drop((journal, raft));
-        self.disk(&self.dir(lane));
+        self.lock_disk(&self.dir(lane));
     }
 
-    /// Applies the store's initial proposals if necessary, and then the entries, each at its own log index.
-    pub fn apply(&self, lane: usize, entries: &[Entry]) {
-        let (mut state, _) = StateDb::open(self.disk(&self.dir(lane))).unwrap();
+    /// Applies the entries to a lane's state, each at its own log index. If the state is empty, the store's
+    /// initial proposals are applied first.
+    pub fn apply_entries(&self, lane: usize, entries: &[Entry]) {
+        let (mut state, _) = StateDb::open(self.lock_disk(&self.dir(lane))).unwrap();
         let index = state.writer.applied_index().unwrap();
         let beginning = match index {
             0 => self.initial_proposals(),
@@ -331,7 +331,7 @@ impl StoreFixture {
                 .unwrap();
         }
         drop(state);
-        self.disk(&self.dir(lane));
+        self.lock_disk(&self.dir(lane));
     }
 
     fn initial_proposals(&self) -> Vec<Proposal> {
@@ -339,21 +339,21 @@ impl StoreFixture {
         let mut commands = vec![Proposal::CreateStore {
             store: self.store,
             name: "Corner shop".to_owned(),
-            lane: self.lane(0),
+            lane: self.lane_id(0),
             lane_name: "Lane 1".to_owned(),
             peer: peer(0),
             supports: ledger::CLUSTER_VERSION,
         }];
-        for lane in 1..LANES {
+        for lane in 1..LANE_COUNT {
             commands.push(Proposal::Invite {
                 invitation: lane as u32,
                 code_hash: [0; 32],
                 expires_ms: 10,
-                by: self.lane(0),
+                by: self.lane_id(0),
             });
             commands.push(Proposal::Admit {
                 invitation: lane as u32,
-                lane: self.lane(lane),
+                lane: self.lane_id(lane),
                 lane_name: format!("Lane {}", lane + 1),
                 peer: peer(lane),
                 now_ms: 5,
@@ -369,7 +369,7 @@ impl StoreFixture {
     }
 
     /// Returns the first `count` entries as a batch for head office.
-    pub fn batch(&self, count: usize) -> HqBatch {
+    pub fn hq_batch(&self, count: usize) -> HqBatch {
         let name = |lane: &Lane, number: u32| HqLane {
             lane: lane.id,
             number,
@@ -397,57 +397,58 @@ impl StoreFixture {
     }
 
     /// Sends the first `count` entries to head office.
-    pub fn send(&self, count: usize) {
-        self.send_batch(self.batch(count));
+    pub fn send_to_hq(&self, count: usize) {
+        self.send_batch(self.hq_batch(count));
     }
 
     pub fn send_batch(&self, batch: HqBatch) {
-        let opened = SqliteStore::open(self.disk(&self.hq_dir())).unwrap();
+        let opened = SqliteStore::open(self.lock_disk(&self.hq_dir())).unwrap();
         block_on(opened.store.ingest(batch, 0)).unwrap();
         drop(opened.store);
         block_on(opened.closed.wait());
-        self.disk(&self.hq_dir());
+        self.lock_disk(&self.hq_dir());
     }
 
     /// Runs SQL directly on a database file, and asserts that it changes exactly one row.
-    pub fn sql(&self, file: &Path, sql: &str, values: impl rusqlite::Params) {
+    pub fn execute_sql(&self, file: &Path, sql: &str, values: impl rusqlite::Params) {
         let connection = Connection::open(file).unwrap();
         let changed = connection.execute(sql, values).unwrap();
         assert_eq!(changed, 1, "{sql} changes one row");
     }
 
-    pub fn journal(&self, lane: usize) -> PathBuf {
+    pub fn journal_path(&self, lane: usize) -> PathBuf {
         self.dir(lane).join("journal.db")
     }
 
-    pub fn state(&self, lane: usize) -> PathBuf {
+    pub fn state_path(&self, lane: usize) -> PathBuf {
         self.dir(lane).join("store.db")
     }
 
-    /// Replaces the bytes of an entry from lane `origin` in the journal of `lane`.
-    pub fn replace(&self, lane: usize, origin: usize, seq: u64, bytes: &[u8]) {
-        self.sql(
-            &self.journal(lane),
+    /// In the journal of `lane`, replaces the bytes of an entry that lane `origin` created.
+    pub fn replace_entry(&self, lane: usize, origin: usize, seq: u64, bytes: &[u8]) {
+        self.execute_sql(
+            &self.journal_path(lane),
             "UPDATE entry SET bytes = ?3 WHERE lane = ?1 AND seq = ?2",
-            (&self.lane(origin).0[..], seq as i64, bytes),
+            (&self.lane_id(origin).0[..], seq as i64, bytes),
         );
     }
 
-    /// Removes an entry from lane `origin` from the journal of `lane`.
-    pub fn remove(&self, lane: usize, origin: usize, seq: u64) {
-        self.sql(
-            &self.journal(lane),
+    /// In the journal of `lane`, removes an entry that lane `origin` created.
+    pub fn remove_entry(&self, lane: usize, origin: usize, seq: u64) {
+        self.execute_sql(
+            &self.journal_path(lane),
             "DELETE FROM entry WHERE lane = ?1 AND seq = ?2",
-            (&self.lane(origin).0[..], seq as i64),
+            (&self.lane_id(origin).0[..], seq as i64),
         );
     }
 
-    /// Writes a row to a lane's state and updates the state hash, without a corresponding command.
+    /// Writes a row directly to a lane's state, bypassing the ledger's commands, and updates the state hash
+    /// to match.
     pub fn write_state(&self, lane: usize, table: ledger::Table, key: &[u8], value: &[u8]) {
         self.in_state(lane, |tables, index| {
             let mut hashed = ledger::HashedTables::new(tables).unwrap();
             ledger::Tables::set(&mut hashed, table, key, Some(value)).unwrap();
-            hashed.seal(index).unwrap();
+            hashed.save_hash(index).unwrap();
         });
     }
 
@@ -459,7 +460,7 @@ impl StoreFixture {
     }
 
     fn in_state(&self, lane: usize, write: impl Fn(&mut StateTransaction<'_>, u64)) {
-        let (mut state, _) = StateDb::open(self.disk(&self.dir(lane))).unwrap();
+        let (mut state, _) = StateDb::open(self.lock_disk(&self.dir(lane))).unwrap();
         let index = state.writer.applied_index().unwrap();
         state
             .writer
@@ -469,11 +470,10 @@ impl StoreFixture {
             })
             .unwrap();
         drop(state);
-        self.disk(&self.dir(lane));
+        self.lock_disk(&self.dir(lane));
     }
 }
 
-/// Overwrites part of a file.
 pub fn overwrite(file: &Path, at: u64, bytes: &[u8]) {
     let mut file = OpenOptions::new().write(true).open(file).unwrap();
     file.seek(SeekFrom::Start(at)).unwrap();

@@ -1,7 +1,6 @@
 //! Takes screenshots of the window without a display:
 //!
-//!     cargo run -p ui --example pictures -- DIR [WIDTHxHEIGHT] [SCREEN …] [--dark|--contrast] [de|fr|es]
-//! [--customer]
+//!     cargo run -p ui --example pictures -- DIR [WIDTHxHEIGHT] [SCREEN …] [--dark|--contrast] [de|fr|es] [--customer]
 //!
 //! If no screens are named, every scene in `scenes.rs` is rendered.
 
@@ -14,7 +13,7 @@ use catalog::Language;
 use egui::{ColorImage, Context, FullOutput, Pos2, RawInput, Rect, Vec2, vec2};
 use ui::checkout::Checkout;
 use ui::commands::Action;
-use ui::fit::zoom;
+use ui::fit::zoom_for_size;
 use ui::message::Message;
 use ui::state::Appearance;
 use ui::theme;
@@ -27,9 +26,8 @@ mod scenes;
 mod support;
 
 /// The number of frames to run so that fonts are loaded and the layout settles.
-const FRAMES: usize = 3;
+const WARMUP_FRAMES: usize = 3;
 
-/// An offscreen window.
 struct OffscreenWindow {
     context: Context,
     raster: Raster,
@@ -43,7 +41,7 @@ impl OffscreenWindow {
     fn new(size: Vec2, for_customer: bool) -> OffscreenWindow {
         let context = Context::default();
         theme::install(&context);
-        let zoom = zoom(size, Appearance::default());
+        let zoom = zoom_for_size(size, Appearance::default());
         context.set_zoom_factor(zoom);
         OffscreenWindow {
             context,
@@ -54,7 +52,7 @@ impl OffscreenWindow {
         }
     }
 
-    fn frame(&mut self, checkout: &mut Checkout) -> FullOutput {
+    fn run_frame(&mut self, checkout: &mut Checkout) -> FullOutput {
         let input = RawInput {
             screen_rect: Some(Rect::from_min_size(Pos2::ZERO, self.size / self.zoom)),
             ..RawInput::default()
@@ -71,10 +69,10 @@ impl OffscreenWindow {
     }
 
     fn screenshot(&mut self, mut checkout: Checkout) -> ColorImage {
-        for _ in 1..FRAMES {
-            self.frame(&mut checkout);
+        for _ in 1..WARMUP_FRAMES {
+            self.run_frame(&mut checkout);
         }
-        let output = self.frame(&mut checkout);
+        let output = self.run_frame(&mut checkout);
         let scale = output.pixels_per_point;
         let primitives = self.context.tessellate(output.shapes, scale);
         let size = [self.size.x as usize, self.size.y as usize];
@@ -109,14 +107,14 @@ fn main() -> Result<(), Box<dyn error::Error>> {
         }
     }
     fs::create_dir_all(dir)?;
-    let mut stage = OffscreenWindow::new(size, for_customer);
+    let mut window = OffscreenWindow::new(size, for_customer);
     let is_selected = |name: &str| names.is_empty() || names.contains(&name);
     for (name, steps) in SCENES.iter().filter(|(name, _)| is_selected(name)) {
-        let (mut checkout, _) = scenes::open(&stage.context, language, steps);
+        let (mut checkout, _) = scenes::open_scene(&window.context, language, steps);
         for _ in 0..scheme_steps {
-            checkout.handle(&stage.context, Message::Do(Action::ColorScheme));
+            checkout.handle_message(&window.context, Message::Do(Action::ColorScheme));
         }
-        let picture = stage.screenshot(checkout);
+        let picture = window.screenshot(checkout);
         save(&Path::new(dir).join(format!("{name}.png")), &picture)?;
         println!("{name}");
     }

@@ -11,8 +11,8 @@ use crate::support::{self, Handle};
 /// The items that are scanned before each scene starts.
 pub const ITEMS: [&str; 5] = ["10001", "10004", "10009", "10005", "10012"];
 
-/// Each scene is a screen name and the steps (key names or text) that reach it after [`ITEMS`] have been
-/// scanned.
+/// Each scene is a screen name and the steps that lead to that screen. A step is a key name or text to type.
+/// The steps run after [`ITEMS`] have been scanned.
 pub const SCENES: &[(&str, &[&str])] = &[
     ("sale", &[]),
     (
@@ -65,18 +65,18 @@ pub const SCENES: &[(&str, &[&str])] = &[
 ];
 
 /// Returns a checkout in which a cashier has signed in, scanned [`ITEMS`] and entered the steps of a scene.
-pub fn open(context: &Context, language: Language, steps: &[&str]) -> (Checkout, Handle) {
-    let (lane, handle) = support::lane();
-    handle.set(|inside| inside.set_language(language));
+pub fn open_scene(context: &Context, language: Language, steps: &[&str]) -> (Checkout, Handle) {
+    let (lane, handle) = support::fake_lane();
+    handle.update_state(|inside| inside.set_language(language));
     let mut checkout = Checkout::new(lane, Speaker::silent());
     checkout.poll(context);
     let items = ITEMS.map(support::barcode);
     let items = items.iter().flat_map(|item| [item.as_str(), "Enter"]);
     let begin = ["101", "Enter", "1234", "Enter"].into_iter().chain(items);
     for step in begin.chain(steps.iter().copied()) {
-        for input in keys::inputs(&event(step)) {
-            if let Some(message) = keys::message(input) {
-                checkout.handle(context, message);
+        for input in keys::decode_event(&step_to_event(step)) {
+            if let Some(message) = keys::message_for_input(input) {
+                checkout.handle_message(context, message);
                 checkout.poll(context);
             }
         }
@@ -84,7 +84,7 @@ pub fn open(context: &Context, language: Language, steps: &[&str]) -> (Checkout,
     (checkout, handle)
 }
 
-fn event(step: &str) -> Event {
+fn step_to_event(step: &str) -> Event {
     let is_text = step.len() < 2 || step.starts_with(|c: char| c.is_ascii_digit());
     match Key::from_name(step).filter(|_| !is_text) {
         Some(key) => Event::Key {

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use api::{
     CommandOutput, CustomerMatch, CustomerProfile, FirstRun, HqStatus, ItemMatch, LanePort,
     LaneProblem, LaneStatus, LaneView, Mode, PeerStatus, PrinterStatus, Query, QueryReply,
-    ReceiptLookup, RequestId, SuspendedSaleSummary, Update, price_with_unit,
+    ReceiptLookup, RequestId, SuspendedSaleSummary, Update, format_unit_price,
 };
 use catalog::{
     BookVersion, Customer, CustomerField, CustomerId, Department, DepartmentId, Employee,
@@ -26,10 +26,10 @@ use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
     Context, DecideError, NoOtherLanes, OpenApprovalRequest, Reservations, decide_without_fetching,
-    evolve, handle_card_response, price, price_check,
+    evolve, handle_card_response, price_cart, price_check,
 };
 
-/// A Friday morning.
+/// The fixed time used by the fake lane: a Friday morning.
 pub const NOW: LocalTime = LocalTime {
     unix_ms: 1_795_783_620_000,
     offset_minutes: -300,
@@ -186,7 +186,8 @@ fn item((id, description, department, price, unit): &Row) -> Item {
     }
 }
 
-/// Returns the extra input that an item requires: a price, a serial number or kit components.
+/// Returns an item's selling options, which say whether it needs extra input such as a price, a serial number
+/// or kit components.
 fn selling(id: &str) -> SellingOptions {
     let choices = vec![KitChoice {
         pieces: 2,
@@ -319,7 +320,7 @@ pub struct FakeLaneState {
 }
 
 /// Presents a suspended sale as if it were open on an unreachable lane.
-fn as_open_on_dead_lane(slip: &SuspendedSaleSummary) -> SuspendedSaleSummary {
+fn as_open_on_dead_lane(suspended: &SuspendedSaleSummary) -> SuspendedSaleSummary {
     let cart = model::CartId {
         lane: LaneId([2; 16]),
         number: 1,
@@ -332,18 +333,18 @@ fn as_open_on_dead_lane(slip: &SuspendedSaleSummary) -> SuspendedSaleSummary {
     };
     SuspendedSaleSummary {
         open_at: Some(at),
-        ..slip.clone()
+        ..suspended.clone()
     }
 }
 
-/// Controls the lane behind a window.
+/// Lets a test inspect and change the state of the fake lane.
 #[derive(Clone)]
 pub struct Handle(pub Rc<RefCell<FakeLaneState>>);
 
 struct InMemoryLane(Handle);
 
 /// Returns a running lane and its handle.
-pub fn lane() -> (Box<dyn LanePort>, Handle) {
+pub fn fake_lane() -> (Box<dyn LanePort>, Handle) {
     let file = PromotionFile::parse(PROMOTIONS).expect("the promotions above are valid");
     let state = FakeLaneState {
         store: Store::new(),
@@ -378,9 +379,9 @@ pub fn lane() -> (Box<dyn LanePort>, Handle) {
     (Box::new(InMemoryLane(handle.clone())), handle)
 }
 
-/// Returns a register that has not been set up yet.
-pub fn new_register() -> (Box<dyn LanePort>, Handle) {
-    let (lane, handle) = lane();
+/// Returns a lane that has not been set up yet, and its handle.
+pub fn unconfigured_lane() -> (Box<dyn LanePort>, Handle) {
+    let (lane, handle) = fake_lane();
     let mut state = handle.0.borrow_mut();
     state.is_new = true;
     state.updates = vec![Update::FirstRun(FirstRun::NoLane)];
@@ -393,18 +394,18 @@ impl LanePort for InMemoryLane {
         self.0.0.borrow_mut().submit(ticket, command);
     }
 
-    fn query(&mut self, ticket: RequestId, query: Query) {
-        self.0.0.borrow_mut().ask(ticket, query);
+    fn send_query(&mut self, ticket: RequestId, query: Query) {
+        self.0.0.borrow_mut().handle_query(ticket, query);
     }
 
-    fn poll(&mut self) -> Vec<Update> {
+    fn poll_updates(&mut self) -> Vec<Update> {
         std::mem::take(&mut self.0.0.borrow_mut().updates)
     }
 }
 
 impl Handle {
     /// Changes the lane's state and publishes a new view.
-    pub fn set(&self, change: impl FnOnce(&mut FakeLaneState)) {
+    pub fn update_state(&self, change: impl FnOnce(&mut FakeLaneState)) {
         change(&mut self.0.borrow_mut());
         self.publish_view();
     }
@@ -417,7 +418,6 @@ impl Handle {
 }
 
 impl FakeLaneState {
-    /// Sets the store's language.
     pub fn set_language(&mut self, language: Language) {
         self.store.settings.language = language;
     }
@@ -442,7 +442,7 @@ impl FakeLaneState {
             }
             Err(refusal) => {
                 let language = self.store.settings.language;
-                Err(LaneProblem::refused(refusal, language))
+                Err(LaneProblem::from_refusal(refusal, language))
             }
         };
         let view = self.view();
@@ -464,7 +464,7 @@ impl FakeLaneState {
                 }
                 Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => self
                     .suspended_sales
-                    .push(SuspendedSaleSummary::of(ticket.clone(), open)),
+                    .push(SuspendedSaleSummary::from_cart(ticket.clone(), open)),
                 _ => {}
             }
         }
@@ -475,7 +475,7 @@ impl FakeLaneState {
 
     /// Simulates the card terminal's response to the pending request.
     pub fn answer_card(&mut self, approved: bool) {
-        let Some(ask) = self
+        let Some(request) = self
             .register
             .cards
             .in_flight
@@ -485,10 +485,10 @@ impl FakeLaneState {
             return;
         };
         let approval = CardApproval {
-            amount: ask.operation.amount(),
+            amount: request.operation.amount(),
             tip: None,
             transaction: CardTransaction {
-                id: format!("T{}", ask.number),
+                id: format!("T{}", request.number),
                 time: "2026-11-27T09:47:00Z".to_owned(),
             },
             brand: Some("VISA".to_owned()),
@@ -511,7 +511,7 @@ impl FakeLaneState {
             }
         };
         if let Ok(events) =
-            handle_card_response(&self.register, ask.number, &answer, &self.context())
+            handle_card_response(&self.register, request.number, &answer, &self.context())
         {
             let answers = events
                 .iter()
@@ -524,7 +524,7 @@ impl FakeLaneState {
         }
     }
 
-    fn ask(&mut self, request_id: RequestId, query: Query) {
+    fn handle_query(&mut self, request_id: RequestId, query: Query) {
         self.received.push(query.name());
         let reply = self.run_query(query);
         if !self.is_new {
@@ -536,7 +536,7 @@ impl FakeLaneState {
 
     fn run_query(&mut self, query: Query) -> Result<QueryReply, LaneProblem> {
         let language = self.store.settings.language;
-        let refused = |refusal| LaneProblem::refused(refusal, language);
+        let refused = |refusal| LaneProblem::from_refusal(refusal, language);
         let missing = |message: &str| LaneProblem::Unavailable {
             message: message.to_owned(),
         };
@@ -717,7 +717,7 @@ impl FakeLaneState {
             lookups: None,
             reservations: match self.mode {
                 Mode::Connected => Reservations::UNCONTENDED,
-                _ => Reservations::of(&[], true),
+                _ => Reservations::from_shares(&[], true),
             },
             terminal: Some("T1"),
             keyed_hash: &|_| 0,
@@ -725,11 +725,11 @@ impl FakeLaneState {
         }
     }
 
-    fn search(&self, words: &str) -> Vec<ItemMatch> {
-        let words: Vec<String> = words.split_whitespace().map(str::to_lowercase).collect();
+    fn search(&self, terms: &str) -> Vec<ItemMatch> {
+        let terms: Vec<String> = terms.split_whitespace().map(str::to_lowercase).collect();
         let items = self.store.items.iter().filter(|item| {
             let description = item.description.to_lowercase();
-            words.iter().all(|word| description.contains(word.as_str()))
+            terms.iter().all(|word| description.contains(word.as_str()))
         });
         let items = items.map(|item| ItemMatch {
             code: if has_barcode(&item.id.0) {
@@ -742,7 +742,7 @@ impl FakeLaneState {
                 .store
                 .department(&item.department)
                 .map_or_else(String::new, |of| of.name),
-            price: price_with_unit(item.price, item.sold_by),
+            price: format_unit_price(item.price, item.sold_by),
         });
         items.collect()
     }
@@ -764,8 +764,8 @@ impl FakeLaneState {
             currency: Currency::USD,
             now: NOW,
             hints: cart.map_or(Vec::new(), |cart| {
-                let totals = price(cart, &self.book, NOW, Currency::USD);
-                sale::hints(cart, &self.book, NOW, &totals)
+                let totals = price_cart(cart, &self.book, NOW, Currency::USD);
+                sale::promotion_hints(cart, &self.book, NOW, &totals)
             }),
             unavailable_promotions: cart.map_or(Vec::new(), |cart| {
                 sale::unavailable_promotions(cart, &self.book, NOW, false)
@@ -781,7 +781,7 @@ impl FakeLaneState {
                 let own = own.map(|open| open.request.clone());
                 own.chain(self.peer_approval_requests.clone()).collect()
             },
-            totals: cart.map(|cart| price(cart, &self.book, NOW, Currency::USD)),
+            totals: cart.map(|cart| price_cart(cart, &self.book, NOW, Currency::USD)),
             status: self.status(),
             register,
         }

@@ -21,7 +21,7 @@ use crate::state::{ColorScheme, Job, Model, TextScale};
 const PLAUSIBLE_QUANTITY_MAX: f64 = 99.0;
 const GTIN_DIGITS_MAX: usize = 14;
 
-pub(super) fn perform(model: &mut Model, action: Action) {
+pub(super) fn perform_action(model: &mut Model, action: Action) {
     match action {
         Action::Help => match model.panels.last() {
             Some(Panel::Help) => close_panels(model),
@@ -32,7 +32,7 @@ pub(super) fn perform(model: &mut Model, action: Action) {
         Action::Customer => choose_customer(model),
         Action::Price => change_price(model),
         Action::SuspendOrResume => suspend_or_resume(model),
-        Action::Returns => returns(model),
+        Action::Returns => start_return(model),
         Action::PriceCheck => price_check(model),
         Action::Total | Action::Card => pay::handle_payment_key(model, action),
         Action::VoidLast => pay::void_last(model),
@@ -60,12 +60,12 @@ pub(super) fn perform(model: &mut Model, action: Action) {
             None => refuse(model, &Refusal::NoCustomer),
         },
         Action::ReportX => await_reply(model, Query::ReportX),
-        Action::LastReceipt => match model.receipt_name() {
+        Action::LastReceipt => match model.receipt_lookup_key() {
             Some(receipt) => await_reply(model, Query::Receipt { receipt }),
             None => show_info(model, "told-no-receipt", &[], ""),
         },
         Action::ReceiptByNumber => open_form(model, FormKind::Receipt),
-        Action::VoidReceipt => match model.receipt_name() {
+        Action::VoidReceipt => match model.receipt_lookup_key() {
             Some(receipt) => open_form(model, FormKind::VoidReceipt { receipt }),
             None => show_info(model, "told-no-receipt", &[], ""),
         },
@@ -75,8 +75,7 @@ pub(super) fn perform(model: &mut Model, action: Action) {
     }
 }
 
-/// Returns whether an action depends on the result of all earlier input and must therefore be queued after
-/// it.
+/// Returns whether an action must be queued because it depends on the result of all earlier input.
 pub(super) fn must_be_queued(action: Action) -> bool {
     matches!(
         action,
@@ -90,7 +89,7 @@ pub(super) fn must_be_queued(action: Action) -> bool {
     )
 }
 
-/// Handles actions that affect only the window, and those that send a command or open a form.
+/// Handles the remaining actions, which change a window setting, send a command or open a form.
 fn perform_other(model: &mut Model, action: Action) {
     match action {
         Action::Fullscreen => model.effects.push(Effect::ToggleFullscreen),
@@ -144,7 +143,7 @@ fn immediate_command(model: &Model, action: Action) -> Option<Command> {
         Action::CancelPayment => Command::Tender(TenderCommand::CancelTender),
         Action::CancelCard => Command::Tender(TenderCommand::CancelCard),
         Action::Points => tender(PaymentMethod::Points),
-        // The lane assigns the number of newly issued store credit.
+        // When a refund is issued as store credit, the lane assigns the store credit number.
         Action::StoreCredit if model.balance_due().is_some_and(|rest| rest.is_negative()) => {
             tender(PaymentMethod::StoreCredit {
                 number: String::new(),
@@ -168,7 +167,7 @@ fn open_form_for(model: &mut Model, action: Action) {
     let taxes = tax_choices(model);
     let save_document = |kind| FormKind::SaveDocument { kind };
     let confirm = |title_id, command| FormKind::Confirm { title_id, command };
-    let purpose = match (action, line, customer) {
+    let form_kind = match (action, line, customer) {
         (Action::Tax, Some(line), _) => FormKind::Tax { line, taxes },
         (Action::Tax, None, _) => return refuse(model, &Refusal::NoSale),
         (Action::Note, ..) => FormKind::Note {
@@ -224,7 +223,7 @@ fn open_form_for(model: &mut Model, action: Action) {
         (Action::BottleReturn, ..) => FormKind::BottleReturn,
         _ => return,
     };
-    open_form(model, purpose);
+    open_form(model, form_kind);
 }
 
 fn toggle_menu(model: &mut Model, menu: Menu) {
@@ -327,12 +326,14 @@ fn change_quantity(model: &mut Model) {
     }
 }
 
-/// Sets a line's quantity. An implausible quantity must be confirmed by triggering `again`.
-pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, again: Action) {
-    // The quantity applies to the whole row. The row's other lines are kept as long as they fit within it.
+/// Sets a line's quantity. If the quantity is implausible, the cashier must first confirm it by triggering
+/// `confirm_action`.
+pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, confirm_action: Action) {
+    // The new quantity applies to the whole display row, which may hold several lines. Keep the row's other
+    // lines as long as they add up to less than the new quantity, and void the rest.
     let mut own = quantity.parse::<i64>().ok().filter(|pieces| *pieces > 0);
     let others = model
-        .row_of(line)
+        .row_containing(line)
         .into_iter()
         .filter(|other| other.number != line);
     let others: Vec<_> = others
@@ -359,7 +360,7 @@ pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, again
             &[("count", &quantity)],
             "sure-again",
         );
-        model.confirm = Some((again, Job::Send(command)));
+        model.confirm = Some((confirm_action, Job::Send(command)));
     }
 }
 
@@ -394,7 +395,8 @@ pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) 
     model.just_voided_line = Some(line.number);
 }
 
-/// Sells a voided line again, provided that its code and quantity are enough to recreate it.
+/// Restores a voided line by selling its item again. This works only if the code and quantity are enough to
+/// recreate the line.
 pub(super) fn restore_line(model: &mut Model, number: u32) {
     let mut lines = model.cart().into_iter().flat_map(|cart| &cart.lines);
     let Some(line) = lines
@@ -404,7 +406,9 @@ pub(super) fn restore_line(model: &mut Model, number: u32) {
         return;
     };
     let quantity = match line.quantity.pieces() {
-        // A longer code may contain its own count, and the barcode of a weighed item contains its weight.
+        // If the quantity is embedded in the code, it cannot be set separately. That may be the case for a
+        // code longer than a GTIN, which can contain a count. It is also the case for a weighed item's
+        // barcode, which contains the weight.
         Some(pieces) => (line.code.len() <= GTIN_DIGITS_MAX).then(|| pieces.to_string()),
         None => (!is_barcode(&line.code) && line.detail.tare_grams == 0)
             .then(|| line.quantity.to_string()),
@@ -435,8 +439,8 @@ fn change_price(model: &mut Model) {
     let Some(line) = model.current_line().map(|line| line.number) else {
         return refuse(model, &Refusal::NoSale);
     };
-    // A price change applies to a single line, so expand the row.
-    if model.row_of(line).len() > 1 {
+    // A price change applies to a single line. Selecting the line splits its display row into separate lines.
+    if model.row_containing(line).len() > 1 {
         model.selected = Some(line);
     }
     let text = model.entry.text().trim().to_owned();
@@ -471,7 +475,7 @@ fn suspend_or_resume(model: &mut Model) {
     }
 }
 
-fn returns(model: &mut Model) {
+fn start_return(model: &mut Model) {
     match take_argument(model) {
         Some(receipt) => await_reply(model, Query::Receipt { receipt }),
         None => toggle_menu(model, Menu::Returns),
@@ -486,18 +490,18 @@ fn price_check(model: &mut Model) {
 }
 
 fn email(model: &mut Model) {
-    let Some((receipt, name)) = model.current_receipt().zip(model.receipt_name()) else {
+    let Some((receipt, name)) = model.current_receipt().zip(model.receipt_lookup_key()) else {
         return show_info(model, "told-no-receipt", &[], "");
     };
-    let purpose = FormKind::Email {
+    let form_kind = FormKind::Email {
         receipt: name,
         has_customer: receipt.customer.is_some(),
     };
-    open_form(model, purpose);
+    open_form(model, form_kind);
 }
 
 fn print(model: &mut Model, variant: ReceiptVariant) {
-    match model.receipt_name() {
+    match model.receipt_lookup_key() {
         Some(receipt) => await_reply(model, Query::Print { receipt, variant }),
         None => show_info(model, "told-no-receipt", &[], ""),
     }

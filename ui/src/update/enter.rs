@@ -11,10 +11,10 @@ use super::{
     play_sound, queue, send, send_query, show_info, skip_item,
 };
 use crate::commands::{Action, Menu, ScreenState};
-use crate::entry::{ItemEntry, is_barcode, parse};
+use crate::entry::{ItemEntry, is_barcode, parse_item_entry};
 use crate::form::{FieldKind, Form, FormKind, FormResult, has_reason};
 use crate::message::{Effect, Sound};
-use crate::numbers::{cash_returned, format_total, normalize_number, parse_date};
+use crate::numbers::{cash_due_to_customer, format_total, normalize_number, parse_date};
 use crate::panel::{ListKind, ListPanel, Panel, RowAction};
 use crate::state::{ItemPrompt, Job, MissingInput, Model, NoticeKind, QueuedJob};
 
@@ -31,7 +31,7 @@ pub(super) fn submit(model: &mut Model) {
         ScreenState::Locked => unlock(model),
         ScreenState::Prompt => submit_to_prompt(model),
         ScreenState::Panel | ScreenState::FirstRun => submit_to_panel(model),
-        ScreenState::ChangeDue if model.entry.is_empty() => next_customer(model),
+        ScreenState::ChangeDue if model.entry.is_empty() => start_next_sale(model),
         ScreenState::Paying => {
             match normalize_number(model.entry.text()).filter(|_| !is_barcode(model.entry.text())) {
                 Some(amount) => {
@@ -50,8 +50,8 @@ pub(super) fn submit(model: &mut Model) {
     }
 }
 
-/// A badge replaces an employee number and PIN. Where neither is expected, the scan is discarded so that the
-/// badge code is never stored.
+/// Handles a scanned badge, which can be used instead of an employee number and PIN. If the screen is not
+/// asking for those, the scan is discarded so that the badge code is never stored.
 fn handle_badge(model: &mut Model) {
     if model.screen_state() == ScreenState::Locked {
         return unlock(model);
@@ -104,7 +104,8 @@ fn sign_in(model: &mut Model) {
     }
 }
 
-/// The cashier who locked the lane unlocks it with their PIN. A supervisor needs both number and PIN.
+/// Handles input on the lock screen. The cashier who locked the lane enters only a PIN. A supervisor enters
+/// an employee number and then a PIN.
 fn unlock(model: &mut Model) {
     let pin = Pin(model.entry.take().trim().to_owned());
     let cashier = model
@@ -128,7 +129,7 @@ fn unlock(model: &mut Model) {
 
 /// Handles an item code that was scanned or typed.
 pub(super) fn submit_item(model: &mut Model) {
-    match parse(&model.entry.take()) {
+    match parse_item_entry(&model.entry.take()) {
         ItemEntry::Empty => {}
         ItemEntry::QuantityOnly { quantity } => {
             model.entry.push(&format!("{quantity}*"));
@@ -160,7 +161,7 @@ fn scan(model: &mut Model, code: String, quantity: Option<String>) {
 /// Sells the item on a tile. A number typed beforehand is the quantity.
 pub(super) fn sell_tile(model: &mut Model, code: String) {
     let typed = model.entry.take();
-    let quantity = match parse(&typed) {
+    let quantity = match parse_item_entry(&typed) {
         ItemEntry::QuantityOnly { quantity } => Some(quantity),
         _ => normalize_number(&typed),
     };
@@ -177,7 +178,7 @@ fn submit_to_prompt(model: &mut Model) {
         MissingInput::Age { .. } => submit_age(model, &text),
         // Read the scale again.
         MissingInput::Weight(_) if text.is_empty() => retry_with_input(model, None),
-        // A barcode entered instead of an amount is the next item.
+        // If a barcode is entered instead of an amount, treat it as a scan of the next item.
         MissingInput::Price | MissingInput::Weight(_) => {
             match normalize_number(&text).filter(|_| !is_barcode(&text)) {
                 Some(number) => retry_with_input(model, Some(number)),
@@ -189,12 +190,12 @@ fn submit_to_prompt(model: &mut Model) {
     }
 }
 
-/// Uses a weight or price that was typed before the prompt appeared. This is unambiguous because no code
-/// contains a decimal separator.
+/// Answers the open prompt with a weight or price that was typed before the prompt appeared. The input must
+/// contain a decimal separator, which distinguishes it from an item code.
 pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
-    let wants_number = model.prompt.as_ref().is_some_and(|question| {
+    let wants_number = model.prompt.as_ref().is_some_and(|prompt| {
         matches!(
-            question.missing,
+            prompt.missing,
             MissingInput::Weight(_) | MissingInput::Price
         )
     });
@@ -219,7 +220,7 @@ pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
 
 fn submit_age(model: &mut Model, text: &str) {
     match text.parse::<usize>() {
-        Ok(choice @ 1..=2) => pick(model, choice - 1),
+        Ok(choice @ 1..=2) => pick_option(model, choice - 1),
         _ if text.is_empty() => {}
         _ => match parse_date(text, model.language()) {
             Some(born) => confirm_age(model, Command::Item(ItemCommand::ConfirmBirthDate { born })),
@@ -228,7 +229,7 @@ fn submit_age(model: &mut Model, text: &str) {
     }
 }
 
-/// Sends the age confirmation and then retries the item.
+/// Sends the age confirmation and then tries to sell the item again.
 fn confirm_age(model: &mut Model, confirmation: Command) {
     model.entry.clear();
     let Some(ItemPrompt {
@@ -240,11 +241,11 @@ fn confirm_age(model: &mut Model, confirmation: Command) {
         return;
     };
     for command in [sell, confirmation] {
-        lane_updates::queue_front(model, command, input_seq);
+        lane_updates::queue_at_front(model, command, input_seq);
     }
 }
 
-/// Retries the item with the missing input filled in.
+/// Tries to sell the item again, with the missing input filled in.
 fn retry_with_input(model: &mut Model, text: Option<String>) {
     model.entry.clear();
     model.notice = None;
@@ -258,7 +259,7 @@ fn retry_with_input(model: &mut Model, text: Option<String>) {
         return;
     };
     fill_missing_input(&mut command, &missing, text);
-    lane_updates::queue_front(model, command, input_seq);
+    lane_updates::queue_at_front(model, command, input_seq);
 }
 
 fn fill_missing_input(command: &mut Command, missing: &MissingInput, text: Option<String>) {
@@ -301,7 +302,8 @@ fn submit_to_panel(model: &mut Model) {
     let text = model.entry.text().trim().to_owned();
     let receipt = model::ReceiptCode::parse(&text);
     match model.panels.last().cloned() {
-        // A receipt barcode is always verified, regardless of where it is scanned.
+        // Even while the receipt form is open, handle a receipt barcode as a normal scan so that the lane
+        // verifies it.
         Some(Panel::Form(Form {
             kind: FormKind::Receipt,
             ..
@@ -316,16 +318,16 @@ fn submit_to_panel(model: &mut Model) {
         Some(Panel::Form(form)) => submit_to_form(model, &form, &text),
         Some(Panel::List(list)) => submit_to_list(model, &list, &text),
         Some(Panel::Menu(_)) if !text.is_empty() => match text.parse::<usize>() {
-            Ok(number @ 1..=99) => pick(model, number - 1),
-            // The text is either a receipt for a return or the next item.
+            Ok(number @ 1..=99) => pick_option(model, number - 1),
+            // The text is not a menu number, so it is either the next item or a receipt to return items from.
             _ => close_panels_and_scan(model),
         },
         Some(Panel::Receipt(of)) => match text.parse::<usize>() {
-            Ok(number @ 1..=99) => pick(model, number - 1),
+            Ok(number @ 1..=99) => pick_option(model, number - 1),
             _ if text.is_empty() => return_items(model),
-            _ => match of.index_of(&text) {
-                Some(place) => pick(model, place),
-                None if model::is_bearer_code(&text) => close_panels_and_scan(model),
+            _ => match of.selectable_line_index(&text) {
+                Some(place) => pick_option(model, place),
+                None if model::is_receipt_or_ticket(&text) => close_panels_and_scan(model),
                 // An item scanned for a return must not be sold by mistake.
                 None => {
                     model.entry.clear();
@@ -352,35 +354,37 @@ fn close_panels_and_scan(model: &mut Model) {
 }
 
 fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
-    if list.kind != ListKind::Customers && (is_barcode(text) || model::is_bearer_code(text)) {
+    if list.kind != ListKind::Customers && (is_barcode(text) || model::is_receipt_or_ticket(text)) {
         return close_panels_and_scan(model);
     }
     if let Ok(number @ 1..) = text.parse::<usize>()
         && !list.kind.is_search()
     {
         return if number <= list.rows.len() {
-            pick(model, number - 1)
+            pick_option(model, number - 1)
         } else {
             close_panels_and_scan(model)
         };
     }
     let chosen = list.rows.get(list.selected).map(|row| row.action.clone());
     match (&list.kind, chosen) {
-        // Try the text as a code first. The matching item is used only if the text is not a code.
+        // Try the text as an item code first. The selected search result is used only if the text turns out
+        // not to be a code.
         (
             ListKind::Items {
                 auto_opened: true, ..
             },
             mut chosen,
         ) => {
-            // The rows are results for a shorter prefix, so accept only a row that contains the full text.
-            if let (Some(_), ItemEntry::Code { code, .. }) = (list.ticket, parse(text)) {
+            // A query is still in flight, so the rows are the results for an earlier, shorter search text.
+            // Accept a row only if it contains everything typed so far.
+            if let (Some(_), ItemEntry::Code { code, .. }) = (list.ticket, parse_item_entry(text)) {
                 let mut rows = list.rows.iter();
                 let row = rows.find(|row| row.title.to_lowercase().contains(&code.to_lowercase()));
                 chosen = row.map(|row| row.action.clone());
             }
             if let (ItemEntry::Code { code, .. }, Some(RowAction::Sell(matched_code))) =
-                (parse(text), chosen)
+                (parse_item_entry(text), chosen)
             {
                 model.name_match = Some((code, matched_code));
             }
@@ -397,7 +401,7 @@ fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
                 Command::Customer(CustomerCommand::SetCustomer { customer }),
             );
         }
-        (_, Some(_)) if list.ticket.is_none() => pick(model, list.selected),
+        (_, Some(_)) if list.ticket.is_none() => pick_option(model, list.selected),
         _ => {}
     }
 }
@@ -412,9 +416,11 @@ fn submit_to_form(model: &mut Model, form: &Form, text: &str) {
     }
     let value = match &field.kind {
         FieldKind::Choice(_) if text.is_empty() && form.kind.requires_explicit_choice() => None,
-        FieldKind::Choice(_) if text.is_empty() => return pick(model, form.selected),
+        FieldKind::Choice(_) if text.is_empty() => return pick_option(model, form.selected),
         FieldKind::Choice(choices) => match text.parse::<usize>() {
-            Ok(number) if (1..=choices.len()).contains(&number) => return pick(model, number - 1),
+            Ok(number) if (1..=choices.len()).contains(&number) => {
+                return pick_option(model, number - 1);
+            }
             _ => None,
         },
         _ if text.is_empty() => field.optional.then(String::new),
@@ -467,9 +473,9 @@ fn fill_field(model: &mut Model, value: String) {
     {
         return set_quantity(model, line, quantity.clone(), Action::Submit);
     }
-    match form.kind.finish(&form.values, language) {
+    match form.kind.build_result(&form.values, language) {
         Some(FormResult::Commands(commands)) => {
-            // A customer cannot be erased while attached to the sale.
+            // A customer cannot be erased while attached to the sale, so detach them first.
             if matches!(form.kind, FormKind::EraseCustomer { .. }) {
                 send(model, Command::Customer(CustomerCommand::UnsetCustomer));
             }
@@ -481,13 +487,13 @@ fn fill_field(model: &mut Model, value: String) {
             first_run::save_form(model, &form, &query);
             await_reply(model, query);
         }
-        Some(FormResult::Next(purpose)) => open_form(model, purpose),
+        Some(FormResult::Next(form_kind)) => open_form(model, form_kind),
         Some(FormResult::Close) => model.effects.push(Effect::Close),
         None => {}
     }
 }
 
-/// Starts any work that needs only the first value, while the remaining fields are being filled in.
+/// Called once a form's first field is filled in. Starts any work that does not need the remaining fields.
 fn after_first_field(model: &mut Model, form: &Form) {
     match (&form.kind, form.values.as_slice()) {
         (FormKind::Approval { command }, [reason]) if !has_reason(command) => {
@@ -503,8 +509,8 @@ fn after_first_field(model: &mut Model, form: &Form) {
 }
 
 /// Handles an option that was chosen by touch or by its number.
-pub(super) fn pick(model: &mut Model, place: usize) {
-    let typed = parse(&model.entry.take());
+pub(super) fn pick_option(model: &mut Model, place: usize) {
+    let typed = parse_item_entry(&model.entry.take());
     if let Some(ItemPrompt {
         missing: MissingInput::Age { years, .. },
         ..
@@ -548,15 +554,15 @@ pub(super) fn pick(model: &mut Model, place: usize) {
                 (ListKind::Items { quantity, .. }, _) => quantity.clone(),
                 _ => None,
             };
-            let pick = list.rows.get(place).map(|row| row.action.clone());
-            pick_row(model, pick.unwrap_or(RowAction::Nothing), quantity);
+            let row_action = list.rows.get(place).map(|row| row.action.clone());
+            pick_row(model, row_action.unwrap_or(RowAction::Nothing), quantity);
         }
         _ => {}
     }
 }
 
-fn pick_row(model: &mut Model, pick: RowAction, quantity: Option<String>) {
-    match pick {
+fn pick_row(model: &mut Model, row_action: RowAction, quantity: Option<String>) {
+    match row_action {
         RowAction::Nothing => {}
         RowAction::Sell(code) => {
             close_panels(model);
@@ -610,12 +616,12 @@ fn pick_row(model: &mut Model, pick: RowAction, quantity: Option<String>) {
     }
 }
 
-/// Opens the form that asks for a reason and returns the selected receipt lines.
+/// Opens the form that asks why the selected receipt lines are being returned.
 pub(super) fn return_items(model: &mut Model) {
     let Some(Panel::Receipt(of)) = model.panels.last() else {
         return lists::refresh_search(model);
     };
-    let (receipt, lines) = (of.found.name.clone(), of.lines());
+    let (receipt, lines) = (of.found.name.clone(), of.selected_lines());
     if lines.is_empty() {
         show_info(model, "told-mark-goods", &[], "")
     } else {
@@ -624,7 +630,7 @@ pub(super) fn return_items(model: &mut Model) {
 }
 
 /// Dismisses the receipt.
-pub(super) fn next_customer(model: &mut Model) {
+pub(super) fn start_next_sale(model: &mut Model) {
     model.receipt = None;
     model.entry.clear();
     model.notice = None;
@@ -632,9 +638,12 @@ pub(super) fn next_customer(model: &mut Model) {
 
 /// Dismisses the receipt because the next sale has begun. The change due remains visible as a notice.
 pub(super) fn dismiss_receipt(model: &mut Model) {
-    let back = model.receipt.take().map(|receipt| cash_returned(&receipt));
-    if let Some(back) = back.filter(|back| !back.is_zero()) {
-        let change = format_total(back, model.language());
+    let change_due = model
+        .receipt
+        .take()
+        .map(|receipt| cash_due_to_customer(&receipt));
+    if let Some(change_due) = change_due.filter(|change_due| !change_due.is_zero()) {
+        let change = format_total(change_due, model.language());
         show_info(model, "told-last-change", &[("change", &change)], "");
     }
 }

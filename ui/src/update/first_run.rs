@@ -1,5 +1,5 @@
-//! First-time setup: the forms that are shown until the store exists and someone can sell. This module does
-//! not depend on egui.
+//! First-time setup. These forms are shown until the store exists and has an employee who can sell. This
+//! module does not depend on egui.
 
 use api::{FirstRun, Query};
 use catalog::{Employee, Language};
@@ -11,11 +11,11 @@ use crate::form::{Form, FormKind};
 use crate::panel::Panel;
 use crate::state::{Job, Model, SetupState};
 
-/// The countries where sales tax is added to prices and the rate varies by location.
+/// The countries where sales tax is added on top of prices and the rate varies by location.
 const SALES_TAX_COUNTRIES: [&str; 2] = ["US", "CA"];
 
 /// Starts setup because there is no store yet, or the store has no employees.
-pub(super) fn begin(model: &mut Model, kind: FirstRun) {
+pub(super) fn begin_setup(model: &mut Model, kind: FirstRun) {
     model.setup = Some(SetupState {
         kind,
         language: Language::default(),
@@ -23,10 +23,10 @@ pub(super) fn begin(model: &mut Model, kind: FirstRun) {
         pin: None,
         imports_file: false,
     });
-    welcome(model);
+    open_welcome_form(model);
 }
 
-fn welcome(model: &mut Model) {
+fn open_welcome_form(model: &mut Model) {
     let can_join = model
         .setup
         .as_ref()
@@ -35,7 +35,7 @@ fn welcome(model: &mut Model) {
 }
 
 /// Goes back one step, but no further than the welcome form.
-pub(super) fn back(model: &mut Model) {
+pub(super) fn go_back(model: &mut Model) {
     if let Some(Panel::Form(form)) = model.panels.last_mut()
         && form.values.pop().is_some()
     {
@@ -44,11 +44,12 @@ pub(super) fn back(model: &mut Model) {
     }
     model.panels.pop();
     if model.panels.is_empty() {
-        welcome(model);
+        open_welcome_form(model);
     }
 }
 
-/// Applies values that affect the fields after them.
+/// Applies the form values that affect later fields. These are the language and the country. The country
+/// determines whether the form asks for a tax rate.
 pub(super) fn apply_partial_input(model: &mut Model) {
     let (Some(Panel::Form(form)), Some(setup)) = (model.panels.last_mut(), &mut model.setup) else {
         return;
@@ -67,9 +68,8 @@ pub(super) fn apply_partial_input(model: &mut Model) {
     }
 }
 
-/// Returns whether a value is valid for the current field.
 pub(super) fn is_valid_value(form: &Form, value: &str) -> bool {
-    !form.is_new_pin() || Employee::is_valid_pin(value)
+    !form.is_choosing_new_pin() || Employee::is_valid_pin(value)
 }
 
 /// Saves the completed form until setup succeeds, so that nothing has to be retyped after a failure.
@@ -95,13 +95,13 @@ pub(super) fn reopen_form(model: &mut Model) {
     }
 }
 
-/// Finishes setup after the lane has joined a store, whose employees can now sign in.
+/// Finishes setup after the lane has joined a store. The store's employees can now sign in.
 pub(super) fn finish_join(model: &mut Model) {
     model.setup = None;
     close_panels(model);
 }
 
-/// Finishes setup after the store was created, and signs in its creator.
+/// Finishes setup after the store was created, and signs in the manager who created it.
 pub(super) fn finish_setup(model: &mut Model, employee: &catalog::EmployeeId) {
     let setup = model.setup.take();
     close_panels(model);

@@ -1,11 +1,11 @@
 //! Imports items from a file: choose the file, review the column mapping, and run the import.
 
 use api::{ItemImport, Query};
-use catalog::{ColumnMap, ColumnUse};
+use catalog::{ColumnMap, ColumnMapping};
 
 use crate::panel::{ListRow, RowAction};
 use crate::state::Model;
-use crate::texts::localize_with;
+use crate::texts::localize_with_args;
 
 /// The fields that a column can be mapped to, each with the message id of its label.
 const FIELDS: [(&str, &str); 10] = [
@@ -51,10 +51,11 @@ pub(super) fn file_rows(model: &Model, files: &[String]) -> Vec<ListRow> {
     rows.chain([again]).collect()
 }
 
-/// Builds the preview: the import button, any warnings, and then the columns, with mapped columns first.
+/// Builds the rows of the import preview: the import button, any warnings, and then the file's columns.
+/// Mapped columns are listed first.
 pub(super) fn preview_rows(model: &Model, preview: &ItemImport) -> Vec<ListRow> {
     let count =
-        |id, count: u64| localize_with(model.language(), id, &[("count", &count.to_string())]);
+        |id, count: u64| localize_with_args(model.language(), id, &[("count", &count.to_string())]);
     let map: ColumnMap = preview
         .columns
         .iter()
@@ -75,7 +76,7 @@ pub(super) fn preview_rows(model: &Model, preview: &ItemImport) -> Vec<ListRow> 
             RowAction::ShowText(wrap_remarks(&preview.remarks)),
         ));
     }
-    let mut columns: Vec<&ColumnUse> = preview.columns.iter().collect();
+    let mut columns: Vec<&ColumnMapping> = preview.columns.iter().collect();
     columns.sort_by_key(|used| used.field.is_empty());
     for used in columns {
         let choices = FIELDS.map(|(field, name)| {
@@ -114,7 +115,7 @@ fn wrap_remarks(remarks: &[String]) -> String {
     for remark in remarks {
         let mut line = String::new();
         for word in remark.split_inclusive(' ') {
-            if line.len() + word.len() > devices::COLUMNS {
+            if line.len() + word.len() > devices::RECEIPT_COLUMNS {
                 lines.push(std::mem::take(&mut line));
             }
             line.push_str(word);

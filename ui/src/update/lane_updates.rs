@@ -21,15 +21,15 @@ use crate::numbers::format_total;
 use crate::panel::Panel;
 use crate::state::{
     InFlightCommand, ItemPrompt, Job, LaneDown, MissingInput, Model, NoticeKind, PendingApproval,
-    QueuedJob, REFUSED_MAX, RETRY_MS, RefusedScan,
+    QueuedJob, REFUSED_SCANS_MAX, RETRY_DELAY_MS, RefusedScan,
 };
-use crate::texts::localize_with;
+use crate::texts::localize_with_args;
 
-pub(super) fn apply(model: &mut Model, update: Update) {
+pub(super) fn apply_update(model: &mut Model, update: Update) {
     match update {
         Update::View(view) => handle_view(model, view),
         Update::CommandResult { request_id, result } => handle_response(model, request_id, result),
-        Update::FirstRun(kind) => first_run::begin(model, kind),
+        Update::FirstRun(kind) => first_run::begin_setup(model, kind),
         Update::FirstRunFinished => first_run::finish_join(model),
         Update::ReportZ(text) => super::open_panel(
             model,
@@ -38,7 +38,7 @@ pub(super) fn apply(model: &mut Model, update: Update) {
                 text,
             },
         ),
-        Update::Reply { request_id, reply } => replies::apply(model, request_id, reply),
+        Update::Reply { request_id, reply } => replies::apply_reply(model, request_id, reply),
         Update::TerminalEvent(event) => match *event {
             Event::Sale(SaleEvent::Surrendered { to, .. }) => {
                 let (message, hint) = Refusal::TakenOver { lane: to }.localize(model.language());
@@ -56,14 +56,14 @@ fn handle_card_response(model: &mut Model, event: &Event) {
     };
     if let CardResponse::Declined { reason } | CardResponse::Unknown { reason } = response {
         play_sound(model, Sound::Refused);
-        let message = localize_with(model.language(), "card-declined", &[("reason", reason)]);
+        let message = localize_with_args(model.language(), "card-declined", &[("reason", reason)]);
         let hint = model.localize("card-declined-hint");
         notify(model, NoticeKind::Refused, &message, hint);
     }
 }
 
-/// Returns the receipt if the sale in the previous view has been completed. A card payment can complete a
-/// sale between commands.
+/// If the sale that was open in the previous view is now complete, returns its receipt. A card payment can
+/// complete a sale without any command from the window.
 fn just_completed_receipt(before: Option<&Arc<LaneView>>, view: &LaneView) -> Option<Box<Receipt>> {
     let open = before?.register.cart.as_ref()?;
     let printed = view.register.last_receipt.as_ref();
@@ -85,30 +85,30 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     if let Some(receipt) = just_completed_receipt(model.view.as_ref(), &view) {
         complete_sale(model, receipt);
     }
-    let was_signed_in = model.signed_in();
+    let was_signed_in = model.is_signed_in();
     let was_stopped = model.is_stopped();
-    let customer_before = customer_of(model);
-    let due_before = model.due();
+    let customer_before = sale_customer_id(model);
+    let due_before = model.total_due();
     model.view = Some(view);
     model.view_at_ms = model.clock_ms;
     model.lane_down = None;
-    match (was_signed_in, model.signed_in()) {
+    match (was_signed_in, model.is_signed_in()) {
         (true, false) => reset_session(model),
         (false, true) => model.signing_in = None,
         _ => {}
     }
-    model.locked &= model.signed_in();
+    model.locked &= model.is_signed_in();
     if !was_stopped && model.is_stopped() {
         play_sound(model, Sound::Stop);
     }
     if model.cart().is_none() {
         clear_sale_state(model);
     }
-    let customer = customer_of(model);
+    let customer = sale_customer_id(model);
     if customer != customer_before {
         model.customer = None;
         model.customer_saving = due_before
-            .zip(model.due())
+            .zip(model.total_due())
             .map(|(before, now)| before - now)
             .filter(|saving| !saving.is_zero() && !saving.is_negative());
         if let Some(customer) = customer {
@@ -118,7 +118,7 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     check_pending_approval(model);
 }
 
-fn customer_of(model: &Model) -> Option<catalog::CustomerId> {
+fn sale_customer_id(model: &Model) -> Option<catalog::CustomerId> {
     let customer = model.cart()?.customer.as_ref();
     customer.map(|(id, _, _)| id.clone())
 }
@@ -134,8 +134,8 @@ fn clear_sale_state(model: &mut Model) {
     }
 }
 
-/// Handles an approval request that is no longer pending. If a later command withdrew it, it is sent again.
-/// Otherwise it was approved.
+/// Checks whether this cashier's approval request is still pending. If the request is gone because a later
+/// command withdrew it, it is sent again. If it is gone for any other reason, it is treated as approved.
 fn check_pending_approval(model: &mut Model) {
     let Some(pending) = &model.pending_approval else {
         return;
@@ -143,7 +143,11 @@ fn check_pending_approval(model: &mut Model) {
     let Some(id) = &pending.id else {
         return;
     };
-    if model.approvals().iter().any(|request| request.id == *id) {
+    if model
+        .approval_requests()
+        .iter()
+        .any(|request| request.id == *id)
+    {
         return;
     }
     let pending = pending.clone();
@@ -155,10 +159,18 @@ fn check_pending_approval(model: &mut Model) {
         return request_approval(model, pending.command, pending.reason);
     }
     if !pending.needs_resend {
-        if model.panels.iter().any(|panel| panel.approval().is_some()) {
+        if model
+            .panels
+            .iter()
+            .any(|panel| panel.command_to_approve().is_some())
+        {
             super::close_approval(model, &pending.command);
         }
-        let next = model.panels.last().and_then(Panel::approval).cloned();
+        let next = model
+            .panels
+            .last()
+            .and_then(Panel::command_to_approve)
+            .cloned();
         if let Some(next) = next.filter(has_reason) {
             request_approval(model, next, String::new());
         }
@@ -166,7 +178,7 @@ fn check_pending_approval(model: &mut Model) {
     }
 }
 
-/// Requests approval of a command from the other lanes.
+/// Asks the other lanes to approve a command.
 pub(super) fn request_approval(model: &mut Model, command: Command, reason: String) {
     model.pending_approval = Some(PendingApproval {
         command: command.clone(),
@@ -198,12 +210,12 @@ fn reset_session(model: &mut Model) {
     };
 }
 
-fn handle_response(model: &mut Model, ticket: RequestId, answer: CommandResult) {
+fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) {
     let Some(sent) = model.in_flight.take_if(|sent| sent.ticket == ticket) else {
         return;
     };
-    match answer {
-        Ok(done) => {
+    match result {
+        Ok(output) => {
             model.lane_down = None;
             model
                 .notice
@@ -213,10 +225,10 @@ fn handle_response(model: &mut Model, ticket: RequestId, answer: CommandResult) 
             {
                 model.refused_scans.retain(|refused| refused.code != *code);
             }
-            for event in &done.events {
+            for event in &output.events {
                 handle_event(model, event);
             }
-            announce_events(model, &done);
+            announce_events(model, &output);
         }
         Err(LaneProblem::Refused {
             refusal,
@@ -287,10 +299,10 @@ fn handle_event(model: &mut Model, event: &Event) {
     }
 }
 
-/// Shows a notice for events that the cashier would not otherwise see or has to act on.
-fn announce_events(model: &mut Model, done: &CommandOutput) {
+/// Shows a notice for events that need the cashier's action or would otherwise go unnoticed.
+fn announce_events(model: &mut Model, output: &CommandOutput) {
     let language = model.language();
-    for event in &done.events {
+    for event in &output.events {
         let event = match event {
             Event::Training(TrainingEvent::Training { event }) => event,
             event => event,
@@ -320,9 +332,9 @@ fn announce_events(model: &mut Model, done: &CommandOutput) {
             }
             Event::Cart(CartEvent::TenderVoided { .. })
             | Event::Cart(CartEvent::TendersCanceled { .. }) => {
-                if let Some(back) = model.cash_to_return.take() {
-                    let back = format_total(back, language);
-                    show_info(model, "told-give-back", &[("amount", &back)], "");
+                if let Some(cash) = model.cash_to_return.take() {
+                    let cash = format_total(cash, language);
+                    show_info(model, "told-give-back", &[("amount", &cash)], "");
                 }
             }
             Event::Cart(CartEvent::CouponAdded { coupon, .. }) => {
@@ -357,13 +369,13 @@ fn announce_events(model: &mut Model, done: &CommandOutput) {
 fn announce_customer(model: &mut Model, name: &str) {
     let language = model.language();
     let saving = model.customer_saving.take().map(|saving| {
-        localize_with(
+        localize_with_args(
             language,
             "saved",
             &[("amount", &format_total(saving, language))],
         )
     });
-    let message = localize_with(language, "told-customer", &[("name", name)]);
+    let message = localize_with_args(language, "told-customer", &[("name", name)]);
     notify(
         model,
         NoticeKind::Info,
@@ -385,9 +397,9 @@ fn announce_back_office_event(model: &mut Model, event: &Event) {
             0 => show_info(model, "told-day-closed", &[], ""),
             count => show_info(
                 model,
-                "told-day-unshared",
+                "told-day-unreplicated",
                 &[("count", &count.to_string())],
-                "told-day-unshared-hint",
+                "told-day-unreplicated-hint",
             ),
         },
         Event::Cart(CartEvent::NoteAdded { .. })
@@ -412,33 +424,32 @@ fn handle_refusal(
 ) {
     let input_seq = sent.input_seq;
     model.just_voided_line = None;
-    if let Some(question) = prompt_for(model, &sent.command, &refusal, input_seq) {
-        play_sound(model, Sound::Prompt);
-        let is_shown = model.cart().is_some_and(|cart| cart.age_confirmed > 0);
-        model.notice = None;
-        if is_shown && matches!(question.missing, MissingInput::Age { .. }) {
-            let message = model.localize("told-too-young");
-            notify(model, NoticeKind::Refused, message, "");
-        }
-        model.prompt = Some(question);
-        return enter::apply_typed_ahead_answer(model);
+    if let Some(prompt) = prompt_for(model, &sent.command, &refusal, input_seq) {
+        return open_prompt(model, prompt);
     }
-    match (sent.command, refusal) {
+    react_to_refusal(model, (sent.command, input_seq), refusal, message, hint);
+}
+
+/// Handles a refusal that no prompt can resolve.
+fn react_to_refusal(
+    model: &mut Model,
+    (command, input_seq): (Command, u64),
+    refusal: Refusal,
+    message: &str,
+    hint: &str,
+) {
+    match (command, refusal) {
         (Command::Item(ItemCommand::Scan { .. }), Refusal::ReceiptScanned { receipt }) => {
             await_reply(model, Query::Receipt { receipt });
         }
         // Payment had started but nothing was tendered, so cancel the payment and sell the item.
         (
-            scan @ (Command::Item(ItemCommand::Scan { .. })
-            | Command::Item(ItemCommand::Sell { .. })),
+            scan @ Command::Item(ItemCommand::Scan { .. } | ItemCommand::Sell { .. }),
             Refusal::Paying { .. },
         ) if !model.has_tenders() => {
-            queue_front(model, scan, input_seq);
-            queue_front(
-                model,
-                Command::Tender(TenderCommand::CancelTender),
-                input_seq,
-            );
+            queue_at_front(model, scan, input_seq);
+            let cancel = Command::Tender(TenderCommand::CancelTender);
+            queue_at_front(model, cancel, input_seq);
         }
         (
             Command::Session(SessionCommand::Approved {
@@ -453,18 +464,14 @@ fn handle_refusal(
         (Command::Item(ItemCommand::Scan { code, quantity }), refusal)
             if is_matched_name(model, &code, &refusal) =>
         {
-            let (_, matched_code) = model.name_match.take().unwrap_or_default();
-            let code = matched_code;
-            queue_front(
-                model,
-                Command::Item(ItemCommand::Scan { code, quantity }),
-                input_seq,
-            );
+            let (_, code) = model.name_match.take().unwrap_or_default();
+            let scan = Command::Item(ItemCommand::Scan { code, quantity });
+            queue_at_front(model, scan, input_seq);
         }
-        // Show the price for this tender first. The payment is taken on the second attempt.
+        // This tender changes the price, so show the new price first. The payment is taken on the second
+        // attempt.
         (
-            Command::Tender(TenderCommand::TenderCash { .. })
-            | Command::Tender(TenderCommand::Tender { .. }),
+            Command::Tender(TenderCommand::TenderCash { .. } | TenderCommand::Tender { .. }),
             Refusal::TenderChangesPrice { tender, .. },
         ) => {
             let tender = Some(tender);
@@ -493,6 +500,18 @@ fn handle_refusal(
     }
 }
 
+fn open_prompt(model: &mut Model, question: ItemPrompt) {
+    play_sound(model, Sound::Prompt);
+    let is_shown = model.cart().is_some_and(|cart| cart.age_confirmed > 0);
+    model.notice = None;
+    if is_shown && matches!(question.missing, MissingInput::Age { .. }) {
+        let message = model.localize("told-too-young");
+        notify(model, NoticeKind::Refused, message, "");
+    }
+    model.prompt = Some(question);
+    enter::apply_typed_ahead_answer(model);
+}
+
 fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: &str, hint: &str) {
     if matches!(refusal, Refusal::DateUncertain { .. } | Refusal::BadDate) {
         super::close_panels(model);
@@ -504,8 +523,8 @@ fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: 
         && concerns_an_item(&refusal)
     {
         let is_unknown = matches!(refusal, Refusal::UnknownCode { .. });
-        let why = format!("{} {hint}", capitalize(message));
-        return record_refused_scan(model, code, why, is_unknown);
+        let reason = format!("{} {hint}", capitalize(message));
+        return record_refused_scan(model, code, reason, is_unknown);
     }
     notify(model, NoticeKind::Refused, message, hint);
     if matches!(command, Command::Session(SessionCommand::SignIn { .. })) {
@@ -516,7 +535,7 @@ fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: 
 }
 
 /// Queues a command ahead of all other jobs.
-pub(super) fn queue_front(model: &mut Model, command: Command, input_seq: u64) {
+pub(super) fn queue_at_front(model: &mut Model, command: Command, input_seq: u64) {
     let job = Job::Send(command);
     model.outbox.push_front(QueuedJob { job, input_seq });
 }
@@ -533,7 +552,8 @@ fn reopen_approval(model: &mut Model, command: Box<Command>, reason: String) {
     }
 }
 
-/// Returns whether the refused text is not a code but a name that matched an item in the search.
+/// Returns whether text that the lane refused as an item code is actually an item name that the search
+/// matched.
 fn is_matched_name(model: &Model, code: &str, refusal: &Refusal) -> bool {
     let is_no_code = matches!(
         refusal,
@@ -546,7 +566,8 @@ fn is_matched_name(model: &Model, code: &str, refusal: &Refusal) -> bool {
             .is_some_and(|(typed, _)| typed == code)
 }
 
-/// Returns whether the refusal may leave the customer holding an item that is not on the sale.
+/// Returns whether the refused scan may have been an item, as opposed to a coupon, ticket or receipt. If so,
+/// the customer still expects to buy it.
 fn concerns_an_item(refusal: &Refusal) -> bool {
     !matches!(
         refusal,
@@ -579,7 +600,7 @@ fn record_refused_scan(model: &mut Model, code: &str, reason: String, is_unknown
         reason,
         is_unknown,
     });
-    let surplus = model.refused_scans.len().saturating_sub(REFUSED_MAX);
+    let surplus = model.refused_scans.len().saturating_sub(REFUSED_SCANS_MAX);
     model.refused_scans.drain(..surplus);
     model.warned = false;
     model.notice = None;
@@ -698,7 +719,7 @@ fn latest_birth_date(model: &Model, years: u8) -> String {
 }
 
 /// Handles a command that the lane could not accept. A scan returns to the front of the queue to be retried.
-/// Any other command is dropped, so that the cashier can decide again.
+/// Any other command is dropped, and the cashier decides whether to repeat it.
 fn handle_unavailable(model: &mut Model, sent: InFlightCommand, message: String) {
     let InFlightCommand {
         command, input_seq, ..
@@ -707,13 +728,13 @@ fn handle_unavailable(model: &mut Model, sent: InFlightCommand, message: String)
         command,
         Command::Item(ItemCommand::Scan { .. }) | Command::Item(ItemCommand::Sell { .. })
     ) {
-        queue_front(model, command, input_seq);
+        queue_at_front(model, command, input_seq);
     } else {
         let hint = model.localize("told-not-done-hint");
         notify(model, NoticeKind::Failed, &message, hint);
     }
     model.lane_down = Some(LaneDown {
         message,
-        retry_at_ms: model.clock_ms + RETRY_MS,
+        retry_at_ms: model.clock_ms + RETRY_DELAY_MS,
     });
 }

@@ -3,13 +3,13 @@
 use api::Query;
 
 use super::{open_panel, send_query, show_info};
-use crate::commands::{Action, ScreenState, info};
-use crate::entry::{ItemEntry, is_barcode, parse};
+use crate::commands::{Action, ScreenState, command_info};
+use crate::entry::{ItemEntry, is_barcode, parse_item_entry};
 use crate::panel::{ListKind, ListPanel, ListRow, Panel, RowAction};
 use crate::state::Model;
 use crate::status::{approval_summary, status_rows};
 
-/// Shorter search text matches too many items to be useful.
+/// The minimum length of a search text. Shorter text matches too many items to be useful.
 const SEARCH_CHARS_MIN: usize = 2;
 
 /// Updates the search after the input has changed. The item list opens automatically when a name is typed.
@@ -45,12 +45,12 @@ pub(super) fn refresh_search(model: &mut Model) {
         }
         _ => return,
     }
-    search(model);
+    send_search_query(model);
 }
 
 /// Returns whether the text, after an optional quantity, starts with two letters.
 fn is_name(text: &str) -> bool {
-    let ItemEntry::Code { code, .. } = parse(text) else {
+    let ItemEntry::Code { code, .. } = parse_item_entry(text) else {
         return false;
     };
     let mut chars = code.chars();
@@ -59,8 +59,8 @@ fn is_name(text: &str) -> bool {
 }
 
 /// Searches for the typed text, with at most one query in flight.
-pub(super) fn search(model: &mut Model) {
-    let typed = match parse(model.entry.text()) {
+pub(super) fn send_search_query(model: &mut Model) {
+    let typed = match parse_item_entry(model.entry.text()) {
         ItemEntry::Code { code, .. } => code,
         _ => String::new(),
     };
@@ -87,7 +87,7 @@ pub(super) fn search(model: &mut Model) {
 
 /// Opens the item search, starting with any text already typed.
 pub(super) fn open_item_search(model: &mut Model) {
-    let (quantity, text) = match parse(model.entry.text()) {
+    let (quantity, text) = match parse_item_entry(model.entry.text()) {
         ItemEntry::Empty => (None, String::new()),
         ItemEntry::QuantityOnly { quantity } => (Some(quantity), String::new()),
         ItemEntry::Code { code, quantity } => (quantity, code),
@@ -101,7 +101,7 @@ pub(super) fn open_item_search(model: &mut Model) {
     if !is_barcode(&text) {
         model.entry.push(&text);
     }
-    search(model);
+    send_search_query(model);
 }
 
 /// Opens the customer search. If `auto_pick_single` is set, a single match is added to the sale immediately.
@@ -115,7 +115,7 @@ pub(super) fn open_customer_search(model: &mut Model, search_text: &str, auto_pi
         }),
     );
     model.entry.push(search_text);
-    search(model);
+    send_search_query(model);
 }
 
 /// Opens a list that is filled by a single query.
@@ -135,10 +135,10 @@ pub(super) fn open_suspended_sales(model: &mut Model) {
     }
 }
 
-/// Lists the open exceptions. Everyone sees the indicator in the status bar, but only a manager can see the
-/// details.
+/// Lists the open exceptions. Every employee sees the exception indicator in the status bar, but only a
+/// manager can open the list.
 pub(super) fn open_exceptions(model: &mut Model) {
-    if model.role() >= Some(info(Action::Exceptions).role) {
+    if model.signed_in_role() >= Some(command_info(Action::Exceptions).role) {
         open_list(model, ListKind::Exceptions, Query::Exceptions)
     } else {
         show_info(model, "told-exceptions", &[], "told-exceptions-hint")
@@ -147,7 +147,7 @@ pub(super) fn open_exceptions(model: &mut Model) {
 
 /// Lists the pending approval requests.
 pub(super) fn open_approvals(model: &mut Model) {
-    let rows = model.approvals().iter().map(|request| {
+    let rows = model.approval_requests().iter().map(|request| {
         let summary = approval_summary(request);
         ListRow {
             title: summary.clone(),

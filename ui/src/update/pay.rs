@@ -9,12 +9,13 @@ use crate::commands::Action;
 use crate::message::{Sound, VoidTarget};
 use crate::numbers::format_total;
 use crate::state::{Job, Model, NoticeKind};
-use crate::texts::localize_with;
+use crate::texts::localize_with_args;
 
-/// Change above this amount, in dollars or the equivalent, must be confirmed.
+/// The cashier must confirm a cash payment if the change due exceeds this amount, in US dollars or the local
+/// equivalent.
 const PLAUSIBLE_CHANGE_MAX: i64 = 100;
-/// Change above half that limit must also be confirmed if the cash tendered exceeds this multiple of the
-/// amount due.
+/// The largest plausible ratio of cash tendered to amount due. The cashier must confirm a payment that
+/// exceeds this ratio if the change due is also more than half of [`PLAUSIBLE_CHANGE_MAX`].
 const PLAUSIBLE_MULTIPLE_MAX: i64 = 10;
 
 /// Handles the Total and Card keys. The first press of Total shows the total, and the second takes payment.
@@ -55,14 +56,15 @@ fn may_pay(model: &mut Model) -> bool {
     }
     model.warned = true;
     let count = model.refused_scans.len().to_string();
-    let message = localize_with(model.language(), "not-sold", &[("count", &count)]);
+    let message = localize_with_args(model.language(), "not-sold", &[("count", &count)]);
     let hint = model.localize("not-sold-hint");
     notify(model, NoticeKind::Refused, &message, hint);
     play_sound(model, Sound::Refused);
     false
 }
 
-/// Tenders cash, or the exact amount due if `amount` is `None`. An implausible amount must be confirmed.
+/// Tenders `amount` in cash, or the exact amount due if `amount` is `None`. The cashier must confirm an
+/// implausible amount.
 pub(super) fn tender_cash(model: &mut Model, amount: Option<String>, confirmed: bool) {
     if !may_pay(model) {
         return;
@@ -88,18 +90,18 @@ pub(super) fn tender_cash(model: &mut Model, amount: Option<String>, confirmed: 
                 &[("given", &tendered), ("due", &due)],
                 "sure-again",
             );
-            let again = if model.paying {
+            let confirm_action = if model.paying {
                 Action::Submit
             } else {
                 Action::Total
             };
-            model.confirm = Some((again, Job::Send(command)));
+            model.confirm = Some((confirm_action, Job::Send(command)));
         }
     }
 }
 
 fn is_plausible_cash(tendered: Money, due: Money) -> bool {
-    let most = due.currency().roughly_dollars(PLAUSIBLE_CHANGE_MAX);
+    let most = due.currency().approx_minor_for_usd(PLAUSIBLE_CHANGE_MAX);
     let (tendered, due) = (tendered.minor(), due.minor().max(0));
     let change = tendered.saturating_sub(due);
     change <= most && (change <= most / 2 || tendered <= due.saturating_mul(PLAUSIBLE_MULTIPLE_MAX))
@@ -121,8 +123,9 @@ pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
     }
 }
 
-/// Goes back to the sale unless it has tenders, which must be voided explicitly.
-pub(super) fn back(model: &mut Model) {
+/// Leaves the payment screen and returns to the sale. If the sale has tenders, the cashier must void them
+/// first.
+pub(super) fn go_back(model: &mut Model) {
     if model.pending_card_request().is_some() {
         return send(model, Command::Tender(TenderCommand::CancelCard));
     }
@@ -156,8 +159,8 @@ pub(super) fn cash_to_return(model: &Model, command: &Command) -> Option<Money> 
     cash.map(Tender::amount).reduce(|sum, amount| sum + amount)
 }
 
-pub(super) fn void(model: &mut Model, target: VoidTarget) {
-    // Targets are identified by position, and positions shift after a void, so allow only one void at a time.
+pub(super) fn void_target(model: &mut Model, target: VoidTarget) {
+    // Allow only one void at a time. Targets are identified by position, and each void shifts the positions.
     let is_void = |command: &Command| {
         matches!(
             command,
@@ -196,5 +199,5 @@ pub(super) fn void_last(model: &mut Model) {
         (0, 0, 1..) => VoidTarget::Coupon(coupons),
         (0, 0, 0) => return show_info(model, "told-nothing-to-take-back", &[], ""),
     };
-    void(model, target);
+    void_target(model, target);
 }

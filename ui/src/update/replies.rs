@@ -14,12 +14,16 @@ use crate::message::Sound;
 use crate::numbers::{format_amount, format_total};
 use crate::panel::{ListKind, ListPanel, ListRow, Panel, ReturnSelection, RowAction};
 use crate::state::{Model, NoticeKind, SEARCH_RESULTS_MAX};
-use crate::texts::localize_with;
+use crate::texts::localize_with_args;
 
 /// One whole unit, in thousandths.
 const WHOLE_MILLI: i64 = 1000;
 
-pub(super) fn apply(model: &mut Model, ticket: RequestId, reply: Result<QueryReply, LaneProblem>) {
+pub(super) fn apply_reply(
+    model: &mut Model,
+    ticket: RequestId,
+    reply: Result<QueryReply, LaneProblem>,
+) {
     let is_awaited = model
         .awaited_reply
         .take_if(|awaited| *awaited == ticket)
@@ -99,9 +103,9 @@ fn handle_outcome(model: &mut Model, ticket: RequestId, reply: QueryReply) {
         QueryReply::Printing => show_info(model, "told-printing", &[], "told-printing-hint"),
         QueryReply::Emailing(to) => show_info(model, "told-emailing", &[("address", &to)], ""),
         QueryReply::Redirected(where_to) => notify(model, NoticeKind::Info, &where_to, ""),
-        QueryReply::ApprovalRequested(asked) => {
+        QueryReply::ApprovalRequested(request) => {
             if let Some(pending) = &mut model.pending_approval {
-                pending.id = Some(asked.id);
+                pending.id = Some(request.id);
             }
         }
         QueryReply::Approved => show_info(model, "told-approved", &[], ""),
@@ -110,7 +114,8 @@ fn handle_outcome(model: &mut Model, ticket: RequestId, reply: QueryReply) {
             valid_minutes,
         } => {
             let minutes = valid_minutes.to_string();
-            let explanation = localize_with(model.language(), "invited", &[("count", &minutes)]);
+            let explanation =
+                localize_with_args(model.language(), "invited", &[("count", &minutes)]);
             open_panel(model, Panel::Code { code, explanation });
         }
         QueryReply::SetUp { employee } => first_run::finish_setup(model, &employee),
@@ -151,7 +156,7 @@ fn handle_failure(model: &mut Model, ticket: RequestId, is_awaited: bool, proble
     }
 }
 
-/// Closes the list that was waiting for this ticket. Returns whether there was one.
+/// Closes the list that was waiting for the reply to this request. Returns whether such a list was open.
 fn close_list(model: &mut Model, ticket: RequestId) -> bool {
     let before = model.panels.len();
     let is_waiting_list =
@@ -190,14 +195,15 @@ fn fill_list<T>(
     list.auto_pick_single = false;
     list.rows = rows;
     if auto_pick {
-        enter::pick(model, 0);
+        enter::pick_option(model, 0);
     } else {
         // More text may have been typed since the query was sent.
-        lists::search(model);
+        lists::send_search_query(model);
     }
 }
 
-/// Builds an exception row with truncated details. The full text is shown when the row is picked.
+/// Builds the list row for an exception. The details are truncated, and the full text is shown when the row
+/// is picked.
 fn exception_row(open: api::OpenException) -> ListRow {
     const DETAIL_CHARS_MAX: usize = 56;
     let mut beyond = open.details.char_indices().skip(DETAIL_CHARS_MAX);
@@ -240,7 +246,7 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
     let details = details.map(|field| found.field(field).to_owned());
     let language = model.language();
     let saves = found.savings.map(|saves| {
-        localize_with(
+        localize_with_args(
             language,
             "would-save",
             &[("amount", &format_total(saves, language))],
@@ -261,7 +267,7 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
 
 fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
     let items = found.lines.to_string();
-    let lines = localize_with(model.language(), "lines", &[("count", &items)]);
+    let lines = localize_with_args(model.language(), "lines", &[("count", &items)]);
     let kind = match found.kind {
         Some(model::DocumentKind::Quote) => Some(model.localize("do-keep-quote")),
         Some(model::DocumentKind::Order) => Some(model.localize("do-keep-order")),
@@ -273,7 +279,7 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
             })
         }),
     };
-    let time = found.opened_at.hour_minute();
+    let time = found.opened_at.format_time();
     let parts = [
         kind,
         Some(lines.as_str()),
@@ -283,7 +289,7 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
     let parts: Vec<&str> = parts.into_iter().flatten().collect();
     if let Some(at) = found.open_at {
         let paid = found.paid.map(|paid| {
-            localize_with(
+            localize_with_args(
                 model.language(),
                 "sale-paid",
                 &[("amount", &format_total(paid, model.language()))],
@@ -309,7 +315,7 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
 fn purchase_row(model: &Model, found: PurchaseSummary) -> ListRow {
     let day = model.language().format_date(&found.day.to_string());
     ListRow {
-        title: format!("{day} {}", found.at.hour_minute()),
+        title: format!("{day} {}", found.at.format_time()),
         detail: format!("{} · {}", found.receipt, found.lane_name),
         amount: format_amount(found.total, model.language()),
         action: RowAction::Receipt(found.receipt),
@@ -326,7 +332,7 @@ fn promotion_row(model: &Model, verdict: PromotionVerdict) -> ListRow {
     }
 }
 
-/// Replaces line numbers, which the cashier never sees, with item names.
+/// Replaces the line numbers in `text` with item names, because the cashier never sees line numbers.
 fn with_item_names(model: &Model, text: String) -> String {
     let mut lines = model.lines();
     // Replace the largest number first, because `line 1` is a prefix of `line 12`.
@@ -343,7 +349,7 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
         .lines
         .first()
         .map_or_else(|| check.item.to_string(), |line| line.code.clone());
-    let unit = api::price_with_unit(check.unit_price, check.quantity.unit());
+    let unit = api::format_unit_price(check.unit_price, check.quantity.unit());
     let mut rows = vec![ListRow {
         title: check.description.clone(),
         detail: language.format_decimal(&unit),
@@ -368,7 +374,7 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
         rows.push(plain_row(model.localize("in-stock").to_owned(), count));
     }
     if let Some(years) = check.age_min {
-        let text = localize_with(language, "from-age", &[("years", &years.to_string())]);
+        let text = localize_with_args(language, "from-age", &[("years", &years.to_string())]);
         rows.push(plain_row(text, String::new()));
     }
     model.panels.clear();

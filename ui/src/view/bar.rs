@@ -12,7 +12,8 @@ use crate::message::Message;
 use crate::status::{StatusLevel, printer_warning, status_text};
 use crate::theme;
 
-/// From right to left: the clock, the cashier and four indicators.
+/// The widths of the status bar's parts. From right to left, the bar shows the clock, the cashier and four
+/// indicators.
 const CLOCK_WIDTH: f32 = 62.0;
 const CASHIER_WIDTH: f32 = 150.0;
 const INDICATOR_WIDTH: f32 = 46.0;
@@ -32,21 +33,21 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         (StatusLevel::Offline, _) => (c.palette.warn_bg, c.palette.warn),
         _ => (c.palette.canvas, c.palette.text),
     };
-    c.fill(bar, 0.0, fill);
+    c.fill_rect(bar, 0.0, fill);
     let inner = bar.shrink2(vec2(theme::SPACE_L, 0.0));
     let store = inner.with_max_x(inner.left() + inner.width() * STORE_WIDTH);
-    let at = c.text_left(
+    let at = c.draw_text_left(
         store,
         &view.lane_name,
-        theme::strong(theme::SIZE_NAME),
+        theme::bold_font(theme::FONT_SIZE_NAME),
         text_color,
     );
     let rest = store.with_min_x((at.right() + theme::SPACE_S).min(store.right()));
     if rest.width() > 60.0 {
-        c.text_left(
+        c.draw_text_left(
             rest,
             &view.store_name,
-            theme::text(theme::SIZE_SMALL),
+            theme::text(theme::FONT_SIZE_SMALL),
             text_color,
         );
     }
@@ -54,17 +55,22 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let now = c
         .model
         .now()
-        .map_or_else(String::new, |now| now.hour_minute());
-    c.text_right(clock, &now, theme::strong(theme::SIZE_NAME), text_color);
+        .map_or_else(String::new, |now| now.format_time());
+    c.draw_text_right(
+        clock,
+        &now,
+        theme::bold_font(theme::FONT_SIZE_NAME),
+        text_color,
+    );
     let cashier = Rect::from_min_max(
         pos2(clock.left() - CASHIER_WIDTH, inner.top()),
         pos2(clock.left() - 4.0, inner.bottom()),
     );
     if let Some(who) = &view.register.cashier {
-        c.text_right(
+        c.draw_text_right(
             cashier,
             &who.name,
-            theme::text(theme::SIZE_SMALL),
+            theme::text(theme::FONT_SIZE_SMALL),
             text_color,
         );
     }
@@ -90,11 +96,11 @@ fn show_indicators(
     place: impl Fn(f32) -> Rect,
     text_color: Color32,
 ) {
-    if !c.model.signed_in() {
+    if !c.model.is_signed_in() {
         return;
     }
     show_indicator(c, place(0.0), Icon::Lock, Action::Lock, 0, text_color);
-    let approval_count = c.model.approvals().len();
+    let approval_count = c.model.approval_requests().len();
     if approval_count > 0 {
         let icon = Icon::MessageSquare;
         show_indicator(
@@ -132,8 +138,8 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, text_color: Color32) {
         return;
     };
     let name = c.localize("do-state");
-    let (clicked, _) = c.touch_target(rect, name);
-    if clicked && c.model.signed_in() {
+    let (clicked, _) = c.add_touch_target(rect, name);
+    if clicked && c.model.is_signed_in() {
         c.out.push(Message::Do(Action::Status));
     }
     let state = status_text(&view);
@@ -168,22 +174,22 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, text_color: Color32) {
     c.ui.painter().circle_filled(center, 5.0, dot);
     let text_rect = rect.with_min_x(rect.left() + 18.0);
     if detail.is_empty() {
-        c.text_left(
+        c.draw_text_left(
             text_rect,
             &headline,
-            theme::strong(theme::SIZE_SMALL),
+            theme::bold_font(theme::FONT_SIZE_SMALL),
             text_color,
         );
     } else {
         let above = text_rect.with_max_y(text_rect.center().y + 2.0);
-        c.text_left(
+        c.draw_text_left(
             above,
             &headline,
-            theme::strong(theme::SIZE_SMALL),
+            theme::bold_font(theme::FONT_SIZE_SMALL),
             text_color,
         );
         let below = text_rect.with_min_y(text_rect.center().y + 2.0);
-        c.text_left(below, &detail, theme::text(13.0), text_color);
+        c.draw_text_left(below, &detail, theme::text(13.0), text_color);
     }
 }
 
@@ -198,16 +204,16 @@ fn show_indicator(
 ) {
     let name = c.localize(match action {
         Action::Exceptions => "mark-exceptions",
-        _ => crate::commands::info(action).label_id,
+        _ => crate::commands::command_info(action).label_id,
     });
-    let (clicked, _) = c.touch_target(rect, name);
-    c.icon(rect, icon, 21.0, text_color);
+    let (clicked, _) = c.add_touch_target(rect, name);
+    c.draw_icon(rect, icon, 21.0, text_color);
     if count > 0 {
         let center = rect.center() + vec2(11.0, -10.0);
         c.ui.painter().circle_filled(center, 9.0, c.palette.accent);
         let badge = Rect::from_center_size(center, vec2(18.0, 18.0));
-        let font = theme::strong(theme::SIZE_KEY);
-        c.decorative_text(
+        let font = theme::bold_font(theme::FONT_SIZE_KEY);
+        c.draw_decorative_text(
             badge,
             Align2::CENTER_CENTER,
             &count.min(COUNT_MAX).to_string(),

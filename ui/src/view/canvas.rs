@@ -14,18 +14,18 @@ use egui::{
 use lucide_icons::Icon;
 use money::Money;
 
-use crate::commands::{Action, info};
-use crate::images::{image_for, initials};
+use crate::commands::{Action, command_info};
+use crate::images::{image_for_item, initials};
 use crate::message::Message;
 use crate::numbers::{format_amount, format_total};
 use crate::state::Model;
-use crate::texts::{localize, localize_with};
+use crate::texts::{localize, localize_with_args};
 use crate::theme::{self, Palette, palette};
 
 /// The font scale factors to try before truncating text.
 const SHRINK_STEPS: [f32; 4] = [1.0, 0.9, 0.8, 0.7];
 
-/// A button shorter than this shows its shortcut next to its label instead of above it.
+/// A button shorter than this shows its keyboard shortcut beside the label instead of above it.
 const COMPACT_BUTTON_HEIGHT: f32 = 50.0;
 
 pub struct Canvas<'a> {
@@ -48,7 +48,7 @@ pub enum ButtonKind {
     /// A suggested cash amount.
     Money,
     Card,
-    /// A button on the background of the change screen.
+    /// A button drawn on the colored background of the "change due" screen.
     OnConfirm,
     /// An inactive button. Pressing it explains why it is unavailable.
     Inactive,
@@ -70,7 +70,7 @@ impl<'b> Button<'b> {
             key: None,
             icon: None,
             kind: ButtonKind::Plain,
-            size: theme::SIZE_BODY,
+            size: theme::FONT_SIZE_BODY,
         }
     }
 
@@ -117,8 +117,8 @@ impl<'a> Canvas<'a> {
         localize(self.model.language(), id)
     }
 
-    pub fn localize_with(&self, id: &'static str, args: &[(&'static str, &str)]) -> String {
-        localize_with(self.model.language(), id, args)
+    pub fn localize_with_args(&self, id: &'static str, args: &[(&'static str, &str)]) -> String {
+        localize_with_args(self.model.language(), id, args)
     }
 
     pub fn format_amount(&self, money: Money) -> String {
@@ -129,20 +129,24 @@ impl<'a> Canvas<'a> {
         format_total(money, self.model.language())
     }
 
-    pub fn fill(&self, rect: Rect, radius: f32, color: Color32) {
+    pub fn fill_rect(&self, rect: Rect, radius: f32, color: Color32) {
         self.ui.painter().rect_filled(rect, radius, color);
     }
 
-    pub fn framed(&self, rect: Rect, color: Color32, edge: Color32, width: f32) {
+    pub fn draw_frame(&self, rect: Rect, color: Color32, edge: Color32, width: f32) {
         let stroke = Stroke::new(width, edge);
-        self.ui
-            .painter()
-            .rect(rect, theme::RADIUS, color, stroke, StrokeKind::Inside);
+        self.ui.painter().rect(
+            rect,
+            theme::CORNER_RADIUS,
+            color,
+            stroke,
+            StrokeKind::Inside,
+        );
     }
 
     /// Draws a bordered background for content.
-    pub fn sheet(&self, rect: Rect) {
-        self.framed(
+    pub fn draw_surface(&self, rect: Rect) {
+        self.draw_frame(
             rect,
             self.palette.surface,
             self.palette.divider,
@@ -150,9 +154,9 @@ impl<'a> Canvas<'a> {
         );
     }
 
-    /// Lays out text in at most `rows` rows. The text is shrunk to fit, and truncated with an ellipsis if
-    /// that is not enough.
-    fn galley(
+    /// Lays out text in at most `rows` rows, shrinking the font if necessary. Text that still does not fit is
+    /// truncated with an ellipsis.
+    fn layout_text(
         &self,
         align: Align2,
         text: &str,
@@ -187,17 +191,23 @@ impl<'a> Canvas<'a> {
     }
 
     /// Draws one row of left-aligned text.
-    pub fn text_left(&mut self, rect: Rect, text: &str, font: FontId, color: Color32) -> Rect {
-        self.label(rect, Align2::LEFT_CENTER, text, font, color)
+    pub fn draw_text_left(&mut self, rect: Rect, text: &str, font: FontId, color: Color32) -> Rect {
+        self.draw_label(rect, Align2::LEFT_CENTER, text, font, color)
     }
 
     /// Draws one row of right-aligned text.
-    pub fn text_right(&mut self, rect: Rect, text: &str, font: FontId, color: Color32) -> Rect {
-        self.label(rect, Align2::RIGHT_CENTER, text, font, color)
+    pub fn draw_text_right(
+        &mut self,
+        rect: Rect,
+        text: &str,
+        font: FontId,
+        color: Color32,
+    ) -> Rect {
+        self.draw_label(rect, Align2::RIGHT_CENTER, text, font, color)
     }
 
     /// Draws one row of aligned text and exposes it to screen readers as a label.
-    pub fn label(
+    pub fn draw_label(
         &mut self,
         rect: Rect,
         align: Align2,
@@ -205,11 +215,11 @@ impl<'a> Canvas<'a> {
         font: FontId,
         color: Color32,
     ) -> Rect {
-        self.paragraph(rect, align, text, font, color, 1)
+        self.draw_paragraph(rect, align, text, font, color, 1)
     }
 
     /// Draws up to `rows` rows of aligned text and returns their bounds.
-    pub fn paragraph(
+    pub fn draw_paragraph(
         &mut self,
         rect: Rect,
         align: Align2,
@@ -218,7 +228,7 @@ impl<'a> Canvas<'a> {
         color: Color32,
         rows: usize,
     ) -> Rect {
-        let galley = self.galley(align, text, &font, color, rect.width(), rows);
+        let galley = self.layout_text(align, text, &font, color, rect.width(), rows);
         let place = align.align_size_within_rect(galley.size(), rect);
         // The position serves as the widget id, because no two labels share a position.
         let id = self.ui.scope_id().with((
@@ -242,13 +252,13 @@ impl<'a> Canvas<'a> {
             .accesskit_node_builder(id, |node| node.set_live(live));
     }
 
-    pub fn icon(&self, rect: Rect, icon: Icon, size: f32, color: Color32) {
+    pub fn draw_icon(&self, rect: Rect, icon: Icon, size: f32, color: Color32) {
         let text = char::from(icon).to_string();
         self.ui.painter().text(
             rect.center(),
             Align2::CENTER_CENTER,
             text,
-            theme::icons(size),
+            theme::icon_font(size),
             color,
         );
     }
@@ -270,7 +280,7 @@ impl<'a> Canvas<'a> {
 
     /// Registers a touch target with a name for screen readers. Returns whether it was clicked and whether it
     /// is held down.
-    pub fn touch_target(&mut self, rect: Rect, name: &str) -> (bool, bool) {
+    pub fn add_touch_target(&mut self, rect: Rect, name: &str) -> (bool, bool) {
         let id = Id::unique((name, rect.min.x.to_bits(), rect.min.y.to_bits()));
         let response = self.ui.interact(rect, id, Sense::CLICK);
         response.widget_info(|| WidgetInfo::labeled(Role::Button, true, name));
@@ -293,28 +303,28 @@ impl<'a> Canvas<'a> {
 
     /// Draws a button and returns whether it was clicked.
     pub fn button(&mut self, rect: Rect, button: &Button<'_>) -> bool {
-        let (clicked, down) = self.touch_target(rect, button.label);
+        let (clicked, down) = self.add_touch_target(rect, button.label);
         let (fill, label_color, key, edge) = self.colors(button.kind);
         let fill = match (down, button.kind) {
             (true, ButtonKind::Plain) => self.palette.pressed,
             (true, _) => fill.gamma_multiply(0.85),
             (false, _) => fill,
         };
-        self.framed(rect, fill, edge, self.palette.border_width);
+        self.draw_frame(rect, fill, edge, self.palette.border_width);
         let shortcut = button.key.as_ref();
-        let shortcut = shortcut.map(|name| self.shortcut_hint(rect, name, key));
+        let shortcut = shortcut.map(|name| self.draw_shortcut_hint(rect, name, key));
         let mut inner = rect.shrink2(vec2(theme::SPACE_S, theme::SPACE_XS));
         if let Some(shortcut) = shortcut.filter(|_| rect.height() < COMPACT_BUTTON_HEIGHT) {
             inner.max.x = shortcut.left() - theme::SPACE_XS;
         }
-        let font = theme::strong(button.size);
+        let font = theme::bold_font(button.size);
         let rows = if button.label.contains(' ') { 2 } else { 1 };
         let place = match button.icon {
             Some(icon) if rect.height() >= 56.0 && rect.height() < 82.0 => {
                 let at = Rect::from_min_size(inner.min + vec2(2.0, 2.0), vec2(24.0, 24.0));
-                self.icon(at, icon, 21.0, key);
+                self.draw_icon(at, icon, 21.0, key);
                 let below = inner.with_min_y(inner.center().y + 2.0);
-                self.decorative_text(
+                self.draw_decorative_text(
                     below,
                     Align2::LEFT_CENTER,
                     button.label,
@@ -332,7 +342,7 @@ impl<'a> Canvas<'a> {
                     ),
                     vec2(wide, wide),
                 );
-                self.icon(at, icon, button.size * 1.25, key);
+                self.draw_icon(at, icon, button.size * 1.25, key);
                 let beside = inner.with_min_x(at.right() + theme::SPACE_S);
                 // Move the label below the shortcut if the two would overlap.
                 let top = if button.key.is_some() && rect.height() < 82.0 {
@@ -342,9 +352,9 @@ impl<'a> Canvas<'a> {
                 };
                 let beside = beside.with_min_y(beside.top() + top);
                 let at = Align2::LEFT_CENTER;
-                self.decorative_text(beside, at, button.label, &font, label_color, rows)
+                self.draw_decorative_text(beside, at, button.label, &font, label_color, rows)
             }
-            None => self.decorative_text(
+            None => self.draw_decorative_text(
                 inner,
                 Align2::CENTER_CENTER,
                 button.label,
@@ -361,20 +371,20 @@ impl<'a> Canvas<'a> {
 
     /// Draws a button with an icon instead of a label.
     pub fn icon_button(&mut self, rect: Rect, name: &str, icon: Icon) -> bool {
-        let (clicked, down) = self.touch_target(rect, name);
+        let (clicked, down) = self.add_touch_target(rect, name);
         let fill = if down {
             self.palette.pressed
         } else {
             self.palette.surface
         };
-        self.framed(rect, fill, self.palette.border, self.palette.border_width);
-        self.icon(rect, icon, 22.0, self.palette.text);
+        self.draw_frame(rect, fill, self.palette.border, self.palette.border_width);
+        self.draw_icon(rect, icon, 22.0, self.palette.text);
         clicked
     }
 
     /// Draws text without a screen reader label, for use inside a widget that already has one. Returns its
     /// bounds.
-    pub fn decorative_text(
+    pub fn draw_decorative_text(
         &self,
         rect: Rect,
         align: Align2,
@@ -383,22 +393,23 @@ impl<'a> Canvas<'a> {
         color: Color32,
         rows: usize,
     ) -> Rect {
-        let galley = self.galley(align, text, font, color, rect.width(), rows);
+        let galley = self.layout_text(align, text, font, color, rect.width(), rows);
         let place = align.align_size_within_rect(galley.size(), rect);
         self.paint_galley(place, galley, color);
         place
     }
 
-    /// Paints laid-out text. Centered rows start to the left of their origin, so the origin is adjusted.
+    /// Paints laid-out text. Centered text extends to the left of the galley's origin, so the origin is
+    /// shifted to compensate.
     fn paint_galley(&self, place: Rect, galley: Arc<Galley>, color: Color32) {
         let origin = place.min - galley.rect.min.to_vec2();
         self.ui.painter().galley(origin, galley, color);
     }
 
     /// Draws a keyboard shortcut in the corner of a button and returns its bounds.
-    pub fn shortcut_hint(&self, rect: Rect, name: &str, color: Color32) -> Rect {
-        let font = theme::strong(theme::SIZE_KEY);
-        let galley = self.galley(Align2::LEFT_TOP, name, &font, color, 80.0, 1);
+    pub fn draw_shortcut_hint(&self, rect: Rect, name: &str, color: Color32) -> Rect {
+        let font = theme::bold_font(theme::FONT_SIZE_KEY);
+        let galley = self.layout_text(Align2::LEFT_TOP, name, &font, color, 80.0, 1);
         let size = galley.size() + vec2(10.0, 3.0);
         let top = if rect.height() < COMPACT_BUTTON_HEIGHT {
             rect.center().y - size.y / 2.0
@@ -408,9 +419,12 @@ impl<'a> Canvas<'a> {
         let min = pos2(rect.right() - size.x - 7.0, top);
         let frame = Rect::from_min_size(min, size);
         let stroke = Stroke::new(1.0, color);
-        self.ui
-            .painter()
-            .rect_stroke(frame, theme::RADIUS_SMALL, stroke, StrokeKind::Inside);
+        self.ui.painter().rect_stroke(
+            frame,
+            theme::CORNER_RADIUS_SMALL,
+            stroke,
+            StrokeKind::Inside,
+        );
         self.ui
             .painter()
             .galley(min + vec2(5.0, 1.5), galley, color);
@@ -419,7 +433,7 @@ impl<'a> Canvas<'a> {
 
     /// Draws the button for an action from the command table and emits the action when it is clicked.
     pub fn action_button(&mut self, rect: Rect, action: Action, kind: ButtonKind) {
-        let row = info(action);
+        let row = command_info(action);
         let mut button = Button::new(self.localize(row.label_id))
             .icon(row.icon)
             .kind(kind);
@@ -430,8 +444,8 @@ impl<'a> Canvas<'a> {
     }
 
     /// Draws an item's image, or its initials if it has no image.
-    pub fn item_image(&mut self, rect: Rect, name: &str) {
-        match image_for(name) {
+    pub fn draw_item_image(&mut self, rect: Rect, name: &str) {
+        match image_for_item(name) {
             Some(picture) => {
                 if let Some(texture) = self.texture(picture.name, picture.png) {
                     let whole = Rect::from_min_max(pos2(0.0, 0.0), pos2(1.0, 1.0));
@@ -441,10 +455,10 @@ impl<'a> Canvas<'a> {
                 }
             }
             None => {
-                self.fill(rect, theme::RADIUS, self.palette.accent_bg);
-                let font = theme::strong(rect.height() * 0.42);
+                self.fill_rect(rect, theme::CORNER_RADIUS, self.palette.accent_bg);
+                let font = theme::bold_font(rect.height() * 0.42);
                 let letters = initials(name);
-                self.decorative_text(
+                self.draw_decorative_text(
                     rect,
                     Align2::CENTER_CENTER,
                     &letters,
@@ -473,7 +487,8 @@ impl<'a> Canvas<'a> {
     }
 }
 
-/// Returns whether any row ends in the middle of a word. Scripts without letter case may break anywhere.
+/// Returns whether any row ends in the middle of a word. Writing systems without letter case, such as
+/// Chinese, may break anywhere.
 fn breaks_word(galley: &Galley) -> bool {
     let ends = galley.rows.iter().filter(|row| !row.ends_with_newline);
     let mut last: Vec<Option<char>> = ends.map(|row| row.text().chars().next_back()).collect();

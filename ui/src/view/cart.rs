@@ -1,5 +1,5 @@
-//! The sale: a list of lines that grows upward, the newest line in a fixed position at double size, and the
-//! total.
+//! Draws the sale: its list of lines, the newest line and the total. The list grows upward. The newest line
+//! has a fixed position and is drawn at double size.
 
 use std::collections::BTreeSet;
 
@@ -10,8 +10,8 @@ use model::{DiscountValue, Hint, Line, LineTotal, Shortfall, Totals};
 use money::{Money, Quantity, Unit};
 
 use super::canvas::{Button, Canvas};
-use super::layout::{ScreenLayout, grid, split_right};
-use crate::commands::{Action, info};
+use super::layout::{ScreenLayout, grid_cells, split_right};
+use crate::commands::{Action, command_info};
 use crate::message::{Message, VoidTarget};
 use crate::theme;
 
@@ -25,7 +25,7 @@ const REFUSED_SHOWN: usize = 3;
 const LINE_KEY_HEIGHT: f32 = 40.0;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
-    c.sheet(layout.cart);
+    c.draw_surface(layout.cart);
     show_customer(c, layout.customer);
     let totals = c.model.view.as_ref().and_then(|view| view.totals.clone());
     let sale_wide = totals
@@ -44,7 +44,6 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     show_total(c, layout.total, totals.as_ref());
 }
 
-/// Returns the ids of the sale-wide promotions.
 fn sale_wide_promotions(totals: &Totals) -> Vec<String> {
     let of_lines = |id: &str| {
         let lines = totals.lines.iter();
@@ -63,25 +62,30 @@ fn sale_wide_promotions(totals: &Totals) -> Vec<String> {
 fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
     let name = c.localize("do-customer");
     let customer = c.model.cart().and_then(|cart| cart.customer.clone());
-    let (clicked, _) = c.touch_target(rect, name);
+    let (clicked, _) = c.add_touch_target(rect, name);
     if clicked {
         c.out.push(Message::Do(Action::Customer));
     }
-    let (words, _) = split_right(rect.shrink2(vec2(theme::SPACE_M, 0.0)), 46.0);
+    let (text_rect, _) = split_right(rect.shrink2(vec2(theme::SPACE_M, 0.0)), 46.0);
     match customer {
         None => {
             let hint = c.localize("no-customer");
-            c.text_left(
-                words,
+            c.draw_text_left(
+                text_rect,
                 hint,
-                theme::text(theme::SIZE_SMALL),
+                theme::text(theme::FONT_SIZE_SMALL),
                 c.palette.text_muted,
             );
         }
         Some((_, name, tier)) => {
-            c.fill(rect, theme::RADIUS, c.palette.accent_bg);
+            c.fill_rect(rect, theme::CORNER_RADIUS, c.palette.accent_bg);
             let (ink, soft) = (c.palette.text, c.palette.text_muted);
-            let at = c.text_left(words, &name, theme::strong(theme::SIZE_NAME), ink);
+            let at = c.draw_text_left(
+                text_rect,
+                &name,
+                theme::bold_font(theme::FONT_SIZE_NAME),
+                ink,
+            );
             let known = c.model.customer.clone();
             let mut parts = match tier {
                 Tier::Basic => Vec::new(),
@@ -90,23 +94,25 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
             };
             if let Some(known) = known {
                 if known.points != 0 {
-                    parts.push(c.localize_with("points", &[("count", &known.points.to_string())]));
+                    parts.push(
+                        c.localize_with_args("points", &[("count", &known.points.to_string())]),
+                    );
                 }
                 if !known.owed.is_zero() {
                     let owed = c.format_total(known.owed);
-                    parts.push(c.localize_with("owes", &[("amount", &owed)]));
+                    parts.push(c.localize_with_args("owes", &[("amount", &owed)]));
                 }
             }
-            let rest = words.with_min_x((at.right() + theme::SPACE_M).min(words.right()));
-            c.text_left(
+            let rest = text_rect.with_min_x((at.right() + theme::SPACE_M).min(text_rect.right()));
+            c.draw_text_left(
                 rest,
                 &parts.join(", "),
-                theme::text(theme::SIZE_SMALL),
+                theme::text(theme::FONT_SIZE_SMALL),
                 soft,
             );
         }
     }
-    c.shortcut_hint(rect, "F5", c.palette.text_muted);
+    c.draw_shortcut_hint(rect, "F5", c.palette.text_muted);
 }
 
 /// Draws the coupons, discounts and sale-wide promotions. Coupons and discounts get a button to void them.
@@ -122,16 +128,16 @@ fn show_promotions(
     let terms = cart.terms.clone();
     let mut chips: Vec<(String, Option<VoidTarget>)> = Vec::new();
     for (number, coupon) in (1..).zip(&terms.coupons) {
-        let words = c.localize_with("coupon", &[("coupon", &coupon.to_string())]);
-        chips.push((words, Some(VoidTarget::Coupon(number))));
+        let label = c.localize_with_args("coupon", &[("coupon", &coupon.to_string())]);
+        chips.push((label, Some(VoidTarget::Coupon(number))));
     }
     for (number, discount) in (1..).zip(&terms.discounts) {
         let off = match discount.value {
             DiscountValue::Percent(rate) => format!("{rate}"),
             DiscountValue::Amount(money) => c.format_total(money),
         };
-        let words = c.localize_with("discount", &[("off", &off)]);
-        chips.push((words, Some(VoidTarget::Discount(number))));
+        let label = c.localize_with_args("discount", &[("off", &off)]);
+        chips.push((label, Some(VoidTarget::Discount(number))));
     }
     let offers = totals.into_iter().flat_map(|totals| &totals.promotions);
     for offer in offers.filter(|offer| sale_wide.contains(&offer.promotion)) {
@@ -142,25 +148,25 @@ fn show_promotions(
     }
     let hints = c.model.view.iter().flat_map(|view| view.hints.first());
     for hint in hints {
-        chips.push((hint_text(c, hint), None));
+        chips.push((promotion_hint_text(c, hint), None));
     }
     let mut top = rect.top();
-    for (words, part) in chips.into_iter().take(3) {
+    for (label, part) in chips.into_iter().take(3) {
         let row = Rect::from_min_size(pos2(rect.left(), top), vec2(rect.width(), CHIP_HEIGHT));
-        c.fill(
+        c.fill_rect(
             row.shrink2(vec2(0.0, 1.0)),
-            theme::RADIUS_SMALL,
+            theme::CORNER_RADIUS_SMALL,
             c.palette.money_bg,
         );
         let (text, cross) = split_right(row.shrink2(vec2(theme::SPACE_S, 0.0)), CHIP_HEIGHT);
-        c.text_left(
+        c.draw_text_left(
             text,
-            &words,
-            theme::text(theme::SIZE_SMALL),
+            &label,
+            theme::text(theme::FONT_SIZE_SMALL),
             c.palette.money,
         );
         if let Some(part) = part {
-            void_button(c, cross, &words, part);
+            show_void_button(c, cross, &label, part);
         }
         top += CHIP_HEIGHT;
     }
@@ -168,29 +174,29 @@ fn show_promotions(
 }
 
 /// Describes the promotion that the customer would qualify for by buying a little more.
-pub fn hint_text(c: &Canvas<'_>, hint: &Hint) -> String {
+pub fn promotion_hint_text(c: &Canvas<'_>, hint: &Hint) -> String {
     let (id, count) = match hint.shortfall {
         Shortfall::Units { units } => ("hint-units", units.to_string()),
         Shortfall::Different { items } => ("hint-different", items.to_string()),
         Shortfall::Amount { amount } => ("hint-amount", c.format_total(amount)),
     };
-    c.localize_with(id, &[("count", &count), ("offer", &hint.name)])
+    c.localize_with_args(id, &[("count", &count), ("offer", &hint.name)])
 }
 
 /// Draws a × button that voids a tender, coupon or discount.
-pub fn void_button(c: &mut Canvas<'_>, rect: Rect, label: &str, part: VoidTarget) {
-    let name = c.localize_with("take-back", &[("what", label)]);
-    let (clicked, _) = c.touch_target(rect, &name);
-    c.icon(rect, lucide_icons::Icon::X, 20.0, c.palette.text);
+pub fn show_void_button(c: &mut Canvas<'_>, rect: Rect, label: &str, part: VoidTarget) {
+    let name = c.localize_with_args("take-back", &[("what", label)]);
+    let (clicked, _) = c.add_touch_target(rect, &name);
+    c.draw_icon(rect, lucide_icons::Icon::X, 20.0, c.palette.text);
     if clicked {
         c.out.push(Message::Void(part));
     }
 }
 
-/// Draws all lines except the newest, with the latest at the bottom. Dragging down reveals older lines.
+/// Draws all lines except the newest, with the oldest at the top. Dragging down reveals older lines.
 fn show_lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide: &[String]) {
     let newest = c.model.newest_line().map(|line| line.number);
-    let mut rows = c.model.rows();
+    let mut rows = c.model.display_rows();
     rows.retain(|row| row.iter().all(|line| Some(line.number) != newest));
     let hidden = (rows.len() as f32 * ROW_HEIGHT - rect.height()).max(0.0);
     let by = c.scroll_delta(rect);
@@ -198,7 +204,7 @@ fn show_lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide
         c.out.push(Message::Scroll(by));
     }
     let mut offset = c.model.scroll_offset.min(hidden);
-    // Keep a line that was selected with the keyboard in view.
+    // If a line was selected with the keyboard, scroll to keep it visible.
     if let Some(at) = rows
         .iter()
         .position(|row| Some(row[0].number) == c.model.selected)
@@ -236,7 +242,7 @@ fn show_lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide
     c.out.append(&mut touched);
 }
 
-/// Merges the lines of a row into one, summing the amounts that a row shows.
+/// Merges the lines that share a display row into a single line, summing their quantities and amounts.
 fn merge_row(row: &[&Line], totals: Option<&Totals>) -> (Line, Option<LineTotal>) {
     let mut line = row[row.len() - 1].clone();
     if row.len() > 1 {
@@ -255,7 +261,8 @@ fn merge_row(row: &[&Line], totals: Option<&Totals>) -> (Line, Option<LineTotal>
     (line, total)
 }
 
-/// Returns a line's price after its own promotions, and its original price if that differs.
+/// Returns a line's price after applying its promotions, excluding sale-wide ones. Also returns the original
+/// price if it is different.
 fn line_prices(total: &LineTotal, sale_wide: &[String]) -> (Money, Option<Money>) {
     let own = total
         .promotions
@@ -269,8 +276,8 @@ fn line_prices(total: &LineTotal, sale_wide: &[String]) -> (Money, Option<Money>
     )
 }
 
-/// Returns the secondary text for a line, and whether that text lists promotions.
-fn detail(
+/// Returns the secondary text for a line, and a flag that is true if the text lists promotions.
+fn line_detail_text(
     c: &Canvas<'_>,
     line: &Line,
     total: Option<&LineTotal>,
@@ -290,7 +297,7 @@ fn detail(
     }
     if let Some(total) = total.filter(|total| !total.deposit.is_zero()) {
         let deposit = c.format_amount(total.deposit);
-        parts.push(c.localize_with("deposit", &[("amount", &deposit)]));
+        parts.push(c.localize_with_args("deposit", &[("amount", &deposit)]));
     }
     if let Some(price) = &line.price_override {
         parts.push(price.reason.clone());
@@ -300,8 +307,8 @@ fn detail(
     (parts.join(" · "), false)
 }
 
-/// Returns the quantity badge, such as `3×`, and the unit price text. For a weighed item, the text includes
-/// the weight.
+/// Returns the quantity badge, such as `3×`, and the unit price text. For a weighed item, the unit price text
+/// includes the weight.
 fn quantity(c: &Canvas<'_>, line: &Line) -> (Option<String>, Option<String>) {
     let price = c.format_amount(line.unit_price);
     match line.quantity.unit() {
@@ -310,7 +317,7 @@ fn quantity(c: &Canvas<'_>, line: &Line) -> (Option<String>, Option<String>) {
             let many = pieces != 1;
             (
                 many.then(|| format!("{pieces}×")),
-                many.then(|| c.localize_with("each", &[("price", &price)])),
+                many.then(|| c.localize_with_args("each", &[("price", &price)])),
             )
         }
         unit => {
@@ -321,7 +328,9 @@ fn quantity(c: &Canvas<'_>, line: &Line) -> (Option<String>, Option<String>) {
             let price = format!("{price} /{}", unit.symbol());
             (
                 None,
-                Some(c.localize_with("at-price", &[("quantity", &quantity), ("price", &price)])),
+                Some(
+                    c.localize_with_args("at-price", &[("quantity", &quantity), ("price", &price)]),
+                ),
             )
         }
     }
@@ -334,16 +343,16 @@ fn line_row(
     total: Option<&LineTotal>,
     sale_wide: &[String],
 ) {
-    let (clicked, _) = c.touch_target(rect, &line.description);
+    let (clicked, _) = c.add_touch_target(rect, &line.description);
     if clicked {
         c.out.push(Message::SelectLine(line.number));
     }
     if c.model.selected == Some(line.number) {
-        c.framed(
+        c.draw_frame(
             rect,
             c.palette.accent_bg,
             c.palette.accent,
-            theme::FOCUS_WIDTH,
+            theme::FOCUS_RING_WIDTH,
         );
     }
     let hair = Stroke::new(1.0, c.palette.divider);
@@ -354,42 +363,38 @@ fn line_row(
         pos2(inner.left() + 20.0, inner.center().y),
         vec2(36.0, 36.0),
     );
-    c.item_image(picture, &line.description);
-    let (words, amounts) = split_right(inner.with_min_x(inner.left() + 50.0), AMOUNT_WIDTH);
+    c.draw_item_image(picture, &line.description);
+    let (text_rect, amounts) = split_right(inner.with_min_x(inner.left() + 50.0), AMOUNT_WIDTH);
     let (badge, each) = quantity(c, line);
-    let (mut about, is_offer) = detail(c, line, total, sale_wide);
+    let (mut about, is_offer) = line_detail_text(c, line, total, sale_wide);
     if about.is_empty() {
         about = each.unwrap_or_default();
     }
     let name_at = if about.is_empty() {
-        words
+        text_rect
     } else {
-        words.with_max_y(words.top() + words.height() * 0.58)
+        text_rect.with_max_y(text_rect.top() + text_rect.height() * 0.58)
     };
     let mut name = name_at;
     if let Some(badge) = badge {
-        let at = c.text_left(
-            name_at,
-            &badge,
-            theme::strong(theme::SIZE_NAME),
-            c.palette.accent_text,
-        );
+        let font = theme::bold_font(theme::FONT_SIZE_NAME);
+        let at = c.draw_text_left(name_at, &badge, font, c.palette.accent_text);
         name = name_at.with_min_x(at.right() + theme::SPACE_S);
     }
-    c.text_left(
+    c.draw_text_left(
         name,
         &line.description,
-        theme::strong(theme::SIZE_NAME),
+        theme::bold_font(theme::FONT_SIZE_NAME),
         c.palette.text,
     );
-    let below = words.with_min_y(name_at.bottom());
+    let below = text_rect.with_min_y(name_at.bottom());
     if !about.is_empty() {
         let color = if is_offer {
             c.palette.money
         } else {
             c.palette.text_muted
         };
-        c.label(below, Align2::LEFT_TOP, &about, theme::text(14.0), color);
+        c.draw_label(below, Align2::LEFT_TOP, &about, theme::text(14.0), color);
     }
     if let Some(total) = total {
         show_line_prices(c, amounts, total, sale_wide);
@@ -403,7 +408,12 @@ fn show_line_prices(c: &mut Canvas<'_>, rect: Rect, total: &LineTotal, sale_wide
         None => rect,
         Some(_) => rect.with_max_y(rect.top() + rect.height() * 0.58),
     };
-    c.text_right(at, &now, theme::strong(theme::SIZE_NAME), c.palette.text);
+    c.draw_text_right(
+        at,
+        &now,
+        theme::bold_font(theme::FONT_SIZE_NAME),
+        c.palette.text,
+    );
     if let Some(before) = before {
         show_original_price(c, rect.with_min_y(at.bottom()), before);
     }
@@ -412,7 +422,7 @@ fn show_line_prices(c: &mut Canvas<'_>, rect: Rect, total: &LineTotal, sale_wide
 /// Draws the original price with a strikethrough.
 fn show_original_price(c: &mut Canvas<'_>, rect: Rect, before: Money) {
     let before = c.format_amount(before);
-    let at = c.label(
+    let at = c.draw_label(
         rect,
         Align2::RIGHT_TOP,
         &before,
@@ -429,35 +439,37 @@ fn show_newest_line(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sal
     let Some(line) = c.model.newest_line() else {
         return;
     };
-    let (line, total) = merge_row(&c.model.row_of(line.number), totals);
-    let (clicked, _) = c.touch_target(rect, &line.description);
+    let (line, total) = merge_row(&c.model.row_containing(line.number), totals);
+    let (clicked, _) = c.add_touch_target(rect, &line.description);
     if clicked {
         c.out.push(Message::SelectLine(line.number));
     }
-    c.fill(rect, 0.0, c.palette.newest);
-    c.fill(
-        rect.with_max_x(rect.left() + 6.0),
-        0.0,
-        c.palette.newest_bar,
-    );
+    c.fill_rect(rect, 0.0, c.palette.newest);
+    let bar = rect.with_max_x(rect.left() + 6.0);
+    c.fill_rect(bar, 0.0, c.palette.newest_bar);
     let inner = rect.shrink2(vec2(theme::SPACE_XL, theme::SPACE_S));
     let picture = Rect::from_center_size(
         pos2(inner.left() + 34.0, inner.center().y),
         vec2(66.0, 66.0),
     );
-    c.item_image(picture, &line.description);
-    // A long name extends above the price.
+    c.draw_item_image(picture, &line.description);
+    // The name has its own full-width row, so a long name can extend over the price column.
     let whole = inner.with_min_x(inner.left() + 86.0);
     let at = whole.with_max_y(whole.top() + 34.0);
-    let (words, amounts) = split_right(whole.with_min_y(at.bottom()), 130.0);
+    let (text_rect, amounts) = split_right(whole.with_min_y(at.bottom()), 130.0);
     let total = total.as_ref();
     let (badge, each) = quantity(c, &line);
     let name = match badge {
         Some(badge) => format!("{badge} {}", line.description),
         None => line.description.clone(),
     };
-    c.text_left(at, &name, theme::strong(theme::SIZE_LARGE), c.palette.text);
-    let (about, is_offer) = detail(c, &line, total, sale_wide);
+    c.draw_text_left(
+        at,
+        &name,
+        theme::bold_font(theme::FONT_SIZE_LARGE),
+        c.palette.text,
+    );
+    let (about, is_offer) = line_detail_text(c, &line, total, sale_wide);
     let about: Vec<String> = [each, Some(about)]
         .into_iter()
         .flatten()
@@ -468,12 +480,12 @@ fn show_newest_line(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sal
     } else {
         c.palette.text_muted
     };
-    let keys = words.with_min_y(words.bottom() - LINE_KEY_HEIGHT);
-    let middle = words.with_max_y(keys.top());
-    c.text_left(
+    let keys = text_rect.with_min_y(text_rect.bottom() - LINE_KEY_HEIGHT);
+    let middle = text_rect.with_max_y(keys.top());
+    c.draw_text_left(
         middle,
         &about.join(" · "),
-        theme::text(theme::SIZE_BODY),
+        theme::text(theme::FONT_SIZE_BODY),
         color,
     );
     show_line_buttons(c, keys);
@@ -481,18 +493,24 @@ fn show_newest_line(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sal
         let (now, before) = line_prices(total, sale_wide);
         let now = c.format_amount(now);
         let at = amounts.with_min_y(keys.top() - theme::SPACE_XS);
-        c.text_right(at, &now, theme::strong(theme::SIZE_PRICE), c.palette.text);
+        c.draw_text_right(
+            at,
+            &now,
+            theme::bold_font(theme::FONT_SIZE_PRICE),
+            c.palette.text,
+        );
         if let Some(before) = before {
             show_original_price(c, amounts, before);
         }
     }
 }
 
-/// Draws buttons for the most common line actions on the newest line, where the cashier is already looking.
+/// Draws buttons for the most common line actions. They are placed on the newest line, where the cashier is
+/// already looking.
 fn show_line_buttons(c: &mut Canvas<'_>, rect: Rect) {
-    for (place, action) in grid(rect, 2, 1).zip([Action::Quantity, Action::VoidLine]) {
-        let row = info(action);
-        let mut button = Button::new(c.localize(row.label_id)).size(theme::SIZE_SMALL);
+    for (place, action) in grid_cells(rect, 2, 1).zip([Action::Quantity, Action::VoidLine]) {
+        let row = command_info(action);
+        let mut button = Button::new(c.localize(row.label_id)).size(theme::FONT_SIZE_SMALL);
         button.key = row.key.map(|key| key.name());
         if c.button(place, &button) {
             c.out.push(Message::NewestLineAction(action));
@@ -510,28 +528,28 @@ fn show_refused_scans(c: &mut Canvas<'_>, rect: Rect) -> f32 {
             pos2(rect.right(), bottom - 3.0),
         );
         bottom = row.top();
-        c.fill(row, theme::RADIUS_SMALL, c.palette.stop);
+        c.fill_rect(row, theme::CORNER_RADIUS_SMALL, c.palette.stop);
         let mut keys = vec![("put-away", Message::Dismiss(place))];
         if refused.is_unknown {
             keys.insert(0, ("do-name-item", Message::AddItem(refused.code.clone())));
         }
         let width = 104.0 * keys.len() as f32;
-        let (words, side) = split_right(row.shrink2(vec2(theme::SPACE_M, 5.0)), width);
+        let (text_rect, side) = split_right(row.shrink2(vec2(theme::SPACE_M, 5.0)), width);
         let id = if refused.is_unknown {
             "not-found-title"
         } else {
             "not-sold-title"
         };
-        let title = c.localize_with(id, &[("code", &refused.code)]);
-        let above = words.with_max_y(words.top() + 24.0);
-        c.text_left(
+        let title = c.localize_with_args(id, &[("code", &refused.code)]);
+        let above = text_rect.with_max_y(text_rect.top() + 24.0);
+        c.draw_text_left(
             above,
             &title,
-            theme::strong(theme::SIZE_NAME),
+            theme::bold_font(theme::FONT_SIZE_NAME),
             c.palette.on_stop,
         );
-        let below = words.with_min_y(above.bottom());
-        c.paragraph(
+        let below = text_rect.with_min_y(above.bottom());
+        c.draw_paragraph(
             below,
             Align2::LEFT_CENTER,
             &refused.reason,
@@ -539,10 +557,10 @@ fn show_refused_scans(c: &mut Canvas<'_>, rect: Rect) -> f32 {
             c.palette.on_stop,
             2,
         );
-        let mut buttons = grid(side, keys.len(), 1).zip(&keys);
+        let mut buttons = grid_cells(side, keys.len(), 1).zip(&keys);
         let touched = buttons.find(|(place, (label, _))| {
             let label = c.localize(label);
-            c.button(*place, &Button::new(label).size(theme::SIZE_SMALL))
+            c.button(*place, &Button::new(label).size(theme::FONT_SIZE_SMALL))
         });
         if let Some((_, (_, message))) = touched {
             c.out.push(message.clone());
@@ -560,13 +578,13 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
     let inner = rect.shrink2(vec2(theme::SPACE_L, theme::SPACE_M));
     let facts = inner.with_max_x(inner.left() + inner.width() * 0.36);
     let amount = inner.with_min_x(facts.right() + theme::SPACE_S);
-    // A refund is shown without a minus sign, because the label next to it gives the direction.
+    // A refund is shown without a minus sign, because the label next to it already says that it is a refund.
     let text = c.format_total(if due.is_negative() { -due } else { due });
     c.announce("total", amount, &text, Live::Polite);
-    c.text_right(
+    c.draw_text_right(
         amount,
         &text,
-        theme::strong(theme::SIZE_TOTAL),
+        theme::bold_font(theme::FONT_SIZE_TOTAL),
         c.palette.text,
     );
     let lines = c.model.lines();
@@ -574,40 +592,40 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
         .iter()
         .map(|line| line.quantity.pieces().unwrap_or(1))
         .sum();
-    let (large, small) = (theme::SIZE_NAME, theme::SIZE_SMALL);
+    let (large, small) = (theme::FONT_SIZE_NAME, theme::FONT_SIZE_SMALL);
     let count = match (due.is_negative(), c.model.has_tenders(), lines.is_empty()) {
         (true, ..) => (c.localize("to-give-back").to_owned(), large, c.palette.warn),
         (false, true, _) => (c.localize("still-to-pay").to_owned(), large, c.palette.text),
         (false, false, true) => return,
         (false, false, false) => {
             let count = pieces.to_string();
-            let words = c.localize_with("items", &[("count", &count)]);
-            (words, large, c.palette.text_muted)
+            let label = c.localize_with_args("items", &[("count", &count)]);
+            (label, large, c.palette.text_muted)
         }
     };
     let mut rows = vec![count];
     if let Some(totals) = totals {
         if !totals.discount.is_zero() {
             let saved = c.format_total(totals.discount);
-            let words = c.localize_with("saved", &[("amount", &saved)]);
-            rows.push((words, large, c.palette.money));
+            let label = c.localize_with_args("saved", &[("amount", &saved)]);
+            rows.push((label, large, c.palette.money));
         }
         let mut parts = Vec::new();
         let tax = totals.tax_added + totals.tax_included;
         if !tax.is_zero() {
             let tax = c.format_amount(tax);
-            parts.push(c.localize_with("tax", &[("amount", &tax)]));
+            parts.push(c.localize_with_args("tax", &[("amount", &tax)]));
         }
         if !totals.deposits.is_zero() {
             let deposits = c.format_amount(totals.deposits);
-            parts.push(c.localize_with("deposit", &[("amount", &deposits)]));
+            parts.push(c.localize_with_args("deposit", &[("amount", &deposits)]));
         }
         rows.push((parts.join(" · "), small, c.palette.text_muted));
     }
     let height = facts.height() / 3.0;
-    for (i, (words, size, color)) in rows.iter().enumerate() {
+    for (i, (label, size, color)) in rows.iter().enumerate() {
         let top = facts.top() + height * i as f32;
         let row = Rect::from_min_size(pos2(facts.left(), top), vec2(facts.width(), height));
-        c.text_left(row, words, theme::text(*size), *color);
+        c.draw_text_left(row, label, theme::text(*size), *color);
     }
 }

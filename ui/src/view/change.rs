@@ -5,12 +5,12 @@ use model::Receipt;
 use money::Money;
 
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::keys::{current_notice, entry, without_zero_cents};
-use super::layout::grid;
+use super::keys::{current_notice, show_input_line, without_zero_cents};
+use super::layout::grid_cells;
 use super::panel::tender_name;
-use crate::commands::{Action, info};
+use crate::commands::{Action, command_info};
 use crate::message::Message;
-use crate::numbers::{cash_returned, change_breakdown};
+use crate::numbers::{cash_due_to_customer, change_breakdown};
 use crate::theme;
 
 const ENTRY_HEIGHT: f32 = 60.0;
@@ -23,9 +23,9 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         return;
     };
     let text_color = c.palette.on_confirm;
-    c.fill(rect, theme::RADIUS, c.palette.confirm);
+    c.fill_rect(rect, theme::CORNER_RADIUS, c.palette.confirm);
     let inner = rect.shrink2(vec2(48.0, 36.0));
-    let returned = cash_returned(&receipt);
+    let returned = cash_due_to_customer(&receipt);
     let is_change = !returned.is_zero();
     let title = if is_change {
         c.localize("give-back")
@@ -33,10 +33,10 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         c.localize("paid")
     };
     let top = inner.with_max_y(inner.top() + 44.0);
-    c.text_left(top, title, theme::strong(34.0), text_color);
+    c.draw_text_left(top, title, theme::bold_font(34.0), text_color);
     if !c.model.entry.is_empty() || current_notice(c).is_some() {
         let beside = top.with_min_x(top.left() + top.width() / 3.0);
-        entry(c, beside.with_min_y(top.bottom() - ENTRY_HEIGHT));
+        show_input_line(c, beside.with_min_y(top.bottom() - ENTRY_HEIGHT));
     }
     let keys = inner.with_min_y(inner.bottom() - KEYS_HEIGHT);
     let middle = Rect::from_min_max(
@@ -57,14 +57,14 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         pos2(middle.right(), facts.top() - theme::SPACE_L),
     );
     let large = middle.with_max_y(pieces.top() - theme::SPACE_M);
-    let size = theme::SIZE_CHANGE.min(large.height() * 0.95);
+    let size = theme::FONT_SIZE_CHANGE.min(large.height() * 0.95);
     let text = c.format_total(amount);
-    c.text_left(large, &text, theme::strong(size), text_color);
+    c.draw_text_left(large, &text, theme::bold_font(size), text_color);
     if is_change {
         show_denominations(c, pieces, returned);
     }
     let caption = payment_summary(c, &receipt);
-    c.text_left(facts, &caption, theme::text(24.0), text_color);
+    c.draw_text_left(facts, &caption, theme::text(24.0), text_color);
     show_buttons(c, keys);
 }
 
@@ -78,10 +78,10 @@ fn show_denominations(c: &mut Canvas<'_>, rect: Rect, change: Money) {
         let left = rect.left() + (width + theme::SPACE_M) * i as f32;
         let size = vec2(width, DENOMINATION_HEIGHT);
         let place = Rect::from_min_size(pos2(left, rect.top()), size);
-        c.fill(place, theme::RADIUS, text_color.gamma_multiply(0.16));
+        c.fill_rect(place, theme::CORNER_RADIUS, text_color.gamma_multiply(0.16));
         let caption = format!("{count} × {}", without_zero_cents(&c.format_total(value)));
-        let font = theme::strong(24.0);
-        c.label(
+        let font = theme::bold_font(24.0);
+        c.draw_label(
             place.shrink(6.0),
             Align2::CENTER_CENTER,
             &caption,
@@ -107,11 +107,11 @@ fn payment_summary(c: &Canvas<'_>, receipt: &Receipt) -> String {
         .collect();
     if !receipt.totals.discount.is_zero() {
         let saved = c.format_total(receipt.totals.discount);
-        parts.push(c.localize_with("saved", &[("amount", &saved)]));
+        parts.push(c.localize_with_args("saved", &[("amount", &saved)]));
     }
     let points = receipt.totals.points_total();
     if points != 0 {
-        parts.push(c.localize_with("points", &[("count", &points.to_string())]));
+        parts.push(c.localize_with_args("points", &[("count", &points.to_string())]));
     }
     parts.push(receipt.id.to_string());
     parts.join(" · ")
@@ -119,7 +119,7 @@ fn payment_summary(c: &Canvas<'_>, receipt: &Receipt) -> String {
 
 fn show_buttons(c: &mut Canvas<'_>, rect: Rect) {
     let text_color = c.palette.on_confirm;
-    let places: Vec<Rect> = grid(rect, 6, 1).collect();
+    let places: Vec<Rect> = grid_cells(rect, 6, 1).collect();
     let next = c.localize("next-customer");
     if c.button(
         places[0].union(places[1]),
@@ -133,7 +133,7 @@ fn show_buttons(c: &mut Canvas<'_>, rect: Rect) {
         Action::GiftReceipt,
         Action::VoidReceipt,
     ]) {
-        let row = info(action);
+        let row = command_info(action);
         let label = c.localize(row.label_id);
         let mut button = Button::new(label)
             .icon(row.icon)
@@ -143,6 +143,6 @@ fn show_buttons(c: &mut Canvas<'_>, rect: Rect) {
         if c.button(*place, &button) {
             c.out.push(Message::Do(action));
         }
-        c.framed(*place, egui::Color32::TRANSPARENT, text_color, 1.0);
+        c.draw_frame(*place, egui::Color32::TRANSPARENT, text_color, 1.0);
     }
 }

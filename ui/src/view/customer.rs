@@ -8,16 +8,16 @@ use money::Money;
 use qrcodegen::{QrCode, QrCodeEcc};
 
 use super::canvas::Canvas;
-use super::cart::hint_text;
+use super::cart::promotion_hint_text;
 use super::layout::split_bottom;
-use crate::numbers::cash_returned;
+use crate::numbers::cash_due_to_customer;
 use crate::state::Model;
 use crate::theme;
 
-const LINES: usize = 4;
-/// The longest QR code payload that a phone can still scan from this screen, in bytes.
+const LINES_SHOWN: usize = 4;
+/// The maximum size of a QR code payload, in bytes. A phone cannot scan a larger code from this screen.
 const QR_BYTES_MAX: usize = 1_000;
-/// The blank modules around a QR code (ISO/IEC 18004).
+/// The width of the blank margin around a QR code, in QR modules (ISO/IEC 18004).
 const QUIET_ZONE: i32 = 4;
 
 pub fn view(model: &Model, ui: &mut Ui) {
@@ -25,11 +25,11 @@ pub fn view(model: &Model, ui: &mut Ui) {
     let (mut out, truncated) = (Vec::new(), RefCell::default());
     let mut canvas = Canvas::new(ui, model, &mut out, &truncated);
     let c = &mut canvas;
-    c.fill(full, 0.0, c.palette.surface);
+    c.fill_rect(full, 0.0, c.palette.surface);
     let at = full.left() + full.width() * 0.63;
     show_items(c, full.with_max_x(at).shrink(theme::SPACE_XL));
     let side = full.with_min_x(at);
-    c.fill(side, 0.0, c.palette.text);
+    c.fill_rect(side, 0.0, c.palette.text);
     show_amount_due(c, side.shrink(theme::SPACE_XL));
 }
 
@@ -38,7 +38,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         return;
     };
     let top = rect.with_max_y(rect.top() + 40.0);
-    c.text_left(
+    c.draw_text_left(
         top,
         &view.store_name,
         theme::text(24.0),
@@ -53,12 +53,12 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
     }
     let newest = c.model.newest_line().cloned();
     let Some(newest) = newest else {
-        let words = c.localize("welcome");
-        c.label(
+        let greeting = c.localize("welcome");
+        c.draw_label(
             rect,
             Align2::CENTER_CENTER,
-            words,
-            theme::strong(54.0),
+            greeting,
+            theme::bold_font(54.0),
             c.palette.text,
         );
         return;
@@ -75,7 +75,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         pos2(rect.left(), rect.bottom() - 210.0),
         pos2(rect.right(), rect.bottom() - 90.0),
     );
-    c.fill(large, theme::RADIUS, c.palette.newest);
+    c.fill_rect(large, theme::CORNER_RADIUS, c.palette.newest);
     let others: Vec<_> = c
         .model
         .lines()
@@ -83,7 +83,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         .filter(|line| line.number != newest.number)
         .cloned()
         .collect();
-    for (back, line) in others.iter().rev().take(LINES).enumerate() {
+    for (back, line) in others.iter().rev().take(LINES_SHOWN).enumerate() {
         let bottom = large.top() - 8.0 - 62.0 * back as f32;
         if bottom - 62.0 < top.bottom() {
             break;
@@ -104,19 +104,19 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
 fn show_promotion_hint(c: &mut Canvas<'_>, rect: Rect, view: &api::LaneView) {
     if let Some(hint) = view.hints.first() {
         let place = rect.with_min_y(rect.bottom() - 66.0);
-        c.fill(place, theme::RADIUS, c.palette.money_bg);
-        let words = hint_text(c, hint);
-        c.text_left(
+        c.fill_rect(place, theme::CORNER_RADIUS, c.palette.money_bg);
+        let text = promotion_hint_text(c, hint);
+        c.draw_text_left(
             place.shrink(theme::SPACE_M),
-            &words,
-            theme::strong(22.0),
+            &text,
+            theme::bold_font(22.0),
             c.palette.money,
         );
     }
 }
 
-/// Returns the QR code payload: the store's link to the receipt, or else the receipt text. If that text is
-/// too long, only the details needed for a return are included.
+/// Returns the QR code payload. This is a link to the receipt if the store provides one, and the receipt text
+/// otherwise. If the text is too long, the payload holds only the details needed for a return.
 fn qr_text(model: &Model, receipt: &Receipt, link: &str) -> String {
     if link.contains("{receipt}") && !receipt.detail.training {
         return link.replace("{receipt}", &receipt.barcode());
@@ -146,25 +146,26 @@ fn show_receipt_qr(c: &mut Canvas<'_>, rect: Rect, text: &str) {
     };
     let (area, caption) = split_bottom(rect, 40.0);
     let words = c.localize("scan-receipt");
-    c.label(
+    c.draw_label(
         caption,
         Align2::CENTER_CENTER,
         words,
-        theme::text(theme::SIZE_LARGE),
+        theme::text(theme::FONT_SIZE_LARGE),
         c.palette.text,
     );
-    // Use whole pixels and black on white in every theme, so that a camera can read the code.
+    // Align the QR code to whole pixels so that a camera can read it. For the same reason, draw it black on
+    // white in every theme.
     let (modules, pixels) = (
         (code.size() + 2 * QUIET_ZONE) as f32,
         c.ui.ctx().pixels_per_point(),
     );
     let side = (area.size().min_elem() * pixels / modules).floor() / pixels;
     let square = Rect::from_center_size(area.center(), vec2(side, side) * modules);
-    c.fill(square, 0.0, Color32::WHITE);
+    c.fill_rect(square, 0.0, Color32::WHITE);
     for y in 0..code.size() {
         for x in (0..code.size()).filter(|x| code.get_module(*x, y)) {
             let at = square.min + vec2((x + QUIET_ZONE) as f32, (y + QUIET_ZONE) as f32) * side;
-            c.fill(
+            c.fill_rect(
                 Rect::from_min_size(at, vec2(side, side)),
                 0.0,
                 Color32::BLACK,
@@ -179,7 +180,7 @@ fn show_item_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money
         pos2(rect.left() + side / 2.0, rect.center().y),
         vec2(side, side),
     );
-    c.item_image(picture, &line.description);
+    c.draw_item_image(picture, &line.description);
     let name = &match line.quantity.pieces() {
         Some(1) => line.description.clone(),
         Some(pieces) => format!("{pieces}× {}", line.description),
@@ -191,25 +192,25 @@ fn show_item_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money
             line.description
         ),
     };
-    let words = rect
+    let text_rect = rect
         .with_min_x(picture.right() + theme::SPACE_M)
         .with_max_x(rect.right() - 130.0);
     let rows = if rect.height() >= 2.4 * size { 2 } else { 1 };
-    c.paragraph(
-        words,
+    c.draw_paragraph(
+        text_rect,
         Align2::LEFT_CENTER,
         name,
-        theme::strong(size),
+        theme::bold_font(size),
         c.palette.text,
         rows,
     );
     if let Some(cost) = cost {
         let cost = c.format_amount(cost);
-        c.label(
+        c.draw_label(
             rect.with_min_x(rect.right() - 126.0),
             Align2::RIGHT_CENTER,
             &cost,
-            theme::strong(size),
+            theme::bold_font(size),
             c.palette.text,
         );
     }
@@ -217,9 +218,9 @@ fn show_item_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money
 
 fn show_amount_due(c: &mut Canvas<'_>, rect: Rect) {
     let text_color = c.palette.surface;
-    let (amount, words) = match (&c.model.receipt, c.model.balance_due()) {
-        (Some(receipt), _) if !cash_returned(receipt).is_zero() => {
-            (Some(cash_returned(receipt)), "your-change")
+    let (amount, message) = match (&c.model.receipt, c.model.balance_due()) {
+        (Some(receipt), _) if !cash_due_to_customer(receipt).is_zero() => {
+            (Some(cash_due_to_customer(receipt)), "your-change")
         }
         (Some(_), _) => (None, "thank-you"),
         (None, Some(rest)) if c.model.pending_card_request().is_some() => {
@@ -231,7 +232,7 @@ fn show_amount_due(c: &mut Canvas<'_>, rect: Rect) {
     let middle = Rect::from_center_size(rect.center(), vec2(rect.width(), 120.0));
     if let Some(amount) = amount {
         let amount = c.format_total(amount);
-        c.text_right(middle, &amount, theme::strong(96.0), text_color);
+        c.draw_text_right(middle, &amount, theme::bold_font(96.0), text_color);
     }
     let saved = c
         .model
@@ -240,19 +241,19 @@ fn show_amount_due(c: &mut Canvas<'_>, rect: Rect) {
         .and_then(|view| view.totals.as_ref().map(|totals| totals.discount));
     if let Some(saved) = saved.filter(|saved| !saved.is_zero()) {
         let saved = c.format_total(saved);
-        let words = c.localize_with("saved", &[("amount", &saved)]);
+        let message = c.localize_with_args("saved", &[("amount", &saved)]);
         let above = middle.translate(vec2(0.0, -90.0));
-        c.text_right(above, &words, theme::strong(28.0), text_color);
+        c.draw_text_right(above, &message, theme::bold_font(28.0), text_color);
     }
     let below = Rect::from_min_max(
         pos2(rect.left(), middle.bottom() + theme::SPACE_XL),
         rect.max,
     );
-    let words = c.localize(words);
-    c.paragraph(
+    let message = c.localize(message);
+    c.draw_paragraph(
         below,
         Align2::RIGHT_TOP,
-        words,
+        message,
         theme::text(28.0),
         text_color,
         3,

@@ -18,8 +18,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     let middle = Rect::from_center_size(rect.center(), size);
     if c.model.panels.is_empty() {
         let text = c.localize("first-wait");
-        let font = theme::text(theme::SIZE_LARGE);
-        c.label(
+        let font = theme::text(theme::FONT_SIZE_LARGE);
+        c.draw_label(
             middle,
             Align2::CENTER_CENTER,
             text,
@@ -29,7 +29,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         return;
     }
     let (entry, body) = split_top(middle, ENTRY_HEIGHT);
-    keys::entry(c, entry);
+    keys::show_input_line(c, entry);
     panel::show(c, body);
     if matches!(c.model.panels.last(), Some(Panel::Form(_))) {
         let corner = Align2::RIGHT_BOTTOM.align_size_within_rect(vec2(168.0, 48.0), rect);

@@ -4,7 +4,7 @@ use egui::Rect;
 use lucide_icons::Icon;
 
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::layout::{grid, split_right};
+use super::layout::{grid_cells, split_right};
 use crate::commands::Action;
 use crate::message::Message;
 use crate::theme;
@@ -14,7 +14,7 @@ const COLUMNS: usize = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeypadKind {
-    /// Codes and quantities, with `×`.
+    /// For item codes and quantities. Includes a `×` key.
     Sale,
     /// Amounts and weights.
     Amount,
@@ -36,13 +36,13 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: KeypadKind) {
     let keys = ["7", "8", "9", "4", "5", "6", "1", "2", "3"]
         .into_iter()
         .chain(last);
-    for (place, key) in grid(digits, 3, 4).zip(keys) {
+    for (place, key) in grid_cells(digits, 3, 4).zip(keys) {
         if !key.is_empty() && c.button(place, &Button::new(key).size(28.0)) {
             let typed = if key == "×" { "*" } else { key };
             c.out.push(Message::Typed(typed.to_owned()));
         }
     }
-    let places: Vec<Rect> = grid(side, 1, 4).collect();
+    let places: Vec<Rect> = grid_cells(side, 1, 4).collect();
     let erase = c.localize("do-erase");
     if c.icon_button(places[0], erase, Icon::Delete) {
         c.out.push(Message::Do(Action::Erase));
@@ -50,7 +50,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: KeypadKind) {
     let enter = c.localize("do-submit");
     let button = Button::new(enter)
         .kind(ButtonKind::Card)
-        .size(theme::SIZE_NAME);
+        .size(theme::FONT_SIZE_NAME);
     if c.button(places[1].union(places[3]), &button) {
         c.out.push(Message::Do(Action::Submit));
     }
@@ -75,7 +75,7 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
     };
     let digits = if shifted { "_*:,+/'&%#" } else { "1234567890" };
     let rows = [digits, top, middle, bottom, more];
-    let places: Vec<Rect> = grid(rect, COLUMNS, rows.len()).collect();
+    let places: Vec<Rect> = grid_cells(rect, COLUMNS, rows.len()).collect();
     for (row, keys) in rows.iter().enumerate() {
         for (column, key) in keys.chars().enumerate() {
             let label = if shifted {
@@ -84,7 +84,7 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
                 key
             }
             .to_string();
-            let button = Button::new(&label).size(theme::SIZE_NAME);
+            let button = Button::new(&label).size(theme::FONT_SIZE_NAME);
             if c.button(places[row * COLUMNS + column], &button) {
                 c.out.push(Message::Typed(label.clone()));
             }
@@ -105,7 +105,7 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
     let enter = c.localize("do-submit");
     let button = Button::new(enter)
         .kind(ButtonKind::Card)
-        .size(theme::SIZE_NAME);
+        .size(theme::FONT_SIZE_NAME);
     if c.button(places[47].union(places[49]), &button) {
         c.out.push(Message::Do(Action::Submit));
     }

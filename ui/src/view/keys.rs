@@ -6,12 +6,12 @@ use egui::{Align2, Rect, Role, Sense, WidgetInfo, pos2, vec2};
 use lucide_icons::Icon;
 
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::layout::{ScreenLayout, grid, split_right};
+use super::layout::{ScreenLayout, grid_cells, split_right};
 use super::{keypad, panel, tender};
 use crate::commands::{Action, ScreenState};
 use crate::form::FieldKind;
 use crate::message::Message;
-use crate::numbers::suggested_cash;
+use crate::numbers::suggested_cash_amounts;
 use crate::panel::Panel;
 use crate::state::{MissingInput, Notice, NoticeKind};
 use crate::theme;
@@ -31,7 +31,7 @@ const TABS_MAX: usize = 5;
 const SUGGESTED_CASH_BUTTONS: usize = 3;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
-    entry(c, layout.entry);
+    show_input_line(c, layout.entry);
     match c.model.screen_state() {
         ScreenState::Prompt => panel::show_prompt(c, layout.panel),
         ScreenState::Panel => panel::show(c, layout.panel),
@@ -44,24 +44,24 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
             }
         }
     }
-    for (rect, action) in grid(layout.functions, FUNCTIONS.len(), 1).zip(FUNCTIONS) {
+    for (rect, action) in grid_cells(layout.functions, FUNCTIONS.len(), 1).zip(FUNCTIONS) {
         c.action_button(rect, action, ButtonKind::Plain);
     }
     show_payment_buttons(c, layout);
 }
 
 /// Returns the placeholder text for the empty input line.
-pub fn hint(c: &Canvas<'_>) -> String {
+pub fn input_placeholder(c: &Canvas<'_>) -> String {
     let language = c.model.language();
-    if let Some(question) = &c.model.prompt {
-        let id = match question.missing {
+    if let Some(prompt) = &c.model.prompt {
+        let id = match prompt.missing {
             MissingInput::Age { .. } => "ask-born",
             MissingInput::Price => "ask-price",
             MissingInput::Weight(unit) if !unit.is_weight() => {
                 return format!("{} ({})", c.localize("ask-quantity"), unit.symbol());
             }
             MissingInput::Weight(unit) => {
-                return c.localize_with("ask-weight", &[("unit", unit.symbol())]);
+                return c.localize_with_args("ask-weight", &[("unit", unit.symbol())]);
             }
             MissingInput::Serial => "ask-serial",
             MissingInput::GiftCard => "ask-gift-card",
@@ -102,19 +102,19 @@ fn is_secret(c: &Canvas<'_>) -> bool {
     }
 }
 
-/// Draws the input line. It shows the typed text or else the latest notice, so that the cashier has only one
-/// place to watch.
-pub fn entry(c: &mut Canvas<'_>, rect: Rect) {
+/// Draws the input line. If nothing is typed, the line shows the latest notice instead, so that the cashier
+/// has only one place to watch.
+pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
     let typed = if is_secret(c) {
         "•".repeat(c.model.entry.text().chars().count())
     } else {
         c.model.entry.text().to_owned()
     };
-    let hint = hint(c);
+    let placeholder = input_placeholder(c);
     let id = c.ui.scope_id().with("entry");
     let response = c.ui.interact(rect, id, Sense::hover());
     response.widget_info(|| {
-        let mut info = WidgetInfo::labeled(Role::TextInput, true, hint.clone());
+        let mut info = WidgetInfo::labeled(Role::TextInput, true, placeholder.clone());
         info.current_text_value = Some(typed.clone());
         info
     });
@@ -128,33 +128,38 @@ pub fn entry(c: &mut Canvas<'_>, rect: Rect) {
         },
         _ => (c.palette.surface, c.palette.accent, c.palette.text),
     };
-    c.framed(rect, fill, edge, theme::FOCUS_WIDTH);
-    let (words, side) = split_right(rect.shrink2(vec2(theme::SPACE_L, 0.0)), 44.0);
+    c.draw_frame(rect, fill, edge, theme::FOCUS_RING_WIDTH);
+    let (text_rect, side) = split_right(rect.shrink2(vec2(theme::SPACE_L, 0.0)), 44.0);
     match (typed.is_empty(), notice) {
-        (true, Some(notice)) => show_notice(c, words, &notice, text_color),
+        (true, Some(notice)) => show_notice(c, text_rect, &notice, text_color),
         (true, None) => {
             let icon = Rect::from_center_size(
-                pos2(words.left() + 11.0, words.center().y),
+                pos2(text_rect.left() + 11.0, text_rect.center().y),
                 vec2(24.0, 24.0),
             );
-            c.icon(icon, Icon::ScanBarcode, 24.0, c.palette.accent);
-            let words = words.with_min_x(icon.right() + theme::SPACE_M);
-            c.text_left(words, &hint, theme::text(18.0), c.palette.text_muted);
+            c.draw_icon(icon, Icon::ScanBarcode, 24.0, c.palette.accent);
+            let text_rect = text_rect.with_min_x(icon.right() + theme::SPACE_M);
+            c.draw_text_left(
+                text_rect,
+                &placeholder,
+                theme::text(18.0),
+                c.palette.text_muted,
+            );
         }
         (false, _) => {
-            let font = theme::strong(theme::SIZE_LARGE);
-            // Show the end of long input, where the cursor is.
+            let font = theme::bold_font(theme::FONT_SIZE_LARGE);
+            // If the input is too long to fit, show its end, because that is where the cursor is.
             let shown: String = typed.chars().rev().take(34).collect();
             let shown: String = shown.chars().rev().collect();
-            let at = c.text_left(words, &shown, font, c.palette.text);
+            let at = c.draw_text_left(text_rect, &shown, font, c.palette.text);
             let caret = Rect::from_min_max(
                 pos2(at.right() + 2.0, at.top() + 3.0),
                 pos2(at.right() + 4.0, at.bottom() - 3.0),
             );
-            c.fill(caret, 0.0, c.palette.accent);
+            c.fill_rect(caret, 0.0, c.palette.accent);
             let name = c.localize("do-clear");
-            let (clicked, _) = c.touch_target(side, name);
-            c.icon(side, Icon::Delete, 24.0, c.palette.text_muted);
+            let (clicked, _) = c.add_touch_target(side, name);
+            c.draw_icon(side, Icon::Delete, 24.0, c.palette.text_muted);
             if clicked {
                 c.out.push(Message::Do(Action::Erase));
             }
@@ -174,20 +179,25 @@ fn announce(c: &mut Canvas<'_>, rect: Rect, notice: Option<&Notice>) {
     c.announce("notice", rect, text, live);
 }
 
-/// Returns the notice to show. An unavailable or slow lane takes priority over the latest notice.
+/// Returns the notice to show. A warning that the lane is unavailable or slow takes priority over the latest
+/// notice.
 pub fn current_notice(c: &Canvas<'_>) -> Option<Notice> {
     let waiting = c.model.outbox.len().to_string();
-    let words = |kind, message: String, hint: &'static str| Notice {
+    let make_notice = |kind, message: String, hint: &'static str| Notice {
         kind,
         message,
-        hint: c.localize_with(hint, &[("count", &waiting)]),
+        hint: c.localize_with_args(hint, &[("count", &waiting)]),
         input_seq: 0,
     };
     if let Some(down) = &c.model.lane_down {
-        return Some(words(NoticeKind::Failed, down.message.clone(), "waiting"));
+        return Some(make_notice(
+            NoticeKind::Failed,
+            down.message.clone(),
+            "waiting",
+        ));
     }
-    if c.model.is_slow() {
-        return Some(words(
+    if c.model.is_lane_slow() {
+        return Some(make_notice(
             NoticeKind::Info,
             c.localize("lane-slow").to_owned(),
             "waiting",
@@ -196,7 +206,7 @@ pub fn current_notice(c: &Canvas<'_>) -> Option<Notice> {
     let codes = c.model.queued_codes();
     if c.model.prompt.is_some() && !codes.is_empty() {
         let count = codes.len().to_string();
-        let message = c.localize_with("scans-wait", &[("count", &count)]);
+        let message = c.localize_with_args("scans-wait", &[("count", &count)]);
         return Some(Notice {
             kind: NoticeKind::Info,
             message,
@@ -209,11 +219,11 @@ pub fn current_notice(c: &Canvas<'_>) -> Option<Notice> {
 
 fn show_notice(c: &mut Canvas<'_>, rect: Rect, notice: &Notice, text_color: egui::Color32) {
     if notice.hint.is_empty() {
-        c.paragraph(
+        c.draw_paragraph(
             rect,
             Align2::LEFT_CENTER,
             &notice.message,
-            theme::strong(theme::SIZE_BODY),
+            theme::bold_font(theme::FONT_SIZE_BODY),
             text_color,
             2,
         );
@@ -223,17 +233,17 @@ fn show_notice(c: &mut Canvas<'_>, rect: Rect, notice: &Notice, text_color: egui
         pos2(rect.left(), rect.top() + 5.0),
         pos2(rect.right(), rect.center().y + 4.0),
     );
-    c.text_left(
+    c.draw_text_left(
         above,
         &notice.message,
-        theme::strong(theme::SIZE_BODY),
+        theme::bold_font(theme::FONT_SIZE_BODY),
         text_color,
     );
     let below = Rect::from_min_max(
         pos2(rect.left(), above.bottom()),
         pos2(rect.right(), rect.bottom() - 4.0),
     );
-    c.text_left(below, &notice.hint, theme::text(14.0), text_color);
+    c.draw_text_left(below, &notice.hint, theme::text(14.0), text_color);
 }
 
 /// Draws the tabs for the tile pages and the keypad.
@@ -247,7 +257,7 @@ fn show_tabs(c: &mut Canvas<'_>, rect: Rect) {
         .collect();
     let chosen = c.model.page.filter(|_| !pages.is_empty());
     let count = TABS_MAX + 1;
-    let places: Vec<Rect> = grid(rect, count, 1).collect();
+    let places: Vec<Rect> = grid_cells(rect, count, 1).collect();
     for (i, name) in pages.iter().enumerate() {
         let per_page = tile_page_count(c, i);
         let page = chosen.filter(|page| page / 100 == i);
@@ -256,7 +266,7 @@ fn show_tabs(c: &mut Canvas<'_>, rect: Rect) {
         } else {
             ButtonKind::Plain
         };
-        let button = Button::new(name).kind(kind).size(theme::SIZE_BODY);
+        let button = Button::new(name).kind(kind).size(theme::FONT_SIZE_BODY);
         if c.button(places[i], &button) {
             // Touching the active tab shows the department's next page.
             let next = page.map_or(0, |page| (page % 100 + 1) % per_page.max(1));
@@ -310,36 +320,36 @@ fn show_tiles(c: &mut Canvas<'_>, rect: Rect, page: usize) {
         .unwrap_or_default();
     let first = (page % 100) * columns * rows;
     let shown = items.into_iter().skip(first);
-    for (place, item) in grid(rect, columns, rows).zip(shown) {
-        let (clicked, down) = c.touch_target(place, &item.description);
+    for (place, item) in grid_cells(rect, columns, rows).zip(shown) {
+        let (clicked, down) = c.add_touch_target(place, &item.description);
         let fill = if down {
             c.palette.pressed
         } else {
             c.palette.surface
         };
-        c.framed(place, fill, c.palette.border, c.palette.border_width);
+        c.draw_frame(place, fill, c.palette.border, c.palette.border_width);
         let inner = place.shrink(theme::SPACE_S);
         let picture = Rect::from_min_size(inner.min + vec2(2.0, 0.0), vec2(42.0, 42.0));
-        c.item_image(picture, &item.description);
+        c.draw_item_image(picture, &item.description);
         let price = c.model.language().format_decimal(&item.price);
         let at = Rect::from_min_max(
             pos2(picture.right() + 4.0, inner.top()),
             pos2(inner.right(), inner.top() + 22.0),
         );
-        c.decorative_text(
+        c.draw_decorative_text(
             at,
             Align2::RIGHT_CENTER,
             &price,
-            &theme::strong(theme::SIZE_SMALL),
+            &theme::bold_font(theme::FONT_SIZE_SMALL),
             c.palette.text_muted,
             1,
         );
         let name = inner.with_min_y(picture.bottom() + 2.0);
-        c.decorative_text(
+        c.draw_decorative_text(
             name,
             Align2::LEFT_BOTTOM,
             &item.description,
-            &theme::strong(theme::SIZE_BODY),
+            &theme::bold_font(theme::FONT_SIZE_BODY),
             c.palette.text,
             2,
         );
@@ -349,19 +359,19 @@ fn show_tiles(c: &mut Canvas<'_>, rect: Rect, page: usize) {
     }
 }
 
-/// Draws the payment buttons. Cash and card take one touch, and all other tenders are in a menu.
+/// Draws the payment buttons. Cash and card each have their own button, and all other tenders are in a menu.
 fn show_payment_buttons(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let can_pay = c.model.prompt.is_none()
         && c.model.pending_card_request().is_none()
         && !c.model.lines().is_empty();
     let kind = |kind| if can_pay { kind } else { ButtonKind::Inactive };
     let rest = c.model.balance_due();
-    let notes = rest.map(suggested_cash).unwrap_or_default();
-    let cash: Vec<Rect> = grid(layout.cash, SUGGESTED_CASH_BUTTONS + 1, 1).collect();
+    let notes = rest.map(suggested_cash_amounts).unwrap_or_default();
+    let cash: Vec<Rect> = grid_cells(layout.cash, SUGGESTED_CASH_BUTTONS + 1, 1).collect();
     let exact = match rest {
         Some(rest) if rest.is_negative() => {
             let back = c.format_total(-rest);
-            c.localize_with("give", &[("amount", &back)])
+            c.localize_with_args("give", &[("amount", &back)])
         }
         _ => c.localize("exact").to_owned(),
     };
@@ -390,7 +400,7 @@ fn show_payment_buttons(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let button = Button::new(card.trim())
         .kind(kind(ButtonKind::Card))
         .icon(Icon::CreditCard)
-        .size(theme::SIZE_LARGE)
+        .size(theme::FONT_SIZE_LARGE)
         .key("F11");
     if c.button(layout.card, &button) {
         c.out.push(Message::Do(Action::Card));
@@ -402,7 +412,7 @@ fn show_payment_buttons(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     }
 }
 
-/// Removes zero cents from a formatted amount, for labeling a bill.
+/// Removes zero cents from a formatted amount, so that a bill is labeled `$20` instead of `$20.00`.
 pub fn without_zero_cents(amount: &str) -> String {
     amount.replace(".00", "").replace(",00", "")
 }

@@ -101,7 +101,7 @@ impl ScreenLayout {
 }
 
 /// Returns the cells of a uniform grid, row by row.
-pub fn grid(rect: Rect, columns: usize, rows: usize) -> impl Iterator<Item = Rect> {
+pub fn grid_cells(rect: Rect, columns: usize, rows: usize) -> impl Iterator<Item = Rect> {
     let gap = SPACE_S;
     let width = (rect.width() - gap * (columns as f32 - 1.0)) / columns as f32;
     let height = (rect.height() - gap * (rows as f32 - 1.0)) / rows as f32;

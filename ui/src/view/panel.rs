@@ -6,9 +6,9 @@ use money::Money;
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, KeypadKind};
-use super::layout::{grid, split_bottom, split_right, split_top};
+use super::layout::{grid_cells, split_bottom, split_right, split_top};
 use crate::commands::{Action, COMMANDS, CommandInfo, Menu};
-use crate::fit::CARD_MM;
+use crate::fit::BANK_CARD_SIZE_MM;
 use crate::form::{Choice, FieldKind, Form, FormKind, RETURN_REASONS};
 use crate::message::Message;
 use crate::panel::{ListPanel, ListRow, Panel, ReturnSelection, RowAction};
@@ -28,22 +28,22 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         Some(Panel::List(list)) => show_list(c, rect, &list),
         Some(Panel::Receipt(of)) => show_receipt(c, rect, &of),
         Some(Panel::Text { title: id, text }) => {
-            let words = c.localize(id);
-            let body = show_title(c, rect, words);
+            let heading = c.localize(id);
+            let body = show_title(c, rect, heading);
             show_text(c, body, &text);
         }
         Some(Panel::Code { code, explanation }) => {
-            let words = c.localize("do-invite");
-            let body = show_title(c, rect, words);
+            let heading = c.localize("do-invite");
+            let body = show_title(c, rect, heading);
             let (above, below) = split_top(body, 120.0);
-            c.text_left(
+            c.draw_text_left(
                 above,
                 &code,
-                theme::strong(theme::SIZE_TOTAL),
+                theme::bold_font(theme::FONT_SIZE_TOTAL),
                 c.palette.text,
             );
-            let font = theme::text(theme::SIZE_NAME);
-            c.paragraph(
+            let font = theme::text(theme::FONT_SIZE_NAME);
+            c.draw_paragraph(
                 below,
                 Align2::LEFT_TOP,
                 &explanation,
@@ -58,24 +58,28 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     }
 }
 
-/// Draws the calibration frame. Neither X11 nor Wayland reports a screen's physical size reliably, but every
-/// bank card has the same size.
+/// Draws the calibration frame, which the user resizes to match a bank card. A card serves as the reference
+/// because neither X11 nor Wayland reports a screen's physical size reliably.
 fn show_calibration(c: &mut Canvas<'_>, rect: Rect, width: u16) {
-    let words = c.localize("do-calibrate");
-    let (area, keys) = split_bottom(show_title(c, rect, words), ROW_HEIGHT);
-    let size = CARD_MM * (f32::from(width) / c.ui.ctx().zoom_factor() / CARD_MM.x);
+    let text = c.localize("do-calibrate");
+    let (area, keys) = split_bottom(show_title(c, rect, text), ROW_HEIGHT);
+    let size =
+        BANK_CARD_SIZE_MM * (f32::from(width) / c.ui.ctx().zoom_factor() / BANK_CARD_SIZE_MM.x);
     let frame = Rect::from_min_size(area.min, vec2(size.x, size.y.min(area.height())));
-    c.framed(
+    c.draw_frame(
         frame,
         c.palette.accent_bg,
         c.palette.accent,
-        theme::FOCUS_WIDTH,
+        theme::FOCUS_RING_WIDTH,
     );
-    let (words, font) = (c.localize("ask-calibrate"), theme::text(theme::SIZE_NAME));
-    c.paragraph(
+    let (text, font) = (
+        c.localize("ask-calibrate"),
+        theme::text(theme::FONT_SIZE_NAME),
+    );
+    c.draw_paragraph(
         frame.shrink(theme::SPACE_M),
         Align2::CENTER_CENTER,
-        words,
+        text,
         font,
         c.palette.accent_text,
         4,
@@ -87,18 +91,18 @@ fn show_calibration(c: &mut Canvas<'_>, rect: Rect, width: u16) {
         ("+ +", Action::PageUp),
         (c.localize("do-submit"), Action::Submit),
     ];
-    for (place, (label, action)) in grid(keys, steps.len(), 1).zip(steps) {
-        if c.button(place, &Button::new(label).size(theme::SIZE_NAME)) {
+    for (place, (label, action)) in grid_cells(keys, steps.len(), 1).zip(steps) {
+        if c.button(place, &Button::new(label).size(theme::FONT_SIZE_NAME)) {
             c.out.push(Message::Do(action));
         }
     }
 }
 
 /// Draws a title with a Back button and returns the area below it.
-fn show_title(c: &mut Canvas<'_>, rect: Rect, words: &str) -> Rect {
+fn show_title(c: &mut Canvas<'_>, rect: Rect, title: &str) -> Rect {
     let (top, body) = split_top(rect, TITLE_HEIGHT);
-    let (words_at, back) = split_right(top, 118.0);
-    c.text_left(words_at, words, theme::strong(24.0), c.palette.text);
+    let (title_rect, back) = split_right(top, 118.0);
+    c.draw_text_left(title_rect, title, theme::bold_font(24.0), c.palette.text);
     let label = c.localize("do-back");
     if c.button(back, &Button::new(label).icon(Icon::ArrowLeft)) {
         c.out.push(Message::Do(Action::Back));
@@ -115,41 +119,41 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
     let rows: Vec<_> = menu.entries().collect();
     let columns = if rows.len() > 12 { 4 } else { 3 };
     let high = rows.len().div_ceil(columns).max(3);
-    let role = c.model.role();
-    for (i, (place, row)) in grid(body, columns, high).zip(&rows).enumerate() {
+    let role = c.model.signed_in_role();
+    for (i, (place, row)) in grid_cells(body, columns, high).zip(&rows).enumerate() {
         if row.is_restricted && role < Some(row.role) {
             continue;
         }
         let label = c.localize(row.label_id);
-        let (clicked, down) = c.touch_target(place, label);
+        let (clicked, down) = c.add_touch_target(place, label);
         let fill = if down {
             c.palette.pressed
         } else {
             c.palette.surface
         };
-        c.framed(place, fill, c.palette.border, c.palette.border_width);
+        c.draw_frame(place, fill, c.palette.border, c.palette.border_width);
         let inner = place.shrink(theme::SPACE_S);
         let icon = Rect::from_min_size(
             pos2(inner.left(), inner.center().y - 13.0),
             vec2(26.0, 26.0),
         );
-        c.icon(icon, row.icon, 22.0, c.palette.text_muted);
+        c.draw_icon(icon, row.icon, 22.0, c.palette.text_muted);
         let words = inner.with_min_x(icon.right() + theme::SPACE_S);
         let words = words.with_max_x(words.right() - 18.0);
-        c.decorative_text(
+        c.draw_decorative_text(
             words,
             Align2::LEFT_CENTER,
             label,
-            &theme::strong(16.0),
+            &theme::bold_font(16.0),
             c.palette.text,
             2,
         );
-        c.shortcut_hint(place, &(i + 1).to_string(), c.palette.text_muted);
+        c.draw_shortcut_hint(place, &(i + 1).to_string(), c.palette.text_muted);
         // Mark entries that need approval from a higher role.
         if role.is_some_and(|role| role < row.role) {
             let at = pos2(place.right() - 18.0, place.bottom() - 18.0);
             let at = Rect::from_center_size(at, vec2(20.0, 20.0));
-            c.icon(at, Icon::UserCheck, 16.0, c.palette.text_muted);
+            c.draw_icon(at, Icon::UserCheck, 16.0, c.palette.text_muted);
         }
         if clicked {
             c.out.push(Message::Pick(i));
@@ -170,45 +174,17 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
     let mut body = show_title(c, rect, &description);
     if !matches!(missing, MissingInput::Age { .. }) {
         let (above, below) = split_top(body, 28.0);
-        let words = super::keys::hint(c);
-        c.text_left(
+        let text = super::keys::input_placeholder(c);
+        c.draw_text_left(
             above,
-            &words,
-            theme::strong(theme::SIZE_NAME),
+            &text,
+            theme::bold_font(theme::FONT_SIZE_NAME),
             c.palette.accent_text,
         );
         body = below;
     }
     match missing {
-        MissingInput::Age { years, born } => {
-            let (above, below) = split_top(body, 120.0);
-            let years = years.to_string();
-            let words = c.localize_with("age-question", &[("years", &years)]);
-            let top = above.with_max_y(above.top() + 50.0);
-            c.text_left(
-                top,
-                &words,
-                theme::strong(theme::SIZE_LARGE),
-                c.palette.text,
-            );
-            let words = c.localize_with("age-born", &[("day", &born)]);
-            let under = above.with_min_y(top.bottom());
-            c.text_left(
-                under,
-                &words,
-                theme::strong(theme::SIZE_LARGE),
-                c.palette.warn,
-            );
-            let labels = [
-                c.localize("age-yes").to_owned(),
-                c.localize("age-no").to_owned(),
-            ];
-            let choices = labels.map(|label| Choice {
-                value: String::new(),
-                label,
-            });
-            show_choices(c, below, &choices, usize::MAX);
-        }
+        MissingInput::Age { years, born } => show_age_prompt(c, body, years, &born),
         MissingInput::Price | MissingInput::Weight(_) => keypad::show(c, body, KeypadKind::Amount),
         MissingInput::Serial | MissingInput::GiftCard | MissingInput::Lot => {
             keypad::show_keyboard(c, body)
@@ -216,12 +192,12 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
         MissingInput::KitComponent { left, options } => {
             let (above, below) = split_top(body, 96.0);
             let left = left.to_string();
-            let words = c.localize_with("kit-left", &[("count", &left), ("of", &options)]);
-            c.paragraph(
+            let text = c.localize_with_args("kit-left", &[("count", &left), ("of", &options)]);
+            c.draw_paragraph(
                 above,
                 Align2::LEFT_CENTER,
-                &words,
-                theme::text(theme::SIZE_NAME),
+                &text,
+                theme::text(theme::FONT_SIZE_NAME),
                 c.palette.text,
                 3,
             );
@@ -230,13 +206,43 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
     }
 }
 
+fn show_age_prompt(c: &mut Canvas<'_>, body: Rect, years: u8, born: &str) {
+    let (above, below) = split_top(body, 120.0);
+    let years = years.to_string();
+    let words = c.localize_with_args("age-question", &[("years", &years)]);
+    let top = above.with_max_y(above.top() + 50.0);
+    c.draw_text_left(
+        top,
+        &words,
+        theme::bold_font(theme::FONT_SIZE_LARGE),
+        c.palette.text,
+    );
+    let words = c.localize_with_args("age-born", &[("day", born)]);
+    let under = above.with_min_y(top.bottom());
+    c.draw_text_left(
+        under,
+        &words,
+        theme::bold_font(theme::FONT_SIZE_LARGE),
+        c.palette.warn,
+    );
+    let labels = [
+        c.localize("age-yes").to_owned(),
+        c.localize("age-no").to_owned(),
+    ];
+    let choices = labels.map(|label| Choice {
+        value: String::new(),
+        label,
+    });
+    show_choices(c, below, &choices, usize::MAX);
+}
+
 /// Draws the choices with numbers, so that they can also be picked from the keyboard.
 fn show_choices(c: &mut Canvas<'_>, rect: Rect, choices: &[Choice], chosen: usize) {
     let columns = if choices.len() > 3 { 2 } else { 1 };
     let rows = choices.len().div_ceil(columns).max(2);
     let high = (CHOICE_HEIGHT + theme::SPACE_S) * rows as f32 - theme::SPACE_S;
     let rect = rect.with_max_y(rect.bottom().min(rect.top() + high));
-    for (i, (place, choice)) in grid(rect, columns, rows).zip(choices).enumerate() {
+    for (i, (place, choice)) in grid_cells(rect, columns, rows).zip(choices).enumerate() {
         let kind = if i == chosen {
             ButtonKind::Selected
         } else {
@@ -244,7 +250,7 @@ fn show_choices(c: &mut Canvas<'_>, rect: Rect, choices: &[Choice], chosen: usiz
         };
         let number = (i + 1).to_string();
         let button = Button::new(&choice.label)
-            .size(theme::SIZE_NAME)
+            .size(theme::FONT_SIZE_NAME)
             .kind(kind)
             .key(number);
         if c.button(place, &button) {
@@ -264,11 +270,11 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
             2
         };
         let (above, below) = split_top(body, 23.0 * f32::from(rows));
-        c.paragraph(
+        c.draw_paragraph(
             above,
             Align2::LEFT_TOP,
             &about,
-            theme::text(theme::SIZE_BODY),
+            theme::text(theme::FONT_SIZE_BODY),
             c.palette.text,
             rows.into(),
         );
@@ -279,15 +285,11 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
     if form.kind.fields(language).len() > 1 {
         let (above, below) = split_top(body, ANSWER_HEIGHT);
         for (place, (label, value)) in
-            grid(above, 2, 1).zip(&answered[answered.len().saturating_sub(2)..])
+            grid_cells(above, 2, 1).zip(&answered[answered.len().saturating_sub(2)..])
         {
             let text = format!("{label}: {value}");
-            c.text_left(
-                place,
-                &text,
-                theme::text(theme::SIZE_SMALL),
-                c.palette.text_muted,
-            );
+            let font = theme::text(theme::FONT_SIZE_SMALL);
+            c.draw_text_left(place, &text, font, c.palette.text_muted);
         }
         body = below;
     }
@@ -300,10 +302,10 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
     } else {
         field.label.clone()
     };
-    c.text_left(
+    c.draw_text_left(
         above,
         &words,
-        theme::strong(theme::SIZE_NAME),
+        theme::bold_font(theme::FONT_SIZE_NAME),
         c.palette.accent_text,
     );
     match &field.kind {
@@ -328,7 +330,7 @@ fn form_description(c: &Canvas<'_>, form: &Form) -> Option<String> {
         FormKind::Approval { command } => {
             let request = c
                 .model
-                .approvals()
+                .approval_requests()
                 .iter()
                 .find(|request| request.command == command.name());
             let details = request
@@ -354,8 +356,8 @@ fn form_description(c: &Canvas<'_>, form: &Form) -> Option<String> {
 }
 
 fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
-    let words = c.localize(list.kind.title_id());
-    let mut body = show_title(c, rect, words);
+    let text = c.localize(list.kind.title_id());
+    let mut body = show_title(c, rect, text);
     if list.kind.is_search() && c.model.by_touch {
         let (above, below) = split_bottom(body, 250.0);
         keypad::show_keyboard(c, below);
@@ -367,17 +369,17 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
         } else {
             "nothing-found"
         };
-        let words = if list.kind.is_search() && c.model.entry.is_empty() {
+        let text = if list.kind.is_search() && c.model.entry.is_empty() {
             "ask-words"
         } else {
             id
         };
-        let words = c.localize(words);
-        c.label(
+        let text = c.localize(text);
+        c.draw_label(
             body,
             Align2::LEFT_TOP,
-            words,
-            theme::text(theme::SIZE_NAME),
+            text,
+            theme::text(theme::FONT_SIZE_NAME),
             c.palette.text_muted,
         );
         return;
@@ -391,8 +393,8 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
         } else {
             (Action::PageUp, Action::PageDown)
         };
-        for (place, action) in grid(keys, 1, 2).zip([up, down]) {
-            let row = crate::commands::info(action);
+        for (place, action) in grid_cells(keys, 1, 2).zip([up, down]) {
+            let row = crate::commands::command_info(action);
             let name = c.localize(row.label_id);
             if c.icon_button(place, name, row.icon) {
                 c.out.push(Message::Do(action));
@@ -421,13 +423,13 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &ListRow, place: usize, chosen:
         c.palette.surface
     };
     if can_pick {
-        let (clicked, _) = c.touch_target(rect, &row.title);
-        c.framed(
+        let (clicked, _) = c.add_touch_target(rect, &row.title);
+        c.draw_frame(
             rect,
             fill,
             edge,
             if chosen {
-                theme::FOCUS_WIDTH
+                theme::FOCUS_RING_WIDTH
             } else {
                 c.palette.border_width
             },
@@ -437,66 +439,69 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &ListRow, place: usize, chosen:
         }
     }
     let inner = rect.shrink2(vec2(theme::SPACE_S, 2.0));
-    let mut words = inner;
+    let mut text_rect = inner;
     if matches!(row.action, RowAction::Sell(_)) {
         let picture = Rect::from_center_size(
             pos2(inner.left() + 18.0, inner.center().y),
             vec2(34.0, 34.0),
         );
-        c.item_image(picture, &row.title);
-        words = inner.with_min_x(picture.right() + theme::SPACE_S);
+        c.draw_item_image(picture, &row.title);
+        text_rect = inner.with_min_x(picture.right() + theme::SPACE_S);
     }
-    let (words, amount) = split_right(words, 120.0);
+    let (text_rect, amount) = split_right(text_rect, 120.0);
     let text = c.model.language().format_decimal(&row.amount);
-    c.text_right(
+    c.draw_text_right(
         amount,
         &text,
-        theme::strong(theme::SIZE_BODY),
+        theme::bold_font(theme::FONT_SIZE_BODY),
         c.palette.text,
     );
     if row.detail.is_empty() {
-        c.text_left(
-            words,
+        c.draw_text_left(
+            text_rect,
             &row.title,
-            theme::strong(theme::SIZE_BODY),
+            theme::bold_font(theme::FONT_SIZE_BODY),
             c.palette.text,
         );
         return;
     }
-    let above = words.with_max_y(words.center().y + 2.0);
-    c.text_left(
+    let above = text_rect.with_max_y(text_rect.center().y + 2.0);
+    c.draw_text_left(
         above,
         &row.title,
-        theme::strong(theme::SIZE_BODY),
+        theme::bold_font(theme::FONT_SIZE_BODY),
         c.palette.text,
     );
-    let below = words.with_min_y(above.bottom());
-    c.text_left(below, &row.detail, theme::text(14.0), c.palette.text_muted);
+    let below = text_rect.with_min_y(above.bottom());
+    c.draw_text_left(below, &row.detail, theme::text(14.0), c.palette.text_muted);
 }
 
-/// Draws a receipt for a return: its selectable lines, the refund tenders and the other receipt actions.
-fn show_receipt(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection) {
-    let receipt = &of.found.receipt;
+/// Draws a receipt so that items can be returned from it. This includes the selectable lines, the refund
+/// tenders and buttons for the other receipt actions.
+fn show_receipt(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
+    let receipt = &selection.found.receipt;
     let day = c.model.language().format_date(&receipt.day.to_string());
-    let words = c.localize_with("receipt-of", &[("receipt", &receipt.id), ("day", &day)]);
-    let body = show_title(c, rect, &words);
+    let title = c.localize_with_args("receipt-of", &[("receipt", &receipt.id), ("day", &day)]);
+    let body = show_title(c, rect, &title);
     let (lines, keys) = split_bottom(body, 58.0);
     let (lines, money) = split_bottom(lines, 40.0);
-    show_receipt_lines(c, lines, of);
+    show_receipt_lines(c, lines, selection);
     let (money, receipt_buttons) = split_right(money, 250.0);
-    show_refund_tenders(c, money, of);
-    for (place, action) in grid(receipt_buttons, 2, 1).zip([Action::Print, Action::VoidReceipt]) {
-        let label = c.localize(crate::commands::info(action).label_id);
-        if c.button(place, &Button::new(label).size(theme::SIZE_SMALL)) {
+    show_refund_tenders(c, money, selection);
+    for (place, action) in
+        grid_cells(receipt_buttons, 2, 1).zip([Action::Print, Action::VoidReceipt])
+    {
+        let label = c.localize(crate::commands::command_info(action).label_id);
+        if c.button(place, &Button::new(label).size(theme::FONT_SIZE_SMALL)) {
             c.out.push(Message::Do(action));
         }
     }
-    let kind = if of.quantities.is_empty() {
+    let kind = if selection.quantities.is_empty() {
         ButtonKind::Plain
     } else {
         ButtonKind::Card
     };
-    for (i, (place, (reason, _))) in grid(keys, RETURN_REASONS.len(), 1)
+    for (i, (place, (reason, _))) in grid_cells(keys, RETURN_REASONS.len(), 1)
         .zip(RETURN_REASONS)
         .enumerate()
     {
@@ -508,40 +513,43 @@ fn show_receipt(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection) {
 }
 
 /// Draws the page of receipt lines that contains the selection, with paging buttons if the receipt is long.
-fn show_receipt_lines(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection) {
-    let count = of.found.returns.len();
-    let cells: Vec<Rect> = grid(rect, if count > 4 { 2 } else { 1 }, 4).collect();
+fn show_receipt_lines(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
+    let count = selection.found.returns.len();
+    let cells: Vec<Rect> = grid_cells(rect, if count > 4 { 2 } else { 1 }, 4).collect();
     let turns = [Action::PageUp, Action::PageDown];
     let page = cells.len() - if count > cells.len() { turns.len() } else { 0 };
-    for (cell, place) in cells[..page].iter().zip(of.selected / page * page..count) {
-        show_receipt_line(c, *cell, of, place);
+    for (cell, place) in cells[..page]
+        .iter()
+        .zip(selection.selected / page * page..count)
+    {
+        show_receipt_line(c, *cell, selection, place);
     }
     for (cell, action) in cells[page..].iter().zip(turns) {
         c.action_button(*cell, action, ButtonKind::Plain);
     }
 }
 
-/// Draws a receipt line with its price, or with the quantity selected for return.
-fn show_receipt_line(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection, place: usize) {
-    let receipt = &of.found.receipt;
-    let left = of.found.returns[place];
+/// Draws a receipt line, showing either its price or the quantity selected for return.
+fn show_receipt_line(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection, place: usize) {
+    let receipt = &selection.found.receipt;
+    let left = selection.found.returns[place];
     let Some(line) = receipt.lines.iter().find(|line| line.number == left.line) else {
         return;
     };
-    let back = of.quantities.get(&left.line).copied().unwrap_or(0);
-    let (clicked, _) = c.touch_target(rect, &line.description);
+    let selected_milli = selection.quantities.get(&left.line).copied().unwrap_or(0);
+    let (clicked, _) = c.add_touch_target(rect, &line.description);
     if clicked {
         c.out.push(Message::Pick(place));
     }
-    if back > 0 {
-        c.framed(
+    if selected_milli > 0 {
+        c.draw_frame(
             rect,
             c.palette.accent_bg,
             c.palette.accent,
-            theme::FOCUS_WIDTH,
+            theme::FOCUS_RING_WIDTH,
         )
     } else {
-        c.framed(
+        c.draw_frame(
             rect,
             c.palette.surface,
             c.palette.border,
@@ -552,23 +560,23 @@ fn show_receipt_line(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection, place
         0 => c.palette.text_muted,
         _ => c.palette.text,
     };
-    let words = match (left.returnable_milli, back) {
+    let text = match (left.returnable_milli, selected_milli) {
         (0, _) => c.localize("all-came-back").to_owned(),
         (_, 0) => {
             let mut totals = receipt.totals.lines.iter();
-            let total = totals.find(|of| of.line == left.line);
+            let total = totals.find(|selection| selection.line == left.line);
             total.map_or_else(String::new, |total| c.format_amount(total.net()))
         }
-        (left, back) => {
-            let (count, left) = (format_quantity(back), format_quantity(left));
-            c.localize_with("returned-of", &[("count", &count), ("left", &left)])
+        (left, selected_milli) => {
+            let (count, left) = (format_quantity(selected_milli), format_quantity(left));
+            c.localize_with_args("returned-of", &[("count", &count), ("left", &left)])
         }
     };
     let (name, side) = split_right(rect.shrink2(vec2(theme::SPACE_S, 2.0)), 92.0);
-    let font = theme::strong(theme::SIZE_BODY);
+    let font = theme::bold_font(theme::FONT_SIZE_BODY);
     let numbered = format!("{}  {}", place + 1, line.description);
-    c.decorative_text(name, Align2::LEFT_CENTER, &numbered, &font, color, 2);
-    c.paragraph(side, Align2::RIGHT_CENTER, &words, font, color, 2);
+    c.draw_decorative_text(name, Align2::LEFT_CENTER, &numbered, &font, color, 2);
+    c.draw_paragraph(side, Align2::RIGHT_CENTER, &text, font, color, 2);
 }
 
 fn format_quantity(milli: i64) -> String {
@@ -578,13 +586,14 @@ fn format_quantity(milli: i64) -> String {
     }
 }
 
-fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection) {
-    let tenders = of
+fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
+    let tenders = selection
         .found
         .refunds
         .iter()
         .filter(|tender| tender.refundable > Money::zero(tender.refundable.currency()));
-    // Show amounts only if there are several tenders. A single amount would be mistaken for the refund.
+    // Show each tender's refund limit only if there are several tenders. With a single tender, the limit
+    // could be mistaken for the amount being refunded.
     let has_several = tenders.clone().count() > 1;
     let tenders: Vec<String> = tenders
         .map(|tender| {
@@ -599,27 +608,27 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection) {
             }
         })
         .collect();
-    let words = c.localize_with("money-goes", &[("ways", &tenders.join(", "))]);
-    c.text_left(
+    let text = c.localize_with_args("money-goes", &[("ways", &tenders.join(", "))]);
+    c.draw_text_left(
         rect,
-        &words,
-        theme::text(theme::SIZE_SMALL),
+        &text,
+        theme::text(theme::FONT_SIZE_SMALL),
         c.palette.money,
     );
 }
 
 /// Returns the localized name of a tender type.
 pub fn tender_name(c: &Canvas<'_>, kind: &str) -> &'static str {
-    model::tender_name(kind, c.model.language()).unwrap_or_default()
+    model::localize_tender_kind(kind, c.model.language()).unwrap_or_default()
 }
 
 /// Draws scrollable text, laid out as it is printed.
 fn show_text(c: &mut Canvas<'_>, rect: Rect, text: &str) {
-    c.sheet(rect);
+    c.draw_surface(rect);
     c.announce("paper", rect, text, egui::accesskit::Live::Off);
     let inner = rect.shrink(theme::SPACE_M);
     let painter = c.ui.painter().with_clip_rect(inner);
-    let galley = painter.layout_no_wrap(text.to_owned(), theme::mono(14.0), c.palette.text);
+    let galley = painter.layout_no_wrap(text.to_owned(), theme::mono_font(14.0), c.palette.text);
     let hidden = (galley.size().y - inner.height()).max(0.0);
     let by = c.scroll_delta(inner);
     if by.abs() > 0.0 {
@@ -641,31 +650,32 @@ const STANDARD_KEYS: [Action; 8] = [
     Action::Clear,
 ];
 
-/// Draws the keyboard reference: what each key does, both alone and after typed digits.
+/// Draws the keyboard reference, which explains what each key does on its own and what it does after digits
+/// have been typed.
 fn show_help(c: &mut Canvas<'_>, rect: Rect) {
     let words = c.localize("do-help");
     let body = show_title(c, rect, words);
     let is_listed = |row: &&CommandInfo| row.key.is_some() && !STANDARD_KEYS.contains(&row.action);
     let rows: Vec<_> = COMMANDS.iter().filter(is_listed).collect();
     let high = rows.len().div_ceil(2);
-    for (place, row) in grid(body, 2, high).zip(rows) {
+    for (place, row) in grid_cells(body, 2, high).zip(rows) {
         let key = row.key.map(|key| key.name()).unwrap_or_default();
         let at = place.with_max_x(place.left() + 74.0);
-        let small = theme::SIZE_SMALL;
-        c.text_left(at, &key, theme::strong(small), c.palette.accent_text);
+        let small = theme::FONT_SIZE_SMALL;
+        c.draw_text_left(at, &key, theme::bold_font(small), c.palette.accent_text);
         let words = place.with_min_x(at.right());
         let (name, more) = match row.help_id {
             Some(_) => words.split_top_bottom_at_fraction(0.5),
             None => (words, words),
         };
-        c.text_left(
+        c.draw_text_left(
             name,
             c.localize(row.label_id),
-            theme::strong(small),
+            theme::bold_font(small),
             c.palette.text,
         );
         if let Some(digits) = row.help_id {
-            c.text_left(
+            c.draw_text_left(
                 more,
                 c.localize(digits),
                 theme::text(13.0),

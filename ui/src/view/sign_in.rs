@@ -6,7 +6,7 @@ use egui::{Rect, pos2, vec2};
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, KeypadKind};
 use super::keys;
-use super::layout::{grid, split_right, split_top};
+use super::layout::{grid_cells, split_right, split_top};
 use crate::commands::{Action, ScreenState};
 use crate::message::Message;
 use crate::theme;
@@ -44,13 +44,16 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     if is_demo {
         return show_demo_employees(c, names);
     }
-    for (place, (number, name)) in grid(names.with_min_y(below.top()), 1, 6).zip(&people) {
+    for (place, (number, name)) in grid_cells(names.with_min_y(below.top()), 1, 6).zip(&people) {
         let kind = if c.model.signing_in.as_ref() == Some(number) {
             ButtonKind::Selected
         } else {
             ButtonKind::Plain
         };
-        if c.button(place, &Button::new(name).size(theme::SIZE_NAME).kind(kind)) {
+        if c.button(
+            place,
+            &Button::new(name).size(theme::FONT_SIZE_NAME).kind(kind),
+        ) {
             c.out.push(Message::SignInAs(number.clone()));
         }
     }
@@ -66,17 +69,17 @@ fn show_demo_employees(c: &mut Canvas<'_>, rect: Rect) {
     };
     let (text, muted) = (c.palette.text, c.palette.text_muted);
     let (small, strong) = (
-        theme::text(theme::SIZE_SMALL),
-        theme::strong(theme::SIZE_NAME),
+        theme::text(theme::FONT_SIZE_SMALL),
+        theme::bold_font(theme::FONT_SIZE_NAME),
     );
-    c.sheet(rect);
+    c.draw_surface(rect);
     let (head, rows) = split_top(rect.shrink(theme::SPACE_L), 36.0);
     let (title, id, pin) = columns(head);
-    c.text_left(title, c.localize("demo-employees"), strong.clone(), text);
-    c.text_right(id, c.localize("demo-id"), small.clone(), muted);
-    c.text_right(pin, c.localize("demo-pin"), small.clone(), muted);
+    c.draw_text_left(title, c.localize("demo-employees"), strong.clone(), text);
+    c.draw_text_right(id, c.localize("demo-id"), small.clone(), muted);
+    c.draw_text_right(pin, c.localize("demo-pin"), small.clone(), muted);
     let employees = &c.model.demo_employees;
-    for (row, employee) in grid(rows, 1, employees.len()).zip(employees) {
+    for (row, employee) in grid_cells(rows, 1, employees.len()).zip(employees) {
         let (who, id, pin) = columns(row);
         let role = c.localize(match employee.role {
             Role::Cashier => "demo-cashier",
@@ -84,31 +87,36 @@ fn show_demo_employees(c: &mut Canvas<'_>, rect: Rect) {
             Role::Manager => "demo-manager",
         });
         let (upper, lower) = who.split_top_bottom_at_fraction(0.5);
-        c.text_left(upper, &employee.name, theme::text(theme::SIZE_BODY), text);
-        c.text_left(lower, role, small.clone(), muted);
-        c.text_right(id, &employee.id, strong.clone(), text);
-        c.text_right(pin, &employee.pin, strong.clone(), text);
+        c.draw_text_left(
+            upper,
+            &employee.name,
+            theme::text(theme::FONT_SIZE_BODY),
+            text,
+        );
+        c.draw_text_left(lower, role, small.clone(), muted);
+        c.draw_text_right(id, &employee.id, strong.clone(), text);
+        c.draw_text_right(pin, &employee.pin, strong.clone(), text);
     }
 }
 
-/// Draws the input line. The employee number is masked too, because people often type their PIN first by
-/// mistake.
+/// Draws the input line. Both the PIN and the employee number are masked, because people often type their PIN
+/// first by mistake.
 fn show_input(c: &mut Canvas<'_>, rect: Rect) {
     if c.model.entry.is_empty() {
-        return keys::entry(c, rect);
+        return keys::show_input_line(c, rect);
     }
-    c.framed(
+    c.draw_frame(
         rect,
         c.palette.surface,
         c.palette.accent,
-        theme::FOCUS_WIDTH,
+        theme::FOCUS_RING_WIDTH,
     );
     let dots = "•".repeat(c.model.entry.text().chars().count());
     let inner = rect.shrink2(vec2(theme::SPACE_L, 0.0));
-    c.text_left(
+    c.draw_text_left(
         inner,
         &dots,
-        theme::strong(theme::SIZE_LARGE),
+        theme::bold_font(theme::FONT_SIZE_LARGE),
         c.palette.text,
     );
 }
@@ -158,13 +166,13 @@ fn show_heading(c: &mut Canvas<'_>, title: Rect, is_locked: bool) {
             c.out.push(Message::Do(Action::Back));
         }
     }
-    c.text_left(above, &head, theme::strong(34.0), c.palette.text);
+    c.draw_text_left(above, &head, theme::bold_font(34.0), c.palette.text);
     let under = title.with_min_y(above.bottom());
     let prompt = c.localize(prompt);
-    c.text_left(
+    c.draw_text_left(
         under,
         prompt,
-        theme::text(theme::SIZE_NAME),
+        theme::text(theme::FONT_SIZE_NAME),
         c.palette.text_muted,
     );
 }

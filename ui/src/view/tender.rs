@@ -5,9 +5,9 @@ use lucide_icons::Icon;
 use model::Tender;
 
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::cart::void_button;
+use super::cart::show_void_button;
 use super::keypad::{self, KeypadKind};
-use super::layout::{grid, split_bottom, split_right, split_top};
+use super::layout::{grid_cells, split_bottom, split_right, split_top};
 use super::panel::tender_name;
 use crate::commands::Action;
 use crate::message::{Message, VoidTarget};
@@ -33,7 +33,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         c.localize("to-pay")
     };
     let text = format!("{text} {due}");
-    c.text_left(top, &text, theme::strong(34.0), c.palette.text);
+    c.draw_text_left(top, &text, theme::bold_font(34.0), c.palette.text);
     let back =
         Rect::from_min_max(pos2(top.right() - 118.0, top.top()), top.max).shrink2(vec2(0.0, 3.0));
     let label = c.localize("do-back");
@@ -78,7 +78,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
     } else {
         (c.palette.money_bg, c.palette.money)
     };
-    c.fill(rect, theme::RADIUS, fill);
+    c.fill_rect(rect, theme::CORNER_RADIUS, fill);
     let (inner, cross) = split_right(rect.with_min_x(rect.left() + theme::SPACE_S), 48.0);
     let name = tender_name(c, tender.kind());
     let detail = match tender {
@@ -94,7 +94,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         }
         Tender::GiftCard { balance, .. } => {
             let balance = c.format_total(*balance);
-            c.localize_with("left-on-card", &[("amount", &balance)])
+            c.localize_with_args("left-on-card", &[("amount", &balance)])
         }
         _ => String::new(),
     };
@@ -104,22 +104,27 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         inner.with_max_y(inner.center().y + 3.0)
     };
     let amount = c.format_amount(tender.amount());
-    let at = c.text_right(line, &amount, theme::strong(theme::SIZE_NAME), text_color);
-    c.text_left(
+    let at = c.draw_text_right(
+        line,
+        &amount,
+        theme::bold_font(theme::FONT_SIZE_NAME),
+        text_color,
+    );
+    c.draw_text_left(
         line.with_max_x(at.left() - theme::SPACE_S),
         name,
-        theme::strong(theme::SIZE_BODY),
+        theme::bold_font(theme::FONT_SIZE_BODY),
         text_color,
     );
     if !detail.is_empty() {
-        c.text_left(
+        c.draw_text_left(
             inner.with_min_y(line.bottom()),
             detail.trim(),
-            theme::text(theme::SIZE_SMALL),
+            theme::text(theme::FONT_SIZE_SMALL),
             text_color,
         );
     }
-    void_button(c, cross, name, VoidTarget::Tender(number));
+    show_void_button(c, cross, name, VoidTarget::Tender(number));
 }
 
 /// Draws the pending card request and the buttons to cancel or abandon it.
@@ -128,22 +133,22 @@ fn show_card_request(c: &mut Canvas<'_>, rect: Rect) {
         return;
     };
     let (body, keys) = split_bottom(rect, 74.0);
-    c.framed(
+    c.draw_frame(
         body,
         c.palette.accent_bg,
         c.palette.accent,
-        theme::FOCUS_WIDTH,
+        theme::FOCUS_RING_WIDTH,
     );
     let inner = body.shrink(theme::SPACE_XL);
     let (above, below) = split_top(inner, 96.0);
     let icon = above.with_max_x(above.left() + 76.0);
-    c.icon(icon, Icon::CreditCard, 64.0, c.palette.accent_text);
+    c.draw_icon(icon, Icon::CreditCard, 64.0, c.palette.accent_text);
     let amount = c.format_total(open.request.operation.amount());
     let at = above.with_min_x(icon.right() + theme::SPACE_L);
-    c.text_left(
+    c.draw_text_left(
         at,
         &amount,
-        theme::strong(theme::SIZE_TOTAL),
+        theme::bold_font(theme::FONT_SIZE_TOTAL),
         c.palette.text,
     );
     let text = match (&open.unknown_reason, open.canceled) {
@@ -161,8 +166,8 @@ fn show_card_request(c: &mut Canvas<'_>, rect: Rect) {
             prompt.unwrap_or_else(|| c.localize("card-waiting").to_owned())
         }
     };
-    let font = theme::strong(theme::SIZE_LARGE);
-    c.paragraph(
+    let font = theme::bold_font(theme::FONT_SIZE_LARGE);
+    c.draw_paragraph(
         below,
         Align2::LEFT_TOP,
         &text,
@@ -170,7 +175,7 @@ fn show_card_request(c: &mut Canvas<'_>, rect: Rect) {
         c.palette.accent_text,
         4,
     );
-    let places: Vec<Rect> = grid(keys, 2, 1).collect();
+    let places: Vec<Rect> = grid_cells(keys, 2, 1).collect();
     let label = c.localize("do-cancel-card");
     if c.button(places[0], &Button::new(label).key("Esc").size(18.0)) {
         c.out.push(Message::Do(Action::CancelCard));

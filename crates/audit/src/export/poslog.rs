@@ -1,8 +1,9 @@
 //! Exports receipts, suspended and voided sales, and drawer operations as ARTS POSLog 6.0.0.
 //!
-//! Element names, order and values follow `POSLogV6.0.0.xsd`. Amounts are unsigned, except for totals: a
-//! returned item is a `Return`, and refunded money is a tender of type `Refund`. A receipt's `SequenceNumber`
-//! is the sequence number of its entry in the lane's journal, which the lane never reuses. Its
+//! Element names, order and values follow `POSLogV6.0.0.xsd`. Only totals can be negative. Other amounts are
+//! unsigned, so a returned item is written as a `Return`, and refunded money as a tender of type `Refund`.
+//!
+//! A receipt's `SequenceNumber` is the sequence number of its journal entry, which the lane never reuses. Its
 //! `TransactionID` is the receipt number, which is unique within the store.
 
 use std::io::Write;
@@ -17,7 +18,7 @@ use money::{Currency, Money, Unit};
 use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event as Xml};
 
-use super::{RegisterEvent, TenderCount, UnpaidSale, quantity_without_unit, tender_of_pile};
+use super::{RegisterEvent, TenderCount, UnpaidSale, drawer_tender_kind, quantity_without_unit};
 
 const NAMESPACE: &str = "http://www.nrf-arts.org/IXRetail/namespace/";
 /// The prefix for values that are not in the standard's enumerations.
@@ -34,7 +35,7 @@ pub struct Workstation<'a> {
     pub seq: Seq,
 }
 
-/// The place, time and employee of a transaction that is not a sale.
+/// Where, when and by whom a non-sale transaction was performed.
 #[derive(Clone, Copy)]
 struct ControlHeader<'a> {
     place: &'a Workstation<'a>,
@@ -62,7 +63,7 @@ impl<W: Write> PosLog<W> {
         Ok(log)
     }
 
-    pub fn end(mut self) -> std::io::Result<W> {
+    pub fn finish(mut self) -> std::io::Result<W> {
         self.close("POSLog")?;
         let mut out = self.out.into_inner();
         out.write_all(b"\n")?;
@@ -70,7 +71,7 @@ impl<W: Write> PosLog<W> {
     }
 
     /// Writes a register event if the standard can represent it, and returns whether it was written.
-    pub fn event(
+    pub fn write_event(
         &mut self,
         place: &Workstation<'_>,
         register_event: &RegisterEvent<'_>,
@@ -80,21 +81,23 @@ impl<W: Write> PosLog<W> {
         };
         let head = ControlHeader { place, at, by };
         match register_event.event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => self.receipt(place, receipt)?,
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                self.write_receipt(place, receipt)?
+            }
             Event::Sale(SaleEvent::Suspended { .. } | SaleEvent::CartVoided { .. }) => {
-                let Some(unpaid) = register_event.unpaid() else {
+                let Some(unpaid) = register_event.unpaid_sale() else {
                     return Ok(false);
                 };
-                self.unpaid(place, &unpaid, at, by)?;
+                self.write_unpaid(place, &unpaid, at, by)?;
             }
             Event::Session(SessionEvent::SignedIn { .. }) => {
-                self.control(head, None, |log| log.session("OperatorSignOn", at))?;
+                self.write_control(head, None, |log| log.session("OperatorSignOn", at))?;
             }
             Event::Session(SessionEvent::SignedOut { .. }) => {
-                self.control(head, None, |log| log.session("OperatorSignOff", at))?;
+                self.write_control(head, None, |log| log.session("OperatorSignOff", at))?;
             }
             Event::Drawer(DrawerEvent::NoSale { reason, .. }) => {
-                self.control(head, None, |log| log.no_sale(reason, at))?;
+                self.write_control(head, None, |log| log.no_sale(reason, at))?;
             }
             Event::Drawer(DrawerEvent::CashMoved {
                 movement,
@@ -108,14 +111,14 @@ impl<W: Write> PosLog<W> {
                 self.tender_control(head, *float, |log| log.loan(*float))?;
             }
             Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
-                let kind = tender_type(tender_of_pile(kind));
+                let kind = tender_type(drawer_tender_kind(kind));
                 self.tender_control(head, *amount, |log| log.pickup(kind, *amount))?;
             }
             Event::Drawer(DrawerEvent::DrawerCounted { counted, .. }) => {
                 self.tender_control(head, *counted, |log| {
                     log.open("TillSettle", &[])?;
                     for count in register_event.tender_counts() {
-                        log.count(&count)?;
+                        log.write_count(&count)?;
                     }
                     log.close("TillSettle")
                 })?;
@@ -127,21 +130,21 @@ impl<W: Write> PosLog<W> {
     }
 
     /// Writes a transaction that is not a sale.
-    fn control(
+    fn write_control(
         &mut self,
         head: ControlHeader<'_>,
         currency: Option<Currency>,
         body: impl FnOnce(&mut Self) -> std::io::Result<()>,
     ) -> std::io::Result<()> {
         self.open("Transaction", &[])?;
-        self.header(head.place, None)?;
+        self.write_header(head.place, None)?;
         if let Some(by) = head.by {
             self.text("OperatorID", &[], &by.to_string())?;
         }
         if let Some(currency) = currency {
             self.text("CurrencyCode", &[], currency.code())?;
         }
-        self.text("BeginDateTime", &[], &head.at.iso())?;
+        self.text("BeginDateTime", &[], &head.at.to_iso_string())?;
         body(self)?;
         self.close("Transaction")
     }
@@ -153,7 +156,7 @@ impl<W: Write> PosLog<W> {
         amount: Money,
         body: impl FnOnce(&mut Self) -> std::io::Result<()>,
     ) -> std::io::Result<()> {
-        self.control(head, Some(amount.currency()), |log| {
+        self.write_control(head, Some(amount.currency()), |log| {
             log.open("TenderControlTransaction", &[])?;
             body(log)?;
             log.close("TenderControlTransaction")
@@ -163,7 +166,7 @@ impl<W: Write> PosLog<W> {
     fn no_sale(&mut self, reason: &str, at: LocalTime) -> std::io::Result<()> {
         self.open("ControlTransaction", &[])?;
         self.text("ReasonCode", &[], reason)?;
-        self.text("NoSale", &[], &at.iso())?;
+        self.text("NoSale", &[], &at.to_iso_string())?;
         self.close("ControlTransaction")
     }
 
@@ -188,7 +191,7 @@ impl<W: Write> PosLog<W> {
             "OperatorSignOn" => "StartDateTimestamp",
             _ => "EndDateTimestamp",
         };
-        self.text(word, &[], &at.iso())?;
+        self.text(word, &[], &at.to_iso_string())?;
         self.close(name)?;
         self.close("ControlTransaction")
     }
@@ -214,7 +217,7 @@ impl<W: Write> PosLog<W> {
     }
 
     /// Writes the drawer count for one tender, either by denomination or as a total.
-    fn count(&mut self, of: &TenderCount<'_>) -> std::io::Result<()> {
+    fn write_count(&mut self, of: &TenderCount<'_>) -> std::io::Result<()> {
         let kind = tender_type(of.tender);
         for (denomination, count) in of.pieces {
             let all = denomination.times(i64::from(*count));
@@ -253,7 +256,7 @@ impl<W: Write> PosLog<W> {
     }
 
     /// Writes a suspended or voided sale.
-    fn unpaid(
+    fn write_unpaid(
         &mut self,
         place: &Workstation<'_>,
         unpaid: &UnpaidSale<'_>,
@@ -262,7 +265,7 @@ impl<W: Write> PosLog<W> {
     ) -> std::io::Result<()> {
         let cart = unpaid.cart;
         self.open("Transaction", &[("TypeCode", "SaleTransaction")])?;
-        self.header(place, unpaid.ticket)?;
+        self.write_header(place, unpaid.ticket)?;
         if let Some(by) = by {
             self.text("OperatorID", &[], &by.to_string())?;
         }
@@ -276,9 +279,9 @@ impl<W: Write> PosLog<W> {
             None => "Canceled",
         };
         self.open("RetailTransaction", &[("TransactionStatus", status)])?;
-        let mut lines = LineItemWriter::after(self, &cart.lines);
+        let mut lines = LineItemWriter::new(self, &cart.lines);
         for line in cart.live_lines() {
-            lines.item_line(line, unpaid.total(line.number))?;
+            lines.item_line(line, unpaid.line_total(line.number))?;
         }
         for tender in &cart.tenders {
             lines.line_item(None, |log| log.tender(tender))?;
@@ -294,8 +297,8 @@ impl<W: Write> PosLog<W> {
         }
         self.close("RetailTransaction")?;
         self.text("BusinessDayDate", &[], &cart.day.to_string())?;
-        self.text("BeginDateTime", &[], &cart.opened_at.iso())?;
-        self.text("EndDateTime", &[], &at.iso())?;
+        self.text("BeginDateTime", &[], &cart.opened_at.to_iso_string())?;
+        self.text("EndDateTime", &[], &at.to_iso_string())?;
         self.close("Transaction")
     }
 
@@ -306,7 +309,7 @@ impl<W: Write> PosLog<W> {
     }
 
     /// Writes the store, lane and sequence number that start every transaction.
-    fn header(&mut self, place: &Workstation<'_>, id: Option<&str>) -> std::io::Result<()> {
+    fn write_header(&mut self, place: &Workstation<'_>, id: Option<&str>) -> std::io::Result<()> {
         self.open("BusinessUnit", &[])?;
         let unit = [("Name", place.store_name), ("TypeCode", "RetailStore")];
         self.text("UnitID", &unit, place.store)?;
@@ -323,10 +326,10 @@ impl<W: Write> PosLog<W> {
         }
     }
 
-    fn receipt(&mut self, place: &Workstation<'_>, receipt: &Receipt) -> std::io::Result<()> {
+    fn write_receipt(&mut self, place: &Workstation<'_>, receipt: &Receipt) -> std::io::Result<()> {
         let kind = kind(receipt);
         self.open("Transaction", &[("TypeCode", kind)])?;
-        self.header(place, Some(&receipt.id))?;
+        self.write_header(place, Some(&receipt.id))?;
         let operator = [
             ("OperatorName", receipt.cashier_name.as_str()),
             ("OperatorType", "Cashier"),
@@ -334,12 +337,12 @@ impl<W: Write> PosLog<W> {
         self.text("OperatorID", &operator, &receipt.cashier.to_string())?;
         let currency = receipt.totals.total.currency();
         self.text("CurrencyCode", &[], currency.code())?;
-        self.text("ReceiptDateTime", &[], &receipt.priced_at.iso())?;
+        self.text("ReceiptDateTime", &[], &receipt.priced_at.to_iso_string())?;
         self.text("ReceiptNumber", &[], &receipt.id)?;
         let voids = receipt.detail.voids.as_deref();
         let status = voids.map_or("Finished", |_| "PostVoided");
         self.open("RetailTransaction", &[("TransactionStatus", status)])?;
-        let mut lines = LineItemWriter::after(self, &receipt.lines);
+        let mut lines = LineItemWriter::new(self, &receipt.lines);
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             lines.item_line(line, Some(total))?;
         }
@@ -357,8 +360,8 @@ impl<W: Write> PosLog<W> {
         }
         self.close("RetailTransaction")?;
         self.text("BusinessDayDate", &[], &receipt.day.to_string())?;
-        self.text("BeginDateTime", &[], &receipt.opened_at.iso())?;
-        self.text("EndDateTime", &[], &receipt.priced_at.iso())?;
+        self.text("BeginDateTime", &[], &receipt.opened_at.to_iso_string())?;
+        self.text("EndDateTime", &[], &receipt.priced_at.to_iso_string())?;
         self.close("Transaction")
     }
 
@@ -424,7 +427,7 @@ struct LineItemWriter<'l, W: Write> {
 }
 
 impl<'l, W: Write> LineItemWriter<'l, W> {
-    fn after(log: &'l mut PosLog<W>, lines: &[Line]) -> LineItemWriter<'l, W> {
+    fn new(log: &'l mut PosLog<W>, lines: &[Line]) -> LineItemWriter<'l, W> {
         let last = lines.iter().map(|line| line.number).max();
         LineItemWriter {
             log,
@@ -451,7 +454,7 @@ impl<'l, W: Write> LineItemWriter<'l, W> {
     fn item_line(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
         self.line_item(Some(line.number), |log| log.sale_or_return(line, total))?;
         match total.filter(|total| !total.deposit.is_zero()) {
-            Some(total) => self.line_item(None, |log| log.deposit(line, total)),
+            Some(total) => self.line_item(None, |log| log.write_deposit(line, total)),
             None => Ok(()),
         }
     }
@@ -509,7 +512,7 @@ impl<W: Write> PosLog<W> {
         }
         let quantity = quantity_without_unit(line.quantity);
         self.text("Quantity", &[("UnitOfMeasureCode", unit)], &quantity)?;
-        self.modifiers(line, total)?;
+        self.write_modifiers(line, total)?;
         if let Some(total) = total {
             self.line_tax(line, total)?;
         }
@@ -545,7 +548,7 @@ impl<W: Write> PosLog<W> {
     }
 
     /// Writes a line's price override and promotion discounts.
-    fn modifiers(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
+    fn write_modifiers(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
         let mut number = 0;
         let mut next = || {
             number += 1;
@@ -575,7 +578,7 @@ impl<W: Write> PosLog<W> {
         if total.tax_detail.parts.is_empty() {
             self.open("Tax", &kind)?;
             let (rate, included) = (&line.tax.rate, line.tax.included);
-            self.tax_amounts(None, total.taxable(), included, total.tax, rate)?;
+            self.tax_amounts(None, total.taxable_amount(), included, total.tax, rate)?;
             self.text("TaxGroupID", &[("Name", &line.tax.name)], &line.tax.id.0)?;
             return self.close("Tax");
         }
@@ -612,8 +615,7 @@ impl<W: Write> PosLog<W> {
         self.text("Percent", &[], rate.to_string().trim_end_matches('%'))
     }
 
-    /// Writes a line's deposit.
-    fn deposit(&mut self, line: &Line, total: &LineTotal) -> std::io::Result<()> {
+    fn write_deposit(&mut self, line: &Line, total: &LineTotal) -> std::io::Result<()> {
         let (name, kind) = match line.detail.returned {
             None => ("Sale", "Deposit"),
             Some(_) => ("Return", "DepositRefund"),

@@ -1,12 +1,12 @@
 //! Exports sales and drawer counts as CSV. The `kind` column identifies each row:
 //!
-//! - A receipt has a `sale` or `return` row for each line, or `void` rows if it reverses a whole receipt. It
-//!   also has a `tender` row for each tender, a `change` row, and a `signature` row if a signing device
-//!   signed it.
+//! - A receipt has a `sale` or `return` row for each line. If it reverses another receipt entirely, it has
+//!   `void` rows instead. It also has a `tender` row for each tender and a `change` row. If a signing device
+//!   signed it, it has a `signature` row too.
 //! - A sale without a receipt has a `suspended` or `voided` row for each line. Discounts and taxes are known
 //!   only for quotes and orders.
-//! - A drawer count has a `count` row for each denomination, or one for the total, and an `over` or `short`
-//!   row.
+//! - A drawer count has a `count` row for each denomination, or a single `count` row for the total. It also
+//!   has an `over` or `short` row.
 
 use std::io::Write;
 
@@ -19,7 +19,8 @@ use money::{Currency, Money};
 
 use super::{RegisterEvent, TenderCount, UnpaidSale, quantity_without_unit};
 
-/// The CSV columns. Amounts are in the store's currency, with its decimal places and no thousands separators.
+/// The CSV columns. Amounts are in the store's currency. They use that currency's number of decimal places
+/// and have no thousands separators.
 const COLUMNS: [&str; 25] = [
     "receipt",
     "lane",
@@ -63,30 +64,30 @@ impl<W: Write> CsvTable<W> {
         Ok(CsvTable { out })
     }
 
-    pub fn end(mut self) -> std::io::Result<()> {
+    pub fn finish(mut self) -> std::io::Result<()> {
         self.out.flush()
     }
 
-    /// Writes the rows for an event, and returns whether the event is one that the CSV includes.
-    pub fn event(&mut self, register_event: &RegisterEvent<'_>) -> csv::Result<bool> {
+    /// Writes the rows for an event. Returns `false` if the CSV does not include this kind of event.
+    pub fn write_event(&mut self, register_event: &RegisterEvent<'_>) -> csv::Result<bool> {
         match register_event.event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                self.receipt(register_event, receipt)?
+                self.write_receipt(register_event, receipt)?
             }
-            Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.count(register_event)?,
+            Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.write_count(register_event)?,
             Event::Fiscal(FiscalEvent::Signing {
                 event: SigningEvent::Signed { link },
                 ..
-            }) => return self.signature(register_event, link),
-            _ => match register_event.unpaid() {
-                Some(unpaid) => self.unpaid(register_event, &unpaid)?,
+            }) => return self.write_signature(register_event, link),
+            _ => match register_event.unpaid_sale() {
+                Some(unpaid) => self.write_unpaid(register_event, &unpaid)?,
                 None => return Ok(false),
             },
         }
         Ok(true)
     }
 
-    fn receipt(
+    fn write_receipt(
         &mut self,
         register_event: &RegisterEvent<'_>,
         receipt: &Receipt,
@@ -111,7 +112,7 @@ impl<W: Write> CsvTable<W> {
         }
     }
 
-    fn unpaid(
+    fn write_unpaid(
         &mut self,
         register_event: &RegisterEvent<'_>,
         unpaid: &UnpaidSale<'_>,
@@ -123,12 +124,12 @@ impl<W: Write> CsvTable<W> {
         let customer = unpaid.cart.customer.as_ref().map(|(id, _, _)| id);
         let mut rows = self.rows(register_event, unpaid.ticket.unwrap_or_default(), customer);
         for line in unpaid.cart.live_lines() {
-            rows.line(kind, line, unpaid.total(line.number))?;
+            rows.line(kind, line, unpaid.line_total(line.number))?;
         }
         Ok(())
     }
 
-    fn count(&mut self, register_event: &RegisterEvent<'_>) -> csv::Result<()> {
+    fn write_count(&mut self, register_event: &RegisterEvent<'_>) -> csv::Result<()> {
         let mut rows = self.rows(register_event, "", None);
         for TenderCount {
             tender,
@@ -159,7 +160,7 @@ impl<W: Write> CsvTable<W> {
 
     /// Writes a signature row whose description is the code printed on the receipt. Returns false if the
     /// signature is not for a receipt.
-    fn signature(
+    fn write_signature(
         &mut self,
         register_event: &RegisterEvent<'_>,
         link: &SignatureLink,
@@ -168,7 +169,7 @@ impl<W: Write> CsvTable<W> {
             return Ok(false);
         };
         let mut cells = <[String; 15]>::default();
-        cells[DESCRIPTION] = link.code();
+        cells[DESCRIPTION] = link.qr_code_text();
         self.rows(register_event, id, None)
             .row("signature", cells, None)?;
         Ok(true)
@@ -188,9 +189,9 @@ impl<W: Write> CsvTable<W> {
                 receipt.to_owned(),
                 register_event.lane.to_string(),
                 register_event
-                    .day()
+                    .business_day()
                     .map_or(String::new(), |day| day.to_string()),
-                at.map_or(String::new(), |(at, _)| at.iso()),
+                at.map_or(String::new(), |(at, _)| at.to_iso_string()),
                 by.map_or(String::new(), ToString::to_string),
                 customer.map_or(String::new(), ToString::to_string),
             ],
@@ -241,8 +242,8 @@ impl<W: Write> RowWriter<'_, W> {
     }
 }
 
-/// Prefixes an apostrophe to a cell that starts like a formula and is not a number, so that spreadsheets do
-/// not evaluate it. Source: OWASP, CSV Injection.
+/// Adds a leading apostrophe if a cell starts like a formula, so that spreadsheets do not evaluate it.
+/// Numbers are left unchanged. Source: OWASP, CSV Injection.
 fn escape_formula(cell: &str) -> String {
     let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r', '＝', '＋', '－', '＠']);
     let digits = cell.strip_prefix('-').unwrap_or(cell);

@@ -75,7 +75,7 @@ fn refund_receipt(events: &[Event]) -> Event {
     Event::Sale(SaleEvent::Completed { cart, receipt })
 }
 
-/// Turns a receipt into a post-void of another receipt.
+/// Turns a receipt into one that voids an earlier, completed receipt.
 fn void(receipt: &mut Receipt) {
     receipt.detail.voids = Some(Box::new(PostVoid {
         duplicate_of: None,
@@ -142,8 +142,8 @@ fn plain(line: &Line) -> LineTotal {
     }
 }
 
-/// Calls `take` with each event and the register's state before it.
-fn each(mut take: impl FnMut(&RegisterEvent<'_>)) {
+/// Calls `take` for each event, passing the event and the register's state just before it.
+fn for_each_event(mut take: impl FnMut(&RegisterEvent<'_>)) {
     let mut before = Register::default();
     for (seq, event) in (1..).zip(events()) {
         take(&RegisterEvent {
@@ -158,16 +158,16 @@ fn each(mut take: impl FnMut(&RegisterEvent<'_>)) {
 
 fn poslog() -> String {
     let mut log = PosLog::begin(Vec::new()).unwrap();
-    each(|register_event| {
+    for_each_event(|register_event| {
         let place = Workstation {
             store: "0042",
             store_name: "Müller & Söhne\u{1}",
             lane: register_event.lane,
             seq: register_event.seq,
         };
-        log.event(&place, register_event).unwrap();
+        log.write_event(&place, register_event).unwrap();
     });
-    String::from_utf8(log.end().unwrap()).unwrap()
+    String::from_utf8(log.finish().unwrap()).unwrap()
 }
 
 #[test]
@@ -179,10 +179,10 @@ fn exports_receipts_and_cash_as_poslog() {
 fn exports_receipts_as_csv() {
     let mut bytes = Vec::new();
     let mut table = CsvTable::begin(&mut bytes).unwrap();
-    each(|register_event| {
-        table.event(register_event).unwrap();
+    for_each_event(|register_event| {
+        table.write_event(register_event).unwrap();
     });
-    table.end().unwrap();
+    table.finish().unwrap();
     let text = String::from_utf8(bytes).unwrap();
     expect_file!["golden/receipts.csv"].assert_eq(&text);
 }

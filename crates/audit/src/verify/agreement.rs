@@ -1,5 +1,5 @@
-//! Checks that lanes that have applied the same log have the same state, even if one is further ahead than
-//! another.
+//! Checks that applying the same log produced the same state on every lane. This works even if some lanes are
+//! further ahead than others.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +10,12 @@ use super::audit::{Audit, STATE_REMEDY};
 use super::findings::AuditCheck;
 use super::rows::differing_tables;
 
-/// The indexes of states that agree with each other. The first represents the group.
+/// A group of lane states that agree with each other, identified by index. The first state represents the
+/// group in comparisons.
 type Group = Vec<usize>;
 
 /// Compares the states with each other.
-pub fn check(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]) {
+pub fn check_agreement(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]) {
     let mut groups: Vec<Group> = Vec::new();
     let newest = states.iter().map(|(state, _)| state.epoch.number).max();
     for (i, (state, _)) in states.iter().enumerate() {
@@ -22,7 +23,7 @@ pub fn check(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]) {
             continue;
         }
         if Some(state.epoch.number) != newest {
-            audit.findings.note(format!(
+            audit.findings.add_note(format!(
                 "{} is from the epoch before the store was recovered, so it was not \
                  compared with other states. Rejoin this lane to the store.",
                 state.location
@@ -41,7 +42,9 @@ pub fn check(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]) {
         }
     }
     let lanes = groups.iter().map(Vec::len).sum::<usize>();
-    audit.findings.checked(AuditCheck::Agreement, lanes as u64);
+    audit
+        .findings
+        .record_checked(AuditCheck::Agreement, lanes as u64);
     // Assume that the largest group is correct.
     groups.sort_by_key(|group| std::cmp::Reverse(group.len()));
     let Some((majority, others)) = groups.split_first() else {
@@ -52,7 +55,7 @@ pub fn check(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]) {
     }
 }
 
-/// Returns the latest log index for which both states have a hash, and the two hashes.
+/// Finds the latest log index for which both states have a hash. Returns that index and the two hashes.
 fn latest_common_hash(
     left: &StateSummary,
     right: &StateSummary,
@@ -73,7 +76,7 @@ fn report_disagreement(
     };
     let ((left, left_tables), (right, right_tables)) = (&states[majority[0]], &states[other[0]]);
     let Some((index, _, _)) = latest_common_hash(left, right) else {
-        audit.findings.note(format!(
+        audit.findings.add_note(format!(
             "{} and {} are too far apart in the log to be compared.",
             names(other),
             names(majority)
@@ -98,7 +101,7 @@ fn report_disagreement(
     );
     audit
         .findings
-        .problem(AuditCheck::Agreement, &names(other), message);
+        .report_problem(AuditCheck::Agreement, &names(other), message);
 }
 
 fn describe_tables(tables: &[(Table, u64)]) -> String {

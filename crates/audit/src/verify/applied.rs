@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use catalog::ItemId;
 use ledger::{
     Entry, Epoch, ExceptionKind, LaneId, LaneRecord, ReservationTotals, StateHash, StoreView,
-    Table, TableError, Tables, computed_hash, hash_history, stored_hash,
+    Table, TableError, Tables, compute_hash, recent_hashes, stored_hash,
 };
 
 use super::audit::{Audit, STATE_REMEDY, format_entry_range};
@@ -28,12 +28,12 @@ pub struct StateSummary {
 }
 
 /// Checks a state. Returns an error if it cannot be read.
-pub fn check(
+pub fn check_state(
     audit: &mut Audit,
     location: &str,
     tables: &dyn Tables,
 ) -> Result<StateSummary, TableError> {
-    let hashes = hash_history(tables)?;
+    let hashes = recent_hashes(tables)?;
     let view = StoreView::new(tables);
     let applied = StateSummary {
         location: location.to_owned(),
@@ -42,7 +42,7 @@ pub fn check(
     };
     match view.store()? {
         None => {
-            audit.findings.note(format!(
+            audit.findings.add_note(format!(
                 "{location} has not received the store's state yet."
             ));
             return Ok(applied);
@@ -55,7 +55,7 @@ pub fn check(
             );
             audit
                 .findings
-                .problem(AuditCheck::DataDirs, location, message);
+                .report_problem(AuditCheck::DataDirs, location, message);
             return Ok(applied);
         }
         Some(_) => {}
@@ -87,17 +87,19 @@ struct StateCheck<'a> {
     location: &'a str,
     chains: BTreeMap<LaneId, Chain>,
     tally: EntryTally,
-    /// The last global sequence seen.
+    /// The last store-wide sequence number seen.
     last: u64,
-    /// Whether any applied entries are missing. If so, the problems that follow from that are not reported
-    /// separately.
+    /// Whether any applied entries are missing. If so, problems that the missing entries would explain are
+    /// not reported separately.
     gaps: bool,
 }
 
 impl StateCheck<'_> {
-    fn problem(&mut self, check: AuditCheck, message: &str) {
+    fn report_problem(&mut self, check: AuditCheck, message: &str) {
         let message = format!("{message} {STATE_REMEDY}");
-        self.audit.findings.problem(check, self.location, message);
+        self.audit
+            .findings
+            .report_problem(check, self.location, message);
     }
 
     /// Checks every applied entry, in the store's global order.
@@ -123,9 +125,11 @@ impl StateCheck<'_> {
         }
         self.audit
             .findings
-            .checked(AuditCheck::AppliedEntries, read);
-        let receipts = self.tally.receipts();
-        self.audit.findings.checked(AuditCheck::Receipts, receipts);
+            .record_checked(AuditCheck::AppliedEntries, read);
+        let receipts = self.tally.receipt_count();
+        self.audit
+            .findings
+            .record_checked(AuditCheck::Receipts, receipts);
         Ok(())
     }
 
@@ -151,7 +155,7 @@ impl StateCheck<'_> {
         };
         self.advance_to(global);
         self.gaps = true;
-        self.problem(
+        self.report_problem(
             AuditCheck::AppliedEntries,
             &format!("Applied entry {global} cannot be read ({error})."),
         );
@@ -172,7 +176,7 @@ impl StateCheck<'_> {
             "{} in the store's order: missing, although later entries were applied.",
             format_entry_range(from, to)
         );
-        self.problem(AuditCheck::AppliedEntries, &message);
+        self.report_problem(AuditCheck::AppliedEntries, &message);
     }
 
     fn check_entry(&mut self, global: u64, entry: &Entry) {
@@ -180,7 +184,7 @@ impl StateCheck<'_> {
         let store = self.audit.store;
         let chain = self.chains.entry(entry.lane);
         let chain = chain.or_insert_with(|| Chain::new(store));
-        for broken in chain.follow(entry) {
+        for broken in chain.verify_next(entry) {
             let already_reported = self.gaps && matches!(broken, ChainFault::Missing { .. });
             if !already_reported {
                 self.audit.report_chain_fault(
@@ -191,11 +195,11 @@ impl StateCheck<'_> {
                 );
             }
         }
-        let counted = self.tally.count(entry);
+        let counted = self.tally.add_entry(entry);
         let is_sale = !matches!(counted, TallyEffect::NoSale);
         if let TallyEffect::Duplicate(id) = counted {
             let message = format!("Receipt {id} is counted twice.");
-            self.problem(AuditCheck::Receipts, &message);
+            self.report_problem(AuditCheck::Receipts, &message);
         }
         self.audit.seen.record(self.location, entry, is_sale);
     }
@@ -214,24 +218,24 @@ impl StateCheck<'_> {
                 "There are {} applied entries, but the store has counted {counted}.",
                 self.last
             );
-            self.problem(AuditCheck::AppliedEntries, &message);
+            self.report_problem(AuditCheck::AppliedEntries, &message);
         }
         let store = self.audit.store;
         for lane in lanes {
             let chain = self.chains.remove(&lane.lane);
             let chain = chain.unwrap_or_else(|| Chain::new(store));
             self.audit
-                .record_applied(self.location, lane.lane, chain.last());
+                .record_applied(self.location, lane.lane, chain.last_seq());
             let may_differ = self.gaps || !chain.is_intact();
             if chain.head() != lane.head && !may_differ {
                 let message = format!(
                     "The applied entries of {} end with {}; the store's record of the lane says \
                      {}.",
                     self.audit.lane_name(lane.lane),
-                    chain.last(),
+                    chain.last_seq(),
                     lane.head.next_seq.saturating_sub(1),
                 );
-                self.problem(AuditCheck::AppliedEntries, &message);
+                self.report_problem(AuditCheck::AppliedEntries, &message);
             }
         }
         for lane in std::mem::take(&mut self.chains).into_keys() {
@@ -239,23 +243,23 @@ impl StateCheck<'_> {
                 "Entries of {} were applied, but it is not a lane of this store.",
                 self.audit.lane_name(lane)
             );
-            self.problem(AuditCheck::AppliedEntries, &message);
+            self.report_problem(AuditCheck::AppliedEntries, &message);
         }
         Ok(())
     }
 
     fn check_totals(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
-        let stored = view.totals()?;
+        let stored = view.daily_totals()?;
         let stored = stored
             .into_iter()
             .map(|(day, lane, total)| ((day, lane), total))
             .collect();
         for (day, lane, difference) in mismatched_totals(&stored, &self.tally.totals) {
             let message = format!("{}, {day}: {difference}.", self.audit.lane_name(lane));
-            self.problem(AuditCheck::Totals, &message);
+            self.report_problem(AuditCheck::Totals, &message);
         }
         let findings = &mut self.audit.findings;
-        findings.checked(AuditCheck::Totals, stored.len() as u64);
+        findings.record_checked(AuditCheck::Totals, stored.len() as u64);
         Ok(())
     }
 
@@ -277,13 +281,15 @@ impl StateCheck<'_> {
         }
         self.audit
             .findings
-            .checked(AuditCheck::Stock, items_checked);
+            .record_checked(AuditCheck::Stock, items_checked);
         Ok(())
     }
 
     fn check_reservations(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
         for (kind, sum) in view.reservation_totals()? {
-            self.audit.findings.checked(AuditCheck::Reservations, 1);
+            self.audit
+                .findings
+                .record_checked(AuditCheck::Reservations, 1);
             if !sum.is_balanced() {
                 let ReservationTotals {
                     granted,
@@ -297,7 +303,7 @@ impl StateCheck<'_> {
                     "Reservations ({kind:?}): {granted} were granted, but {spent} spent, \
                      {held} held, {returned} returned and {reclaimed} reclaimed."
                 );
-                self.problem(AuditCheck::Reservations, &message);
+                self.report_problem(AuditCheck::Reservations, &message);
             }
         }
         Ok(())
@@ -309,7 +315,7 @@ impl StateCheck<'_> {
                 "Item {item}: the stored stock is {stored_milli}, but its sales add up to \
                  {counted_milli} (in thousandths of its unit)."
             );
-            self.problem(AuditCheck::Stock, &message);
+            self.report_problem(AuditCheck::Stock, &message);
         }
     }
 
@@ -318,11 +324,13 @@ impl StateCheck<'_> {
         tables: &dyn Tables,
         applied: &StateSummary,
     ) -> Result<(), TableError> {
-        let (stored, computed) = (stored_hash(tables)?, computed_hash(tables)?);
-        self.audit.findings.checked(AuditCheck::StateHashes, 1);
+        let (stored, computed) = (stored_hash(tables)?, compute_hash(tables)?);
+        self.audit
+            .findings
+            .record_checked(AuditCheck::StateHashes, 1);
         let newest = applied.hashes.last_key_value();
         if stored != computed {
-            self.problem(
+            self.report_problem(
                 AuditCheck::StateHashes,
                 &format!(
                     "The rows hash to {computed}, but the stored hash is {stored}: a row \
@@ -330,7 +338,7 @@ impl StateCheck<'_> {
                 ),
             );
         } else if let Some((index, newest)) = newest.filter(|(_, newest)| **newest != stored) {
-            self.problem(
+            self.report_problem(
                 AuditCheck::StateHashes,
                 &format!(
                     "The hash recorded at log index {index} is {newest}, but the state's hash \
@@ -349,7 +357,7 @@ impl StateCheck<'_> {
             .count();
         let findings = &mut self.audit.findings;
         if !exceptions.is_empty() {
-            findings.note(format!(
+            findings.add_note(format!(
                 "{}: {} exceptions are flagged for review, {refused} of them for rejected \
                  journals.",
                 self.location,
@@ -357,13 +365,13 @@ impl StateCheck<'_> {
             ));
         }
         if self.tally.unreadable > 0 {
-            findings.note(format!(
+            findings.add_note(format!(
                 "{}: {} entries are from a newer release and are not yet included in any total.",
                 self.location, self.tally.unreadable
             ));
         }
         for receipt in &self.tally.uncountable {
-            findings.note(format!(
+            findings.add_note(format!(
                 "{}: receipt {receipt} cannot be added to its day's total.",
                 self.location
             ));

@@ -1,4 +1,4 @@
-//! The state that a verification accumulates as it reads each source of entries.
+//! The state that a verification accumulates as it reads the journals, the store states and head office.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::seen::SeenEntries;
 /// The advice for a journal that differs from what its lane wrote.
 pub const JOURNAL_REMEDY: &str = "Stop this lane, keep its data directory, and rejoin it as a new lane with `lanemesh \
      join --again`.";
-/// The advice for a state that is inconsistent with the log.
+/// The advice for a lane whose copy of the store state is inconsistent with the log.
 pub const STATE_REMEDY: &str = "Stop this lane, move its store.db elsewhere and start it again to rebuild the state. If \
  the problem recurs, keep the data directory and report it.";
 /// The advice for a head office database that is inconsistent with the journals.
@@ -24,9 +24,10 @@ pub struct Audit {
     pub findings: Findings,
     pub seen: SeenEntries,
     numbers: BTreeMap<LaneId, u32>,
-    /// For each lane, the last entry that any state has applied.
+    /// For each lane, the highest sequence number applied by any copy of the store state.
     applied: BTreeMap<LaneId, Seq>,
-    /// For each lane, the last entry that each source held before the lane's own journal was read.
+    /// For each lane, the highest sequence number that each database held. These are recorded before the
+    /// lane's own journal is read.
     held: BTreeMap<LaneId, Vec<(String, Seq)>>,
     /// The location and last entry of each lane's own journal.
     own: BTreeMap<LaneId, (String, Seq)>,
@@ -57,19 +58,19 @@ impl Audit {
         }
     }
 
-    /// Records that a state has applied a lane's entries up to `last`.
+    /// Records that the store state at `location` has applied a lane's entries up to `last`.
     pub fn record_applied(&mut self, location: &str, lane: LaneId, last: Seq) {
         let applied = self.applied.entry(lane).or_default();
         *applied = last.max(*applied);
         self.record_held(location, lane, last);
     }
 
-    pub fn applied(&self, lane: LaneId) -> Seq {
+    pub fn last_applied_seq(&self, lane: LaneId) -> Seq {
         self.applied.get(&lane).copied().unwrap_or(0)
     }
 
-    /// Records that a source holds a lane's entries up to `last`. The lane's own journal, which is read
-    /// later, must hold them too.
+    /// Records that the database at `location` holds a lane's entries up to `last`. The lane's own journal,
+    /// which is read later, must hold them too.
     pub fn record_held(&mut self, location: &str, lane: LaneId, last: Seq) {
         let held = self.held.entry(lane).or_default();
         held.push((location.to_owned(), last));
@@ -115,13 +116,15 @@ impl Audit {
             }
         };
         self.findings
-            .problem(check, location, format!("{message} {remedy}"));
+            .report_problem(check, location, format!("{message} {remedy}"));
     }
 
-    /// Checks that each lane's own journal contains every entry that any other source holds for that lane.
+    /// Checks that each lane's own journal is complete. If another database holds one of the lane's entries,
+    /// the journal must hold it too.
     pub fn check_own_journals(&mut self) {
         for (lane, (location, last)) in &self.own {
-            self.findings.checked(AuditCheck::JournalsComplete, 1);
+            self.findings
+                .record_checked(AuditCheck::JournalsComplete, 1);
             let held = self.held.get(lane).into_iter().flatten();
             let Some((holder, most)) = held.max_by_key(|(_, most)| *most) else {
                 continue;
@@ -134,32 +137,33 @@ impl Audit {
                     self.lane_name(*lane)
                 );
                 self.findings
-                    .problem(AuditCheck::JournalsComplete, location, message);
+                    .report_problem(AuditCheck::JournalsComplete, location, message);
             }
         }
     }
 
-    /// Adds a note for each lane of which head office holds more entries than the journals and states that
-    /// were read. This can only happen if the lane's own data directory was not given. Must be called before
-    /// head office is read in full.
+    /// Adds a note for each lane that has more entries at head office than in the data directories being
+    /// verified. This can happen only if the lane's own data directory is not among them.
+    ///
+    /// Must be called before head office's entries are read.
     pub fn note_missing_lane_dirs(&mut self) {
         for (lane, held) in &self.held {
             let most = held.iter().map(|(_, last)| *last).max().unwrap_or(0);
-            if most > self.seen.last(*lane) && !self.own.contains_key(lane) {
-                self.findings.note(format!(
+            if most > self.seen.last_seq(*lane) && !self.own.contains_key(lane) {
+                self.findings.add_note(format!(
                     "{}: head office holds entries up to {most}, but these data directories \
                      only up to {}. Add the lane's own data directory to compare the rest.",
                     self.lane_name(*lane),
-                    self.seen.last(*lane),
+                    self.seen.last_seq(*lane),
                 ));
             }
         }
     }
 
-    /// Reports the entries that differ between sources.
+    /// Reports the entries whose copies differ between databases.
     pub fn check_replicas_match(&mut self) {
         self.findings
-            .checked(AuditCheck::ReplicasMatch, self.seen.compared());
+            .record_checked(AuditCheck::ReplicasMatch, self.seen.compared_count());
         for difference in self.seen.differences() {
             let versions = difference.versions.iter().map(|(hash, places)| {
                 format!("{} ({})", places.join(", "), &hash.to_string()[..12])
@@ -173,22 +177,22 @@ impl Audit {
             );
             let places = versions.collect::<Vec<_>>().join(" and ");
             self.findings
-                .problem(AuditCheck::ReplicasMatch, &places, message);
+                .report_problem(AuditCheck::ReplicasMatch, &places, message);
         }
     }
 
-    /// Adds a note for the entries that no state has applied yet.
+    /// Adds a note for the entries that are in a journal but not yet in any copy of the store state.
     pub fn note_unreplicated(&mut self) {
         let lanes: Vec<LaneId> = self.seen.lanes().collect();
         for lane in lanes {
-            let (entries, sales) = self.seen.count_after(lane, self.applied(lane));
+            let (entries, sales) = self.seen.count_after(lane, self.last_applied_seq(lane));
             if entries > 0 {
                 let note = format!(
                     "{}: not replicated yet: {entries} entries, {sales} sales. They are in \
                      its journal.",
                     self.lane_name(lane)
                 );
-                self.findings.note(note);
+                self.findings.add_note(note);
             }
         }
     }

@@ -1,8 +1,7 @@
-//! Verifies one lane's hash chain over the entries that a source holds.
+//! Verifies one lane's hash chain over the entries in one database.
 
 use ledger::{Entry, EntryError, EntryHash, Head, Seq, StoreId};
 
-/// A fault in a hash chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChainFault {
     Missing {
@@ -41,7 +40,7 @@ impl Chain {
     }
 
     /// Returns the sequence number of the last entry, or 0 if there is none.
-    pub fn last(&self) -> Seq {
+    pub fn last_seq(&self) -> Seq {
         self.head.next_seq - 1
     }
 
@@ -50,8 +49,8 @@ impl Chain {
         self.intact
     }
 
-    /// Checks the next entry and returns any faults in it or gaps before it.
-    pub fn follow(&mut self, entry: &Entry) -> Vec<ChainFault> {
+    /// Checks the next entry. Returns any faults found, including a gap before the entry.
+    pub fn verify_next(&mut self, entry: &Entry) -> Vec<ChainFault> {
         let mut faults = Vec::new();
         let expected_seq = self.head.next_seq;
         if entry.seq < expected_seq {
@@ -82,8 +81,8 @@ impl Chain {
         } else {
             match entry.body() {
                 Ok(body) => body.prev,
-                // The link cannot be decoded without the rest of the entry. The next entry's link verifies
-                // this one.
+                // This release cannot decode the entry, so its link to the previous entry cannot be checked.
+                // The next entry's link still verifies this entry's hash.
                 Err(EntryError::UnsupportedVersion { .. }) => return Ok(()),
                 Err(error) => return Err(error),
             }
@@ -95,7 +94,8 @@ impl Chain {
         entry.check_follows(self.store, &before).map(|_| ())
     }
 
-    /// Skips ahead to entry `to`, which should exist but does not, and returns the missing range.
+    /// Skips the missing entries up to and including `to`, and returns them as a fault. Returns `None` if the
+    /// chain is already past `to`.
     pub fn skip_missing(&mut self, to: Seq) -> Option<ChainFault> {
         let from = self.head.next_seq;
         if to < from {

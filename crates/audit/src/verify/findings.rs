@@ -73,12 +73,17 @@ pub struct Findings {
 }
 
 impl Findings {
-    /// Records that `n` more things were checked, whether or not they passed.
-    pub fn checked(&mut self, check: AuditCheck, n: u64) {
+    /// Adds `n` to the number of records that `check` has examined, whether or not they passed.
+    pub fn record_checked(&mut self, check: AuditCheck, n: u64) {
         *self.counts.entry(check).or_default() += n;
     }
 
-    pub fn problem(&mut self, check: AuditCheck, location: &str, message: impl Into<String>) {
+    pub fn report_problem(
+        &mut self,
+        check: AuditCheck,
+        location: &str,
+        message: impl Into<String>,
+    ) {
         // Make sure that a check with a problem appears in the list of checks.
         self.counts.entry(check).or_default();
         let found = self.found.entry(check).or_default();
@@ -92,7 +97,7 @@ impl Findings {
         }
     }
 
-    pub fn note(&mut self, text: impl Into<String>) {
+    pub fn add_note(&mut self, text: impl Into<String>) {
         self.notes.push(text.into());
     }
 
@@ -101,7 +106,8 @@ impl Findings {
         self.problems.is_empty()
     }
 
-    /// Returns the listed problems, followed by a count of the unlisted ones for each check.
+    /// Returns the problems to print. If a check found more than `PROBLEMS_LISTED_MAX` problems, an extra
+    /// item says how many were omitted.
     fn listed(&self) -> impl Iterator<Item = Cow<'_, Problem>> {
         let more = self.found.iter().filter_map(|(check, found)| {
             let more = found
@@ -116,8 +122,7 @@ impl Findings {
         self.problems.iter().map(Cow::Borrowed).chain(more)
     }
 
-    /// Returns the findings as JSON.
-    pub fn json(&self) -> Value {
+    pub fn to_json(&self) -> Value {
         let checked = self.counts.iter();
         json!({
             "ok": self.is_ok(),
@@ -135,8 +140,7 @@ impl Findings {
         })
     }
 
-    /// Returns the findings as human-readable text.
-    pub fn text(&self) -> String {
+    pub fn to_text(&self) -> String {
         let mut lines = vec!["Checked:".to_owned()];
         lines.extend(self.counts.iter().map(|(check, count)| {
             let mark = match self.found.get(check) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail};
 use hq::{
-    ENTRIES_PAGE_MAX, EntryPage, LaneSummary, OfflineHq, QuarantinedEntry, StoreSummary, TotalRow,
+    EntryPage, LaneSummary, OfflineHq, PAGE_ENTRIES_MAX, QuarantinedEntry, StoreSummary, TotalRow,
     TotalsFilter,
 };
 use ledger::{LaneId, Seq, StoreId};
@@ -18,7 +18,8 @@ use super::tally::TotalsByDay;
 
 /// The timeout for one request to head office.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-/// The maximum number of attempts to read the entry counts and totals without the counts changing in between.
+/// The maximum number of attempts to get a consistent snapshot over HTTP. An attempt fails if head office
+/// receives entries between its requests.
 const TRIES_MAX: u32 = 50;
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
@@ -49,8 +50,8 @@ pub struct HqSnapshot {
 }
 
 impl HeadOffice {
-    /// Creates a client. `location` is a data directory or an HTTP URL. The token comes from `token_file`, or
-    /// else from the first lane that has one.
+    /// Creates a client. `location` is a data directory or an HTTP URL. The access token is read from
+    /// `token_file` if given, and otherwise from the first lane directory that contains a token.
     pub fn new(
         location: &str,
         token_file: Option<&Path>,
@@ -81,13 +82,13 @@ impl HeadOffice {
     /// Checks the integrity of head office's database file, if it is local.
     pub fn check_file(&self) -> anyhow::Result<()> {
         match &self.source {
-            Source::Dir(dir) => Ok(OfflineHq::open(dir)?.check()?),
+            Source::Dir(dir) => Ok(OfflineHq::open(dir)?.check_integrity()?),
             Source::Address(_) => Ok(()),
         }
     }
 
     /// Returns head office's current records for a store. They are empty if the store is unknown.
-    pub fn snapshot(&self, store: StoreId) -> anyhow::Result<HqSnapshot> {
+    pub fn read_snapshot(&self, store: StoreId) -> anyhow::Result<HqSnapshot> {
         match &self.source {
             Source::Dir(dir) => {
                 // Reopen the database each time to get a fresh snapshot in one transaction.
@@ -98,7 +99,7 @@ impl HeadOffice {
                         store: Some(store),
                         day: None,
                     })?),
-                    quarantined: hq.quarantined(Some(store))?,
+                    quarantined: hq.quarantined_entries(Some(store))?,
                 })
             }
             Source::Address(address) => address.snapshot(store),
@@ -106,13 +107,18 @@ impl HeadOffice {
     }
 
     /// Returns a page of a lane's entries. Stored entries never change.
-    pub fn entries(&self, store: StoreId, lane: LaneId, from: Seq) -> anyhow::Result<EntryPage> {
+    pub fn read_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+    ) -> anyhow::Result<EntryPage> {
         match &self.source {
             Source::Dir(dir) => {
-                Ok(OfflineHq::open(dir)?.lane_entries(store, lane, from, ENTRIES_PAGE_MAX)?)
+                Ok(OfflineHq::open(dir)?.lane_entries(store, lane, from, PAGE_ENTRIES_MAX)?)
             }
             Source::Address(address) => address.get(&format!(
-                "/v1/lanes/{lane}/entries?store={store}&from={from}&limit={ENTRIES_PAGE_MAX}"
+                "/v1/lanes/{lane}/entries?store={store}&from={from}&limit={PAGE_ENTRIES_MAX}"
             )),
         }
     }
@@ -170,14 +176,15 @@ impl Address {
             let totals: TotalRows = self.get(&format!("/v1/totals?store={store}"))?;
             let after: Stores = self.get("/v1/stores")?;
             let lanes = lanes_of(before.stores, store);
-            // The three responses form a consistent snapshot if no entries arrived in between.
+            // The three responses form a consistent snapshot as long as head office received no entries
+            // between them.
             if lanes == lanes_of(after.stores, store) {
-                let aside: QuarantinedEntries =
+                let quarantined: QuarantinedEntries =
                     self.get(&format!("/v1/quarantine?store={store}"))?;
                 return Ok(HqSnapshot {
                     lanes,
                     totals: by_day(totals.totals),
-                    quarantined: aside.quarantined,
+                    quarantined: quarantined.quarantined,
                 });
             }
             std::thread::sleep(RETRY_DELAY);
@@ -195,7 +202,7 @@ impl Address {
             let response = request
                 .send()
                 .await
-                .map_err(|error| anyhow!("it does not respond: {}", causes(&error)))?;
+                .map_err(|error| anyhow!("it does not respond: {}", format_error_chain(&error)))?;
             let status = response.status();
             let bytes = response.bytes().await?;
             if !status.is_success() {
@@ -209,7 +216,7 @@ impl Address {
 }
 
 /// Formats an error with its chain of causes.
-fn causes(error: &dyn std::error::Error) -> String {
+fn format_error_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(cause) = source {

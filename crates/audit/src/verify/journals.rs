@@ -7,14 +7,15 @@ use super::audit::Audit;
 use super::chain::Chain;
 use super::findings::AuditCheck;
 use super::signatures::SignatureAudit;
-use super::tally::receipt;
+use super::tally::decode_receipt;
 
 /// The maximum number of entries to read at a time.
 const PAGE_ENTRIES: usize = 1_000;
 const PAGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// Records how far each chain in a journal extends. This runs before the journals are read in full, so that a
-/// replica never appears to be ahead of the original.
+/// Records the last entry that a journal holds for each lane. This must run before any journal is read in
+/// full. Otherwise, a replica that grew during verification could appear to be ahead of the lane's own
+/// journal.
 pub fn record_heads(
     audit: &mut Audit,
     location: &str,
@@ -26,8 +27,8 @@ pub fn record_heads(
     Ok(())
 }
 
-/// Verifies every chain in the journal that belongs to the lane `own`.
-pub fn check(
+/// Verifies the hash chain of every lane in a journal. `own` is the lane that the journal belongs to.
+pub fn check_journal(
     audit: &mut Audit,
     location: &str,
     own: LaneId,
@@ -51,7 +52,7 @@ fn chain(
     journal: &OfflineJournal,
 ) -> Result<u64, StorageError> {
     let mut chain = Chain::new(audit.store);
-    let applied = audit.applied(lane);
+    let applied = audit.last_applied_seq(lane);
     let mut signatures = SignatureAudit::default();
     let mut read = 0;
     loop {
@@ -61,29 +62,31 @@ fn chain(
         }
         read += page.len() as u64;
         for entry in &page {
-            for broken in chain.follow(entry) {
+            for broken in chain.verify_next(entry) {
                 audit.report_chain_fault(AuditCheck::Chains, location, lane, &broken);
             }
-            if let Some(message) = signatures.follow(entry) {
+            if let Some(message) = signatures.verify_next(entry) {
                 let message = format!("{}: {message}", audit.lane_name(lane));
                 audit
                     .findings
-                    .problem(AuditCheck::Signatures, location, message);
+                    .report_problem(AuditCheck::Signatures, location, message);
             }
             // Sales up to `applied` were already identified when the state was read.
-            let is_sale = entry.seq > applied && matches!(receipt(entry), Ok(Some(_)));
+            let is_sale = entry.seq > applied && matches!(decode_receipt(entry), Ok(Some(_)));
             audit.seen.record(location, entry, is_sale);
         }
     }
-    audit.findings.checked(AuditCheck::Chains, read);
-    if signatures.checked() > 0 {
-        let checked = signatures.checked();
-        audit.findings.checked(AuditCheck::Signatures, checked);
+    audit.findings.record_checked(AuditCheck::Chains, read);
+    if signatures.checked_count() > 0 {
+        let checked = signatures.checked_count();
+        audit
+            .findings
+            .record_checked(AuditCheck::Signatures, checked);
     }
-    if lane == own && signatures.pending() > 0 {
-        let (name, due) = (audit.lane_name(lane), signatures.pending());
+    if lane == own && signatures.pending_count() > 0 {
+        let (name, due) = (audit.lane_name(lane), signatures.pending_count());
         let note = format!("{name}: {due} receipts and voided sales are waiting to be signed.");
-        audit.findings.note(note);
+        audit.findings.add_note(note);
     }
-    Ok(chain.last())
+    Ok(chain.last_seq())
 }

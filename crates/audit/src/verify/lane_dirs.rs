@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use api::API_FILE;
+use api::API_ADDRESS_FILE;
 use lane::{Identity, LANE_FILE};
 use ledger::StoreId;
 use storage::check_databases;
@@ -35,22 +35,22 @@ impl LaneDataDir {
 
     /// Whether a lane process is using this directory, or was killed while using it.
     pub fn may_be_running(&self) -> bool {
-        self.path.join(API_FILE).exists()
+        self.path.join(API_ADDRESS_FILE).exists()
     }
 }
 
-/// Determines the store that most of the directories belong to, and returns it with its directories.
+/// Determines which store most of the directories belong to. Returns that store and its directories.
 pub fn select_store(
     dirs: &[PathBuf],
     findings: &mut Findings,
 ) -> (Option<StoreId>, Vec<(PathBuf, Identity)>) {
     let mut identities = Vec::new();
     for dir in dirs {
-        findings.checked(AuditCheck::DataDirs, 1);
+        findings.record_checked(AuditCheck::DataDirs, 1);
         match identity(dir) {
             Ok(identity) => identities.push((dir.clone(), identity)),
             Err(reason) => {
-                findings.problem(AuditCheck::DataDirs, &dir.display().to_string(), reason)
+                findings.report_problem(AuditCheck::DataDirs, &dir.display().to_string(), reason)
             }
         }
     }
@@ -65,14 +65,14 @@ pub fn select_store(
                  one store at a time.",
                 identity.store, identity.store_name
             );
-            findings.problem(AuditCheck::DataDirs, &location, message);
+            findings.report_problem(AuditCheck::DataDirs, &location, message);
         } else if let Some((duplicate, _)) = duplicate {
             let message = format!(
                 "This is the same lane as in {} and was skipped. List each lane once, and \
                  never run a cloned data directory.",
                 duplicate.display()
             );
-            findings.problem(AuditCheck::DataDirs, &location, message);
+            findings.report_problem(AuditCheck::DataDirs, &location, message);
         } else {
             kept.push((path, identity));
         }
@@ -109,7 +109,7 @@ pub fn check_files(
     findings: &mut Findings,
 ) -> Option<LaneDataDir> {
     if !path.join(JOURNAL_FILE).exists() && !path.join(STARTED_FILE).exists() {
-        findings.note(format!("{} was never started.", path.display()));
+        findings.add_note(format!("{} was never started.", path.display()));
         return None;
     }
     let mut lane_dir = LaneDataDir {
@@ -119,13 +119,13 @@ pub fn check_files(
         state_is_intact: true,
     };
     for (file, checked) in check_databases(&lane_dir.path) {
-        findings.checked(AuditCheck::Files, 1);
+        findings.record_checked(AuditCheck::Files, 1);
         let Err(error) = checked else {
             continue;
         };
         let location = lane_dir.path.join(file).display().to_string();
         let message = format!("{error}. Its contents were not checked.");
-        findings.problem(AuditCheck::Files, &location, message);
+        findings.report_problem(AuditCheck::Files, &location, message);
         match file {
             JOURNAL_FILE => lane_dir.journal_is_intact = false,
             STATE_FILE => lane_dir.state_is_intact = false,

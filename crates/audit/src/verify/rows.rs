@@ -48,7 +48,8 @@ impl Iterator for Rows<'_> {
     }
 }
 
-/// Counts the differing rows in each table of two states, ignoring the rows that store state hashes.
+/// Compares two states and counts the rows that differ in each table. Rows that store state hashes are
+/// ignored.
 pub fn differing_tables(
     left: &dyn Tables,
     right: &dyn Tables,
@@ -56,8 +57,8 @@ pub fn differing_tables(
     let hash_rows = u64::from(stored_hash(left)? != stored_hash(right)?);
     let mut differing = Vec::new();
     for table in Table::ALL.into_iter().filter(|t| *t != Table::HashAt) {
-        let rows = differing_rows(Rows::new(left, table), Rows::new(right, table))?;
-        // The latest hash is itself stored as a row.
+        let rows = count_differing_rows(Rows::new(left, table), Rows::new(right, table))?;
+        // The latest state hash is stored as a row in the `Meta` table, so exclude that row from the count.
         let rows = match table {
             Table::Meta => rows.saturating_sub(hash_rows),
             _ => rows,
@@ -69,7 +70,7 @@ pub fn differing_tables(
     Ok(differing)
 }
 
-fn differing_rows(mut left: Rows<'_>, mut right: Rows<'_>) -> Result<u64, TableError> {
+fn count_differing_rows(mut left: Rows<'_>, mut right: Rows<'_>) -> Result<u64, TableError> {
     let (mut a, mut b) = (left.next().transpose()?, right.next().transpose()?);
     let mut differing = 0;
     loop {

@@ -1,4 +1,4 @@
-//! Tracks the hash of each lane's entries as first seen, and records where other sources differ.
+//! Remembers the hash of each entry when it is first seen, and records any database whose copy differs.
 
 use std::collections::{BTreeMap, btree_map};
 
@@ -13,15 +13,15 @@ struct SeenEntry {
     is_sale: bool,
 }
 
-/// An entry that differs between sources.
+/// An entry whose copies differ between databases.
 pub struct Difference {
     pub lane: LaneId,
     pub seq: Seq,
-    /// The sources that hold each version, keyed by the version's hash.
+    /// The databases that hold each version of the entry, keyed by the version's hash.
     pub versions: BTreeMap<EntryHash, Vec<String>>,
 }
 
-/// The hashes of all entries seen in any source.
+/// The hashes of all entries seen in any database.
 #[derive(Default)]
 pub struct SeenEntries {
     locations: Vec<String>,
@@ -31,9 +31,9 @@ pub struct SeenEntries {
 }
 
 impl SeenEntries {
-    /// Records that a source holds an entry.
+    /// Records that the database at `location` holds an entry.
     pub fn record(&mut self, location: &str, entry: &Entry, is_sale: bool) {
-        let location = self.location(location);
+        let location = self.intern_location(location);
         let hash = entry.hash();
         let held = match self.lanes.entry(entry.lane).or_default().entry(entry.seq) {
             btree_map::Entry::Vacant(new) => {
@@ -65,8 +65,8 @@ impl SeenEntries {
         holders.push(self.locations[usize::from(location)].clone());
     }
 
-    /// Interns a source's name. Each data directory contributes only a few.
-    fn location(&mut self, name: &str) -> u16 {
+    /// Interns a database's location. There are only a few per data directory, so a linear search is enough.
+    fn intern_location(&mut self, name: &str) -> u16 {
         let known = self.locations.iter().position(|known| known == name);
         let index = known.unwrap_or_else(|| {
             self.locations.push(name.to_owned());
@@ -81,7 +81,7 @@ impl SeenEntries {
     }
 
     /// Returns the highest sequence number seen for a lane, or 0 if there is none.
-    pub fn last(&self, lane: LaneId) -> Seq {
+    pub fn last_seq(&self, lane: LaneId) -> Seq {
         let entries = self.lanes.get(&lane);
         entries
             .and_then(|entries| entries.last_key_value())
@@ -100,8 +100,8 @@ impl SeenEntries {
             })
     }
 
-    /// Returns the number of entries that were compared with another source's.
-    pub fn compared(&self) -> u64 {
+    /// Returns the number of entries that were compared with a copy in another database.
+    pub fn compared_count(&self) -> u64 {
         self.compared
     }
 

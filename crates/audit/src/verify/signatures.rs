@@ -1,5 +1,5 @@
-//! Verifies a lane's signature chain: every event that requires a signature was signed exactly once, in
-//! order, and as it appears in the journal.
+//! Verifies a lane's signature chain. Every event that requires a signature must be signed exactly once and
+//! in order. The signed data must match the event in the journal.
 
 use std::collections::VecDeque;
 
@@ -20,14 +20,14 @@ pub struct SignatureAudit {
 
 impl SignatureAudit {
     /// Processes the next entry and returns a description of any problem with its signature.
-    pub fn follow(&mut self, entry: &Entry) -> Option<String> {
+    pub fn verify_next(&mut self, entry: &Entry) -> Option<String> {
         // Unreadable entries are reported by the hash chain check.
         let Fact::Register { event, .. } = entry.body().ok()?.fact else {
             return None;
         };
         let mut problem = None;
-        if let Event::Fiscal(FiscalEvent::Signing { event: what, .. }) = &event {
-            match what {
+        if let Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) = &event {
+            match signing {
                 SigningEvent::Started { key, .. } => self.key = Some(key.clone()),
                 SigningEvent::Ended => self.key = None,
                 SigningEvent::Signed { link } => problem = self.check_signature(link),
@@ -39,13 +39,12 @@ impl SignatureAudit {
         problem
     }
 
-    /// Returns the number of signatures checked.
-    pub fn checked(&self) -> u64 {
+    pub fn checked_count(&self) -> u64 {
         self.checked
     }
 
     /// Returns the number of events that are waiting to be signed.
-    pub fn pending(&self) -> usize {
+    pub fn pending_count(&self) -> usize {
         self.pending.len()
     }
 

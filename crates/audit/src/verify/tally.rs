@@ -11,7 +11,7 @@ use money::Money;
 pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayTotal>;
 
 /// Returns the receipt in an entry, if the entry completes a sale.
-pub fn receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, EntryError> {
+pub fn decode_receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, EntryError> {
     Ok(match event(entry)? {
         Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(receipt),
         _ => None,
@@ -32,11 +32,12 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
     })
 }
 
-/// Sums over entries.
+/// Sales totals and stock movements, recomputed from journal entries.
 #[derive(Default)]
 pub struct EntryTally {
     pub totals: TotalsByDay,
-    /// The net stock movement of each item, in thousandths of its unit. Negative values left stock.
+    /// The net stock movement for each item, in thousandths of its unit. A negative value means that stock
+    /// decreased.
     pub stock_milli: BTreeMap<ItemId, i64>,
     receipts: BTreeSet<ReceiptId>,
     /// Receipts whose amounts could not be added to their day's total.
@@ -54,7 +55,7 @@ pub enum TallyEffect {
 }
 
 impl EntryTally {
-    pub fn count(&mut self, entry: &Entry) -> TallyEffect {
+    pub fn add_entry(&mut self, entry: &Entry) -> TallyEffect {
         let event = match event(entry) {
             Ok(Some(event)) => event,
             Ok(None) => return TallyEffect::NoSale,
@@ -96,14 +97,13 @@ impl EntryTally {
         }
     }
 
-    /// Returns the number of receipts counted.
-    pub fn receipts(&self) -> u64 {
+    pub fn receipt_count(&self) -> u64 {
         self.receipts.len() as u64
     }
 }
 
-/// Compares stored totals with recomputed ones, and returns the day, the lane and a description of each
-/// mismatch.
+/// Compares stored totals with recomputed ones. For each mismatch, returns the day, the lane and a
+/// description.
 pub fn mismatched_totals(
     stored: &TotalsByDay,
     counted: &TotalsByDay,
@@ -112,7 +112,7 @@ pub fn mismatched_totals(
     keys.into_iter()
         .filter(|key| stored.get(key) != counted.get(key))
         .map(|key| {
-            let (day, lane) = key.clone();
+            let (day, lane) = *key;
             let message = format!(
                 "the stored total is {}, but the receipts add up to {}",
                 describe_total(stored.get(key)),

@@ -1,5 +1,5 @@
 //! Checks that head office holds exactly the union of the lanes' journals, with no missing, duplicate or
-//! extra entries, and that its totals match them.
+//! extra entries. Also checks that head office's totals match those entries.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -26,18 +26,22 @@ pub enum StoreActivity {
     Stopped,
 }
 
-/// Records how many entries head office holds before the journals are read. The journals must hold at least
-/// as many.
+/// Records how many entries head office holds. This runs before the journals are read, so the journals must
+/// hold at least as many.
 pub fn record_heads(audit: &mut Audit, hq: &HeadOffice) -> anyhow::Result<()> {
     hq.check_file()?;
-    for (lane, summary) in hq.snapshot(audit.store)?.lanes {
+    for (lane, summary) in hq.read_snapshot(audit.store)?.lanes {
         audit.record_held(hq.name(), lane, summary.entries);
     }
     Ok(())
 }
 
 /// Compares head office with all entries read from the journals.
-pub fn check(audit: &mut Audit, hq: &HeadOffice, store: StoreActivity) -> anyhow::Result<()> {
+pub fn check_head_office(
+    audit: &mut Audit,
+    hq: &HeadOffice,
+    store: StoreActivity,
+) -> anyhow::Result<()> {
     let mut hq_check = HeadOfficeCheck {
         audit,
         hq,
@@ -59,8 +63,10 @@ struct HeadOfficeCheck<'a> {
 }
 
 impl HeadOfficeCheck<'_> {
-    fn problem(&mut self, check: AuditCheck, message: String) {
-        self.audit.findings.problem(check, self.hq.name(), message);
+    fn report_problem(&mut self, check: AuditCheck, message: String) {
+        self.audit
+            .findings
+            .report_problem(check, self.hq.name(), message);
     }
 
     /// Keeps reading until no entries are missing, or until the wait for a running store times out.
@@ -69,7 +75,7 @@ impl HeadOfficeCheck<'_> {
         let mut last_progress = Instant::now();
         loop {
             let read_before = self.read;
-            let snapshot = self.hq.snapshot(self.audit.store)?;
+            let snapshot = self.hq.read_snapshot(self.audit.store)?;
             for (lane, summary) in &snapshot.lanes {
                 self.read_lane(*lane, summary.entries)?;
             }
@@ -84,7 +90,8 @@ impl HeadOfficeCheck<'_> {
         }
     }
 
-    /// Reads a lane's further entries up to `last`, the last one that head office claims to hold.
+    /// Reads a lane's remaining entries from head office. `last` is the last entry that head office claims to
+    /// hold.
     fn read_lane(&mut self, lane: LaneId, last: Seq) -> anyhow::Result<()> {
         let store = self.audit.store;
         loop {
@@ -93,7 +100,7 @@ impl HeadOfficeCheck<'_> {
             if next > last {
                 return Ok(());
             }
-            let page = self.hq.entries(store, lane, next)?.entries;
+            let page = self.hq.read_entries(store, lane, next)?.entries;
             let held: Vec<StoredEntry> = page.into_iter().filter(|e| e.seq <= last).collect();
             if held.is_empty() {
                 // Report the gap once and do not look for these entries again.
@@ -120,12 +127,12 @@ impl HeadOfficeCheck<'_> {
     }
 
     fn check_entry(&mut self, lane: LaneId, held: &StoredEntry) {
-        let entry = held.entry(lane);
+        let entry = held.to_entry(lane);
         self.read += 1;
         let Some(chain) = self.chains.get_mut(&lane) else {
             return;
         };
-        for broken in chain.follow(&entry) {
+        for broken in chain.verify_next(&entry) {
             self.report_chain_fault(lane, &broken);
         }
         if held.hash != entry.hash() {
@@ -136,18 +143,19 @@ impl HeadOfficeCheck<'_> {
                 self.audit.lane_name(lane),
                 held.hash,
             );
-            self.problem(AuditCheck::HeadOffice, message);
+            self.report_problem(AuditCheck::HeadOffice, message);
         }
-        let counted = self.tally.count(&entry);
+        let counted = self.tally.add_entry(&entry);
         let is_sale = !matches!(counted, TallyEffect::NoSale);
         if let TallyEffect::Duplicate(id) = counted {
             let message = format!("Receipt {id} is duplicated. {HEAD_OFFICE_REMEDY}");
-            self.problem(AuditCheck::Receipts, message);
+            self.report_problem(AuditCheck::Receipts, message);
         }
         self.audit.seen.record(self.hq.name(), &entry, is_sale);
     }
 
-    /// Returns each lane that has entries missing at head office, with the last entry that head office holds.
+    /// Returns the lanes for which head office is missing entries. Each lane is paired with the last entry
+    /// that head office does hold.
     fn missing(&self, snapshot: &HqSnapshot) -> Vec<(LaneId, Seq)> {
         let known = &self.audit.seen;
         let held = |lane: &LaneId| {
@@ -159,24 +167,24 @@ impl HeadOfficeCheck<'_> {
         known
             .lanes()
             .map(|lane| (lane, held(&lane)))
-            .filter(|(lane, held)| known.last(*lane) > *held)
+            .filter(|(lane, held)| known.last_seq(*lane) > *held)
             .collect()
     }
 
     fn finish(mut self, snapshot: &HqSnapshot) {
         self.audit
             .findings
-            .checked(AuditCheck::HeadOffice, self.read);
+            .record_checked(AuditCheck::HeadOffice, self.read);
         for (lane, held) in self.missing(snapshot) {
             let (entries, sales) = self.audit.seen.count_after(lane, held);
             let message = format!(
                 "{} of {} have not reached head office: {entries} entries, {sales} sales. \
                  Start the store's lanes while head office is reachable, and they will \
                  upload what is missing.",
-                format_entry_range(held + 1, self.audit.seen.last(lane)),
+                format_entry_range(held + 1, self.audit.seen.last_seq(lane)),
                 self.audit.lane_name(lane),
             );
-            self.problem(AuditCheck::HeadOffice, message);
+            self.report_problem(AuditCheck::HeadOffice, message);
         }
         self.check_heads(snapshot);
         self.check_totals(snapshot);
@@ -199,20 +207,20 @@ impl HeadOfficeCheck<'_> {
                      received. {HEAD_OFFICE_REMEDY}",
                     self.audit.lane_name(*lane)
                 );
-                self.problem(AuditCheck::HeadOffice, message);
+                self.report_problem(AuditCheck::HeadOffice, message);
             }
         }
     }
 
     fn check_totals(&mut self, snapshot: &HqSnapshot) {
         let findings = &mut self.audit.findings;
-        findings.checked(AuditCheck::HeadOfficeTotals, snapshot.totals.len() as u64);
+        findings.record_checked(AuditCheck::HeadOfficeTotals, snapshot.totals.len() as u64);
         for (day, lane, description) in mismatched_totals(&snapshot.totals, &self.tally.totals) {
             let message = format!(
                 "{}, {day}: {description}. {HEAD_OFFICE_REMEDY}",
                 self.audit.lane_name(lane)
             );
-            self.problem(AuditCheck::HeadOfficeTotals, message);
+            self.report_problem(AuditCheck::HeadOfficeTotals, message);
         }
     }
 
@@ -227,12 +235,12 @@ impl HeadOfficeCheck<'_> {
             if quarantined.stored {
                 self.audit
                     .findings
-                    .note(format!("{}: {description}", self.hq.name()))
+                    .add_note(format!("{}: {description}", self.hq.name()))
             } else {
                 let message = format!(
                     "{description} It is kept at head office and is not included in any total."
                 );
-                self.problem(AuditCheck::HeadOffice, message);
+                self.report_problem(AuditCheck::HeadOffice, message);
             }
         }
     }

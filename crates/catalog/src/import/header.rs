@@ -3,12 +3,13 @@
 use std::io::Read;
 
 use super::rows::Rows;
-use super::text::cell_text;
+use super::text::decode_cell;
 use super::{ColumnMap, ImportKind, ImportProblem};
 
-/// Each item field, followed by its aliases in other systems' files, in order of preference. A trailing `*`
-/// matches any suffix. `node/docs/operations/importing.md` describes the fields.
-const ITEMS: &[&str] = &[
+/// The column names for item files. Each entry lists a field, followed by the aliases that other systems use
+/// for it, in order of preference. A trailing `*` matches any suffix. `node/docs/operations/importing.md`
+/// describes the fields.
+const ITEM_COLUMNS: &[&str] = &[
     "item_id product_id sku variant_sku custom_sku default_code internal_reference item_number item_no item_code \
      product_code artikelnummer art_nr référence referencia",
     "gtin upc ean barcode barcodes variant_barcode* gtin_upc* ean13 ean_13 isbn strichcode code_barres código_de_barras",
@@ -60,7 +61,7 @@ const ITEMS: &[&str] = &[
     "is_deposit",
     "by_lot",
 ];
-const CUSTOMERS: &[&str] = &[
+const CUSTOMER_COLUMNS: &[&str] = &[
     "customer_id",
     "name",
     "tier",
@@ -76,9 +77,10 @@ const CUSTOMERS: &[&str] = &[
     "note",
     "consent",
 ];
-/// Fields that several columns may fill.
+/// Fields that can take their values from more than one column.
 const MULTI_COLUMN_FIELDS: [&str; 3] = ["gtin", "option", "tax_flag"];
-/// Common names of taxes. A column that might be a tax is never ignored unless the column map says so.
+/// Common names of taxes. An unrecognized column that might hold a tax is an error, unless the column map
+/// explicitly ignores it.
 const TAX_WORDS: [&str; 14] = [
     "vat", "vatrate", "vatcode", "gst", "hst", "pst", "qst", "moms", "ust", "impuesto", "mwst",
     "tva", "iva", "btw",
@@ -86,11 +88,11 @@ const TAX_WORDS: [&str; 14] = [
 
 fn columns(kind: ImportKind) -> &'static [&'static str] {
     match kind {
-        ImportKind::Items => ITEMS,
+        ImportKind::Items => ITEM_COLUMNS,
         ImportKind::Departments => &["department_id", "name"],
         ImportKind::Taxes => &["tax_id", "name", "rate", "included", "parts"],
         ImportKind::Employees => &["employee_id", "name", "role", "pin", "left"],
-        ImportKind::Customers => CUSTOMERS,
+        ImportKind::Customers => CUSTOMER_COLUMNS,
         ImportKind::Recalls => &["item_id product_id sku", "recalled_lots", "reason"],
     }
 }
@@ -116,12 +118,15 @@ pub(super) struct Header {
 impl Header {
     /// Reads the first row. The delimiter may be a comma, semicolon, tab or vertical bar.
     pub fn read<R: Read>(rows: &mut Rows<R>, kind: Option<ImportKind>, map: &ColumnMap) -> Header {
-        while rows.peek().is_some_and(|line| line.trim_ascii().is_empty()) {
-            rows.line();
+        while rows
+            .peek_line()
+            .is_some_and(|line| line.trim_ascii().is_empty())
+        {
+            rows.next_line();
         }
-        match rows.peek().unwrap_or_default() {
+        match rows.peek_line().unwrap_or_default() {
             &[b's', b'e', b'p', b'=', stated, ..] | &[b'"', b's', b'e', b'p', b'=', stated, ..] => {
-                rows.line();
+                rows.next_line();
                 rows.delimiter = stated;
             }
             line => rows.delimiter = delimiter(line),
@@ -132,7 +137,7 @@ impl Header {
         let names: Vec<String> = row
             .iter()
             .flat_map(|row| &row.cells)
-            .map(|cell| cell_text(cell))
+            .map(|cell| decode_cell(cell))
             .collect();
         let fitting = ImportKind::ALL
             .into_iter()
@@ -142,7 +147,7 @@ impl Header {
         header.problem = match row {
             Ok(row) => header
                 .find_error(map)
-                .map(|why| header_problem(row.line, &why, kind)),
+                .map(|reason| header_problem(row.line, &reason, kind)),
             Err(problem) => Some(problem),
         };
         header
@@ -188,6 +193,24 @@ impl Header {
                 _ => {}
             }
         }
+        let mapped = Self::map_columns(kind, names, &plain, map);
+        Header {
+            kind,
+            names: names.to_vec(),
+            fields: mapped,
+            is_foreign,
+            problem: None,
+        }
+    }
+
+    /// Returns the field for each column. A column listed in `map` uses the field given there. Otherwise, the
+    /// column's name in `plain` is matched against each field's aliases.
+    fn map_columns(
+        kind: ImportKind,
+        names: &[String],
+        plain: &[String],
+        map: &ColumnMap,
+    ) -> Vec<Option<&'static str>> {
         let mut mapped: Vec<_> = names
             .iter()
             .map(|name| {
@@ -210,13 +233,7 @@ impl Header {
                 }
             }
         }
-        Header {
-            kind,
-            names: names.to_vec(),
-            fields: mapped,
-            is_foreign,
-            problem: None,
-        }
+        mapped
     }
 
     pub fn column_index(&self, field: &str) -> Option<usize> {
@@ -224,7 +241,7 @@ impl Header {
     }
 
     /// Returns the index of the tax column if the file was exported by Odoo.
-    pub fn odoo_taxes(&self) -> Option<usize> {
+    pub fn odoo_tax_column(&self) -> Option<usize> {
         self.column_index("tax").filter(|place| {
             let name = normalize_column_name(&self.names[*place]);
             ["taxes_id", "customer_taxes", "sales_taxes"]
@@ -243,7 +260,8 @@ impl Header {
             ImportKind::Items if has("gtin") || (has("description") && has("price")) => &[],
             ImportKind::Items => &["item_id"],
             ImportKind::Departments => &["department_id"],
-            // An item export may also have a tax_id column.
+            // An item export may also have a `tax_id` column. If there are unrecognized columns, require
+            // `rate` too, so that such a file is not mistaken for a tax file.
             ImportKind::Taxes if self.fields.contains(&None) => &["tax_id", "rate"],
             ImportKind::Taxes => &["tax_id"],
             ImportKind::Employees => &["employee_id"],
@@ -293,8 +311,9 @@ impl Header {
     }
 }
 
-/// Returns whether an unrecognized column might be a tax. If the file already has a tax column, only a bare
-/// name such as `PST` or `Tax 2` counts.
+/// Returns whether an unrecognized column might hold a tax. Normally, any tax-related word in the column's
+/// name is enough. If the file already has a tax column, the entire name must be a tax name, such as `PST` or
+/// `Tax 2`.
 fn may_be_tax(column: &str, has_tax: bool) -> bool {
     let name = normalize_column_name(column);
     if has_tax {
@@ -313,11 +332,11 @@ fn delimiter(line: &[u8]) -> u8 {
 
 /// Normalizes a column name for comparison: `Price per kg` becomes `price_per_kg`.
 fn normalize_column_name(name: &str) -> String {
-    super::words::slug(name).replace('-', "_")
+    super::words::slugify(name).replace('-', "_")
 }
 
 /// Builds the error for an unusable header, including the list of valid fields.
-fn header_problem(row: u64, why: &str, kind: Option<ImportKind>) -> ImportProblem {
+fn header_problem(row: u64, reason: &str, kind: Option<ImportKind>) -> ImportProblem {
     let kinds = ImportKind::ALL
         .into_iter()
         .filter(|of| kind.is_none_or(|kind| kind == *of));
@@ -328,7 +347,7 @@ fn header_problem(row: u64, why: &str, kind: Option<ImportKind>) -> ImportProble
     ImportProblem::for_row(
         row,
         format!(
-            "{why}. Name the columns in the first line, or map them to fields with --map \
+            "{reason}. Name the columns in the first line, or map them to fields with --map \
              FILE. Fields {known}"
         ),
     )

@@ -12,16 +12,16 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::patch::TEXT_CHARS_MAX;
-use super::words::slug;
-use super::{ImportKind, ImportProblem, Problems, RowPatch, Seen, people, reference};
+use super::words::slugify;
+use super::{ImportKind, ImportProblem, Problems, RowPatch, SeenKeys, people, reference};
 use crate::code::INTERNAL_CHARS_MAX;
 use crate::{CustomerField, Item, ItemCode, Record, Reference, Settings, TaxCategory};
 
-/// The department of items that do not specify one.
+/// The department for items that do not specify one.
 pub(super) const OTHER_DEPARTMENT: &str = "Other";
 /// The maximum number of distinct notes per file.
 const NOTES_MAX: usize = 200;
-const PRICES: [&str; 3] = ["price", "price_per_kg", "price_per_lb"];
+const PRICE_FIELDS: [&str; 3] = ["price", "price_per_kg", "price_per_lb"];
 
 /// A summary of the changes that an import makes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -29,9 +29,9 @@ pub struct ImportSummary {
     pub new: u64,
     pub changed: u64,
     pub unchanged: u64,
-    /// For each field, the number of records whose value changes.
+    /// For each field, the number of records in which it changes.
     pub changes: BTreeMap<String, u64>,
-    /// For each field, the number of records whose value is cleared.
+    /// For each field, the number of records in which it is cleared.
     pub cleared: BTreeMap<String, u64>,
     /// Assumptions that were made and things to review, one sentence each.
     pub notes: Vec<String>,
@@ -40,14 +40,14 @@ pub struct ImportSummary {
 /// Turns the rows of one file into records.
 #[derive(Default)]
 pub struct Merger {
-    seen: Seen,
+    seen: SeenKeys,
     taxes: Vec<TaxCategory>,
     /// The store's standard (or only) tax category, as it was before this file added any.
     default_tax: Option<String>,
     summary: ImportSummary,
     /// Each note, with the first line it applies to and the number of affected rows.
     notes: BTreeMap<String, (u64, u64)>,
-    /// Whether the file has been seen to store UPCs without their check digit.
+    /// Whether an earlier row of the file had a UPC without its check digit.
     lacks_check_digits: bool,
 }
 
@@ -76,7 +76,7 @@ impl Merger {
         }
     }
 
-    pub(super) fn note(&mut self, line: u64, note: &str) {
+    pub(super) fn add_note(&mut self, line: u64, note: &str) {
         let has_room = self.notes.len() < NOTES_MAX || self.notes.contains_key(note);
         let note = if has_room {
             note
@@ -86,22 +86,22 @@ impl Merger {
         self.notes.entry(note.to_owned()).or_insert((line, 0)).1 += 1;
     }
 
-    /// Validates the fields that the row has. Missing fields are not errors, because a store may already have
-    /// values for them.
-    pub(super) fn check(&mut self, patch: &RowPatch) -> Result<(), Vec<ImportProblem>> {
+    /// Validates the fields that are present in the row. Missing fields are not errors, because a store may
+    /// already have values for them.
+    pub(super) fn validate(&mut self, patch: &RowPatch) -> Result<(), Vec<ImportProblem>> {
         let mut whole = patch.clone();
-        if !whole.has("description") {
+        if !whole.has_field("description") {
             whole.set("description", "");
         }
         // Discard the notes from this check, because notes depend on the store's data.
         let notes = std::mem::take(&mut self.notes);
-        let mut problems = self.records(whole, None).err().unwrap_or_default();
+        let mut problems = self.merge_row(whole, None).err().unwrap_or_default();
         self.notes = notes;
         problems.retain(|problem| {
             problem
                 .column
                 .as_ref()
-                .is_some_and(|field| patch.has(field))
+                .is_some_and(|field| patch.has_field(field))
         });
         if problems.is_empty() {
             Ok(())
@@ -111,14 +111,14 @@ impl Merger {
     }
 
     /// Returns the records for one row, in the order in which they must be applied.
-    pub fn records(
+    pub fn merge_row(
         &mut self,
         mut patch: RowPatch,
         store: Option<&dyn Reference>,
     ) -> Result<Vec<Record>, Vec<ImportProblem>> {
         if patch.kind == ImportKind::Items {
-            self.read_barcodes(&mut patch, store);
-            identify(&mut patch, store);
+            self.normalize_barcodes(&mut patch, store);
+            assign_item_id(&mut patch, store);
         }
         let old = store.and_then(|store| existing_record(&patch, store));
         let before = old.as_ref().map(fields);
@@ -129,14 +129,17 @@ impl Merger {
         let is_stated = |field: &str| stated.iter().any(|name| name == field);
         for (field, text) in before.iter().flatten() {
             let is_replaced = match *field {
-                "price" => PRICES.into_iter().any(is_stated),
+                "price" => PRICE_FIELDS.into_iter().any(is_stated),
                 "sold_by" => {
-                    PRICES[1..].iter().any(|field| !patch.get(field).is_empty())
+                    PRICE_FIELDS[1..]
+                        .iter()
+                        .any(|field| !patch.get(field).is_empty())
                         || (is_stated("weighed")
-                            && patch.flag("weighed") == Ok(false)
+                            && patch.parse_flag("weighed") == Ok(false)
                             && matches!(text.as_str(), "kg" | "lb"))
                 }
-                // Other systems mark an open price in the price column.
+                // Other systems have no `open_price` column and mark an open price in the price column
+                // instead. A nonzero price therefore replaces the old flag.
                 "open_price" => {
                     patch.is_foreign
                         && !matches!(patch.get("price"), "" | "0")
@@ -150,20 +153,22 @@ impl Merger {
             }
         }
         let made = match (patch.kind, &old) {
-            (ImportKind::Items, Some(Record::Item(old))) => self.item(&mut patch, Some(old), store),
-            (ImportKind::Items, _) => self.item(&mut patch, None, store),
+            (ImportKind::Items, Some(Record::Item(old))) => {
+                self.merge_item(&mut patch, Some(old), store)
+            }
+            (ImportKind::Items, _) => self.merge_item(&mut patch, None, store),
             (ImportKind::Departments, _) => reference::department(&patch, &mut self.seen),
             (ImportKind::Taxes, Some(Record::Tax(old))) if !is_stated("parts") => {
                 self.tax_with_old_parts(&mut patch, old)
             }
-            (ImportKind::Taxes, _) => self.tax(&mut patch),
-            (ImportKind::Employees, _) => people::employee(&patch, &mut self.seen),
+            (ImportKind::Taxes, _) => self.merge_tax(&mut patch),
+            (ImportKind::Employees, _) => people::parse_employee(&patch, &mut self.seen),
             (ImportKind::Customers, _) => people::customer(&patch, &mut self.seen),
-            (ImportKind::Recalls, _) => self.recall(&mut patch, store),
+            (ImportKind::Recalls, _) => self.merge_recall(&mut patch, store),
         };
         let records = made.map_err(|Problems(problems)| problems)?;
         for record in records.iter().filter(|record| patch.kind.matches(record)) {
-            self.note_overlaps(patch.row, record, store);
+            self.note_code_conflicts(patch.row, record, store);
             match &before {
                 Some(before) => self.summary.count(before, &fields(record)),
                 None => self.summary.new += 1,
@@ -174,13 +179,17 @@ impl Merger {
 
     /// Reads a recall row. Recall notices identify an item by barcode as often as by item number, so both are
     /// accepted.
-    fn recall(&mut self, patch: &mut RowPatch, store: Store<'_>) -> Result<Vec<Record>, Problems> {
+    fn merge_recall(
+        &mut self,
+        patch: &mut RowPatch,
+        store: Store<'_>,
+    ) -> Result<Vec<Record>, Problems> {
         let named = patch.get("item_id");
         let by_code =
             |store: &dyn Reference| store.item_by_code(&reference::parse_code(named).ok()?);
         match store.map(|store| store.item(&named.into()).or_else(|| by_code(store))) {
             Some(Some(item)) => patch.set("item_id", item.id.0),
-            Some(None) => self.note(
+            Some(None) => self.add_note(
                 patch.row,
                 &format!(
                     "The store has no item {named}, so this recall has no effect: check the \
@@ -198,11 +207,11 @@ impl Merger {
         patch: &mut RowPatch,
         old: &TaxCategory,
     ) -> Result<Vec<Record>, Problems> {
-        let mut records = self.tax(patch)?;
+        let mut records = self.merge_tax(patch)?;
         if let [Record::Tax(tax)] = &mut records[..] {
             if tax.rate != old.rate && !old.parts.is_empty() {
                 return Err(patch
-                    .problem(
+                    .field_problem(
                         "rate",
                         "this tax has parts: give their new rates in the column parts",
                     )
@@ -224,7 +233,7 @@ impl Merger {
         let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
         let milli = format!("{whole}{decimals:0<3.3}").parse().ok();
         if milli.is_none() {
-            self.note(
+            self.add_note(
                 patch.row,
                 "The stock is not understood and is left unchanged: write a number such as \
                  12 or 2.5",
@@ -235,21 +244,21 @@ impl Merger {
 
     /// Fills in defaults for an item row, and adds a note for each assumption.
     fn fill_defaults(&mut self, patch: &mut RowPatch) -> Result<(), ImportProblem> {
-        if !patch.has("department") {
+        if !patch.has_field("department") {
             patch.set("department", OTHER_DEPARTMENT);
         }
         if let Some((end, _)) = patch.get("description").char_indices().nth(TEXT_CHARS_MAX) {
             patch.set("description", patch.get("description")[..end].to_owned());
-            self.note(patch.row, "The description was truncated to 200 characters");
+            self.add_note(patch.row, "The description was truncated to 200 characters");
         }
-        if patch.flag("weighed")? && matches!(patch.get("sold_by"), "" | "each") {
+        if patch.parse_flag("weighed")? && matches!(patch.get("sold_by"), "" | "each") {
             let unit = if patch.currency == Currency::USD {
                 "lb"
             } else {
                 "kg"
             };
             patch.set("sold_by", unit);
-            self.note(
+            self.add_note(
                 patch.row,
                 &format!(
                     "The price is assumed to be per {unit}; add a sold_by column to change that"
@@ -257,13 +266,13 @@ impl Merger {
             );
         }
         if !patch.get("sale_price").is_empty() {
-            self.note(
+            self.add_note(
                 patch.row,
                 "Has a sale price and is sold at its regular price: write a promotion for the sale",
             );
         }
-        if patch.flag("alcohol")? && patch.get("age_min").is_empty() {
-            self.note(
+        if patch.parse_flag("alcohol")? && patch.get("age_min").is_empty() {
+            self.add_note(
                 patch.row,
                 "Contains alcohol and is sold without an age check: add a column age_min",
             );
@@ -271,36 +280,22 @@ impl Merger {
         Ok(())
     }
 
-    fn item(
+    fn merge_item(
         &mut self,
         patch: &mut RowPatch,
         old: Option<&Item>,
         store: Store<'_>,
     ) -> Result<Vec<Record>, Problems> {
-        if !patch.has("description") && !patch.has("product_type") {
+        if !patch.has_field("description") && !patch.has_field("product_type") {
             return Err(patch
-                .problem(
+                .field_problem(
                     "item_id",
                     "the store has no such item, and a new one needs a description",
                 )
                 .into());
         }
         self.fill_defaults(patch)?;
-        let lookalike = store
-            .filter(|_| old.is_none() && patch.has("other_id"))
-            .and_then(|store| store.item(&patch.get("other_id").into()));
-        if let Some(lookalike) =
-            lookalike.filter(|lookalike| lookalike.description == patch.get("description"))
-        {
-            let (old, new) = (lookalike.id, patch.get("item_id"));
-            self.note(
-                patch.row,
-                &format!(
-                    "New item {new} may be item {old}, which was imported without a SKU and keeps \
-             its old price"
-                ),
-            );
-        }
+        self.note_lookalike(patch, store.filter(|_| old.is_none()));
         let stock = self.stock_milli(patch);
         let new_tax = match store {
             Some(_) => self.resolve_tax(patch, old)?,
@@ -310,7 +305,7 @@ impl Merger {
         let is_counted =
             matches!(records.last(), Some(Record::Item(item)) if item.sold_by == Unit::Each);
         if is_counted && stock.is_some_and(|milli| milli % 1000 != 0) {
-            self.note(
+            self.add_note(
                 patch.row,
                 "Stock is not a whole number of units: write thousands without a point or comma",
             );
@@ -327,7 +322,7 @@ impl Merger {
             } else {
                 "added to"
             };
-            self.note(
+            self.add_note(
                 patch.row,
                 &format!("New tax category {}: {}, {how} prices", tax.id, tax.rate),
             );
@@ -335,7 +330,7 @@ impl Merger {
             records.insert(0, Record::Tax(tax));
         }
         if let Some(milli) = stock {
-            self.note(patch.row, "Stock on hand is set to the file's number");
+            self.add_note(patch.row, "Stock on hand is set to the file's number");
             records.push(Record::Stock {
                 item: patch.get("item_id").into(),
                 milli,
@@ -343,11 +338,31 @@ impl Merger {
         }
         Ok(records)
     }
+
+    /// Warns if a new item looks like a duplicate of an item that was imported earlier under the row's
+    /// `other_id`.
+    fn note_lookalike(&mut self, patch: &RowPatch, store: Store<'_>) {
+        let lookalike = store
+            .filter(|_| patch.has_field("other_id"))
+            .and_then(|store| store.item(&patch.get("other_id").into()));
+        if let Some(lookalike) =
+            lookalike.filter(|lookalike| lookalike.description == patch.get("description"))
+        {
+            let (old, new) = (lookalike.id, patch.get("item_id"));
+            self.add_note(
+                patch.row,
+                &format!(
+                    "New item {new} may be item {old}, which was imported without a SKU and keeps \
+             its old price"
+                ),
+            );
+        }
+    }
 }
 
 impl ImportSummary {
-    /// Adds the summary of additional rows.
-    pub fn add(&mut self, more: ImportSummary) {
+    /// Merges another summary into this one.
+    pub fn merge(&mut self, more: ImportSummary) {
         self.new += more.new;
         self.changed += more.changed;
         self.unchanged += more.unchanged;
@@ -384,20 +399,20 @@ impl ImportSummary {
     }
 }
 
-/// Assigns an item number to a row that has none: the number of the existing item with the same barcode, or
-/// else the row's best identifier.
-fn identify(patch: &mut RowPatch, store: Store<'_>) {
-    if !patch.get("item_id").is_empty() || (patch.has("item_id") && !patch.is_foreign) {
+/// Assigns an item number to a row that has none. If an existing item has the same barcode, its number is
+/// reused. Otherwise, the number comes from the row's `other_id`, barcode or name, in that order.
+fn assign_item_id(patch: &mut RowPatch, store: Store<'_>) {
+    if !patch.get("item_id").is_empty() || (patch.has_field("item_id") && !patch.is_foreign) {
         return;
     }
     let barcode = patch.get("gtin").split(';').next().unwrap_or_default();
     let known = reference::parse_code(barcode)
         .ok()
         .and_then(|code| store?.item_by_code(&code));
-    // Two products may share a title, but never a handle.
+    // In Shopify-style exports, two products may share a title but never a URL handle, so prefer the handle.
     let name = match patch.get("group") {
-        "" => slug(patch.get("description")),
-        handle => slug(&format!("{handle} {}", patch.get("option"))),
+        "" => slugify(patch.get("description")),
+        handle => slugify(&format!("{handle} {}", patch.get("option"))),
     };
     let names = [
         patch.get("other_id"),
@@ -408,12 +423,13 @@ fn identify(patch: &mut RowPatch, store: Store<'_>) {
         .into_iter()
         .find(|name| !name.is_empty())
         .unwrap_or_default();
-    // Keep the end of the name, because that is where variants differ.
+    // If the name is too long, keep the end, because that is where variants differ.
     let end = best
         .chars()
         .skip(best.chars().count().saturating_sub(INTERNAL_CHARS_MAX));
-    // A barcode that is only used to identify the item must not replace the item's other barcodes.
-    let is_only_key = known.is_some() && !patch.has("item_id") && !patch.get("gtin").contains(';');
+    // If the barcode only serves to look up the item, it must not replace the item's other barcodes.
+    let is_only_key =
+        known.is_some() && !patch.has_field("item_id") && !patch.get("gtin").contains(';');
     let id: String = known.map_or_else(|| end.collect(), |item| item.id.0);
     if is_only_key {
         patch.cells.remove("gtin");
@@ -426,10 +442,10 @@ fn existing_record(patch: &RowPatch, store: &dyn Reference) -> Option<Record> {
     match patch.kind {
         ImportKind::Items => store.item(&patch.get("item_id").into()).map(Record::Item),
         ImportKind::Departments => store
-            .department(&slug(patch.get("department_id")).as_str().into())
+            .department(&slugify(patch.get("department_id")).as_str().into())
             .map(Record::Department),
         ImportKind::Taxes => store
-            .tax(&slug(patch.get("tax_id")).as_str().into())
+            .tax(&slugify(patch.get("tax_id")).as_str().into())
             .map(Record::Tax),
         ImportKind::Employees => store
             .employee(&patch.get("employee_id").into())
@@ -466,7 +482,7 @@ fn fields(record: &Record) -> Fields {
             ("left", format_bool(person.left)),
         ],
         Record::Customer(customer) => CustomerField::ALL
-            .map(|field| (field.name(), customer.text(field)))
+            .map(|field| (field.name(), customer.field_text(field)))
             .into(),
         _ => Fields::new(),
     }
@@ -545,7 +561,7 @@ pub fn merge_settings(
 ) -> Result<(Settings, ImportSummary), serde_json::Error> {
     fn merge(old: &mut Value, named: serde_json::Map<String, Value>) {
         for (name, value) in named {
-            // A card brand may be spelled differently than before.
+            // Remove the old entry if it names the same card brand with a different spelling.
             if let Some(old) = old.as_object_mut() {
                 old.retain(|other, _| {
                     *other == name || crate::normalize_brand(other) != crate::normalize_brand(&name)

@@ -8,17 +8,17 @@ use serde::{Deserialize, Serialize};
 
 use super::header::Header;
 use super::rows::Row;
-use super::text::{cell_text, normalize_amount, normalize_number, yes_or_no};
+use super::text::{decode_cell, normalize_amount, normalize_number, parse_yes_no};
 use super::{ImportKind, ImportProblem, PinHasher};
 use crate::Employee;
 use crate::card_data::{CODE_FIELDS, code_contains_card_data, contains_card_data};
 
-/// The maximum number of characters of a cell to show in an error message.
+/// The maximum number of characters to show when an error message quotes a cell.
 const SHOWN_CHARS_MAX: usize = 60;
 /// The maximum length of a cell, in characters.
 pub(super) const TEXT_CHARS_MAX: usize = 200;
-/// The fields that a variant inherits from its parent product when its own are empty.
-const INHERITED: [&str; 9] = [
+/// The fields that a variant inherits from its parent product if it leaves them empty.
+const INHERITED_FIELDS: [&str; 9] = [
     "active",
     "gift_card",
     "description",
@@ -55,7 +55,7 @@ impl RowPatch {
         cell.map_or("", |(_, text)| text)
     }
 
-    pub(super) fn has(&self, field: &str) -> bool {
+    pub(super) fn has_field(&self, field: &str) -> bool {
         self.cells.contains_key(field)
     }
 
@@ -66,7 +66,7 @@ impl RowPatch {
     /// Returns the value of a free-text field, checking its length.
     pub(super) fn text(&self, field: &str) -> Result<&str, ImportProblem> {
         match self.get(field) {
-            text if text.chars().count() > TEXT_CHARS_MAX => Err(self.problem(
+            text if text.chars().count() > TEXT_CHARS_MAX => Err(self.field_problem(
                 field,
                 format!("it is longer than {TEXT_CHARS_MAX} characters"),
             )),
@@ -75,38 +75,38 @@ impl RowPatch {
     }
 
     /// Like [`Self::text`], but fails if the field is empty.
-    pub(super) fn required(&self, field: &str) -> Result<&str, ImportProblem> {
+    pub(super) fn required_text(&self, field: &str) -> Result<&str, ImportProblem> {
         match self.text(field)? {
-            "" => Err(self.problem(field, "it is empty")),
+            "" => Err(self.field_problem(field, "it is empty")),
             text => Ok(text),
         }
     }
 
     /// Parses a yes/no field. An empty field means no.
-    pub(super) fn flag(&self, field: &str) -> Result<bool, ImportProblem> {
-        yes_or_no(self.get(field)).ok_or_else(|| self.problem(field, "write yes or no"))
+    pub(super) fn parse_flag(&self, field: &str) -> Result<bool, ImportProblem> {
+        parse_yes_no(self.get(field)).ok_or_else(|| self.field_problem(field, "write yes or no"))
     }
 
-    /// Parses a list of at most `max` entries separated by `;`. `why` is the error message if `read` fails.
-    pub(super) fn list<T>(
+    /// Parses a list of at most `max` entries separated by `;`. `hint` is the error message if `read` fails.
+    pub(super) fn parse_list<T>(
         &self,
         field: &str,
         max: usize,
-        why: &str,
+        hint: &str,
         read: impl Fn(&str) -> Option<T>,
     ) -> Result<Vec<T>, ImportProblem> {
         let texts = self.get(field).split(';').map(str::trim);
         let read: Option<Vec<T>> = texts.filter(|text| !text.is_empty()).map(read).collect();
         match read {
             Some(list) if list.len() <= max => Ok(list),
-            Some(_) => Err(self.problem(field, format!("write at most {max}"))),
-            None => Err(self.problem(field, why)),
+            Some(_) => Err(self.field_problem(field, format!("write at most {max}"))),
+            None => Err(self.field_problem(field, hint)),
         }
     }
 
-    /// Builds an error for a field. In employee files, a cell that contains a digit is never shown, because a
-    /// missing comma shifts the PIN into another column.
-    pub(super) fn problem(&self, field: &str, message: impl Into<String>) -> ImportProblem {
+    /// Builds an error for a field. For employee files, the error omits any cell that contains a digit,
+    /// because a missing comma could have shifted the PIN into that cell.
+    pub(super) fn field_problem(&self, field: &str, message: impl Into<String>) -> ImportProblem {
         let text = self.get(field);
         let is_secret = self.kind == ImportKind::Employees
             && text.chars().any(|c| !c.is_alphabetic() && c != ' ');
@@ -125,28 +125,31 @@ pub(super) struct Translator {
     pub currency: Currency,
     pub delimiter: u8,
     pub map_pin: PinHasher,
-    /// The fields that parent products pass on to their variants, keyed by the name that the variants use to
-    /// refer to the parent.
+    /// The fields that variants inherit from each parent product, keyed by the parent's name or id.
     pub products: BTreeMap<String, CellTexts>,
 }
 
 impl Translator {
-    /// Translates a row. Returns `None` if the row is not a sellable item: an image, the parent of variants,
-    /// or an archived item.
-    pub fn patch(&mut self, header: &Header, row: &Row) -> Result<Option<RowPatch>, ImportProblem> {
+    /// Translates a row. Returns `None` for rows that are not sellable items, such as images, parent products
+    /// and archived items.
+    pub fn translate(
+        &mut self,
+        header: &Header,
+        row: &Row,
+    ) -> Result<Option<RowPatch>, ImportProblem> {
         let (has, wants) = (row.cells.len(), header.names.len());
         let is_short = has < wants && header.kind == ImportKind::Employees;
         if is_short || row.cells.iter().skip(wants).any(|cell| !cell.is_empty()) {
-            let why = format!(
+            let hint = format!(
                 "the row has {has} cells but the header has {wants}: is a comma missing, or \
                  not in quotes?"
             );
-            return Err(ImportProblem::for_row(row.line, why));
+            return Err(ImportProblem::for_row(row.line, hint));
         }
-        if row.swallows_rows(wants, self.delimiter) {
-            let why = "a quote is opened in this row and closed in a later one, so all rows up to \
+        if row.contains_other_rows(wants, self.delimiter) {
+            let hint = "a quote is opened in this row and closed in a later one, so all rows up to \
              there are skipped: close it, or remove it";
-            return Err(ImportProblem::for_row(row.line, why));
+            return Err(ImportProblem::for_row(row.line, hint));
         }
         let mut patch = RowPatch {
             kind: header.kind,
@@ -157,14 +160,14 @@ impl Translator {
         };
         for ((field, name), cell) in header.fields.iter().zip(&header.names).zip(&row.cells) {
             let Some(field) = *field else { continue };
-            let text = self.normalize(field, name, cell_text(cell));
+            let text = self.normalize(field, name, decode_cell(cell));
             let contains_card = if CODE_FIELDS.contains(&field) {
                 code_contains_card_data
             } else {
                 contains_card_data
             };
             if contains_card(&text) {
-                return Err(patch.problem(
+                return Err(patch.field_problem(
                     field,
                     "it looks like a payment card number, which is never stored: remove it",
                 ));
@@ -178,14 +181,14 @@ impl Translator {
         if header.kind != ImportKind::Items {
             return Ok(Some(patch));
         }
-        let is_image = patch.has("group")
+        let is_image = patch.has_field("group")
             && ["description", "item_id", "gtin", "price", "option"]
                 .iter()
                 .all(|field| patch.get(field).is_empty());
         self.inherit(&mut patch);
         if is_image
             || matches!(patch.get("row_type"), "variable" | "grouped")
-            || patch.flag("archived")?
+            || patch.parse_flag("archived")?
             || is_inactive(patch.get("active"))
         {
             return Ok(None);
@@ -200,7 +203,7 @@ impl Translator {
             header
                 .column_index(field)
                 .and_then(|place| row.cells.get(place))
-                .map(|cell| cell_text(cell))
+                .map(|cell| decode_cell(cell))
         };
         cell("row_type").is_some_and(|kind| kind.starts_with("variation"))
             && cell("parent").is_some_and(|parent| !self.products.contains_key(&parent))
@@ -225,7 +228,7 @@ impl Translator {
             "pin" if Employee::is_valid_pin(&text) => (self.map_pin)(&text),
             "pin" => String::new(),
             "tax_flag" if text.is_empty() => text,
-            "tax_flag" if yes_or_no(&text) == Some(false) => "none".to_owned(),
+            "tax_flag" if parse_yes_no(&text) == Some(false) => "none".to_owned(),
             "tax_flag" => column.trim_start_matches("Tax - ").replace(['"', ';'], ""),
             "option" if matches!(text.as_str(), "Regular" | "Default Title") => String::new(),
             // The names that WooCommerce and Lightspeed R use for the standard tax.
@@ -247,23 +250,23 @@ impl Translator {
         let product = ["parent", "group"]
             .iter()
             .find_map(|field| self.products.get(patch.get(field)));
-        // WooCommerce lists the attributes of every product, but most variants already include them in their
-        // name.
+        // WooCommerce lists attributes for every product. Most variants already have them in their name, in
+        // which case the separate list is not needed.
         let name = patch.get("description");
         let has_own_name = product.is_none_or(|product| {
             !name.is_empty() && product.get("description").is_none_or(|of| of != name)
         });
-        if patch.has("row_type") && has_own_name {
+        if patch.has_field("row_type") && has_own_name {
             patch.cells.remove("option");
         }
         if let Some(product) = product.filter(|_| is_variation) {
-            for field in INHERITED {
+            for field in INHERITED_FIELDS {
                 if let Some(text) = product.get(field).filter(|_| patch.get(field).is_empty()) {
                     patch.set(field, text);
                 }
             }
         } else if !patch.get("group").is_empty() {
-            // These variants immediately follow their parent, so only the latest parent is kept.
+            // Rows with a `group` immediately follow their parent product, so only the latest parent is kept.
             self.products = [(patch.get("group").to_owned(), patch.cells.clone())].into();
         } else if patch.get("row_type") == "variable" {
             let names = [
@@ -282,12 +285,12 @@ impl Translator {
 
 fn is_inactive(status: &str) -> bool {
     matches!(status.to_lowercase().as_str(), "archived" | "draft")
-        || (!status.is_empty() && yes_or_no(status) == Some(false))
+        || (!status.is_empty() && parse_yes_no(status) == Some(false))
 }
 
 /// Converts the fields that only other systems have into Lanemesh's fields.
 fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
-    if !patch.get("option").is_empty() && patch.has("description") {
+    if !patch.get("option").is_empty() && patch.has_field("description") {
         patch.set(
             "description",
             format!(
@@ -318,14 +321,14 @@ fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
         "" => None,
         "taxable" => Some(true),
         "none" | "shipping" => Some(false),
-        _ => Some(patch.flag("taxable")?),
+        _ => Some(patch.parse_flag("taxable")?),
     };
     match taxable {
         Some(false) => patch.set("tax", ""),
         Some(true) if patch.get("tax").is_empty() => patch.set("tax", "yes"),
         _ => {}
     }
-    if patch.is_foreign && patch.has("department") {
+    if patch.is_foreign && patch.has_field("department") {
         // Use the last segment of a path such as `All / Drinks`.
         let last = patch
             .get("department")

@@ -5,22 +5,22 @@ use money::{Currency, Money, Rate, Unit};
 use super::RowPatch;
 use super::selling::selling;
 use super::units::parse_unit;
-use super::words::{display_name, size, slug};
-use super::{ImportProblem, Problems, Seen, both};
+use super::words::{display_name, format_package_size, slugify};
+use super::{ImportProblem, Problems, SeenKeys, both};
 use crate::{
     BookVersion, CodeError, Department, DepartmentId, Item, ItemCode, ItemId, Recall, Record,
     SellingOptions, TaxCategory, TaxId,
 };
 
-/// The tax category of items that do not specify one.
+/// The tax category for items that do not specify one.
 pub(super) const NO_TAX: &str = "none";
 
-/// Returns the item's record, preceded by records for its department and tax if this is the first row to
-/// mention them.
+/// Returns the records for an item row. If this is the first row to mention the item's department or tax,
+/// their records come before the item's.
 pub(super) fn item(
     cells: &RowPatch,
     currency: Currency,
-    seen: &mut Seen,
+    seen: &mut SeenKeys,
 ) -> Result<Vec<Record>, Problems> {
     let named = both(
         item_number(cells),
@@ -31,18 +31,18 @@ pub(super) fn item(
         let priced = priced(cells, selling.open_price, currency)?;
         let floor = floor(cells, priced.price, currency)?;
         if selling.gift_card && priced.sold_by.is_measured() {
-            let why = "a gift card must be sold by the piece";
-            return Err(cells.problem("gift_card", why).into());
+            let hint = "a gift card must be sold by the piece";
+            return Err(cells.field_problem("gift_card", hint).into());
         }
         if selling.is_deposit && (priced.sold_by.is_measured() || priced.deposit.is_some()) {
-            let why = "a deposit must be sold by the piece and cannot have a deposit itself";
-            return Err(cells.problem("is_deposit", why).into());
+            let hint = "a deposit must be sold by the piece and cannot have a deposit itself";
+            return Err(cells.field_problem("is_deposit", hint).into());
         }
         Ok((priced, SellingOptions { floor, ..selling }))
     });
     let ((own, (department, description)), ((brand, (tax, age_min)), (priced, selling))) =
         both(named, both(details, sold))?;
-    let tax = match slug(tax) {
+    let tax = match slugify(tax) {
         none if none.is_empty() => TaxId::from(NO_TAX),
         tax => TaxId(tax),
     };
@@ -69,7 +69,7 @@ pub(super) fn item(
     };
     let mut keys = vec![("item_id", ItemCode::Internal(own.to_owned()).key())];
     keys.extend(codes.iter().map(|(field, code)| (*field, code.key())));
-    seen.record(cells, &keys)?;
+    seen.insert_unique(cells, &keys)?;
     Ok(with_dependencies(item, department, seen))
 }
 
@@ -84,18 +84,18 @@ fn is_rounded(text: &str) -> bool {
     text.to_uppercase().contains("E+") && text.replace(',', ".").parse::<f64>().is_ok()
 }
 
-const ROUNDED: &str =
+const ROUNDED_HINT: &str =
     "a spreadsheet has rounded this number: format the column as text and export it again";
 
 fn item_number(cells: &RowPatch) -> Result<&str, ImportProblem> {
-    match cells.required("item_id")? {
+    match cells.required_text("item_id")? {
         text if is_item_number(text) => Ok(text),
-        text if is_rounded(text) => Err(cells.problem("item_id", ROUNDED)),
-        _ => Err(cells.problem("item_id", "write at most 48 characters")),
+        text if is_rounded(text) => Err(cells.field_problem("item_id", ROUNDED_HINT)),
+        _ => Err(cells.field_problem("item_id", "write at most 48 characters")),
     }
 }
 
-/// Parses a code in the form in which the store keeps it.
+/// Parses a code in its stored form, in which `i:` marks an internal code.
 pub(super) fn parse_code(text: &str) -> Result<ItemCode, CodeError> {
     match text.strip_prefix("i:").filter(|own| is_item_number(own)) {
         Some(own) => Ok(ItemCode::Internal(own.to_owned())),
@@ -120,12 +120,12 @@ fn priced(
     let (codes, ((field, price, sold_by), deposit)) = both(codes(cells), costs)?;
     let is_embedded = |(_, code): &(_, ItemCode)| matches!(code, ItemCode::Embedded(_));
     if price.is_zero() && !open_price && !codes.iter().any(is_embedded) {
-        let why = "a price of 0 would give it away; only items with an e: code or an open price may have it";
-        return Err(cells.problem(field, why).into());
+        let hint = "a price of 0 would give it away; only items with an e: code or an open price may have it";
+        return Err(cells.field_problem(field, hint).into());
     }
     if deposit.is_some() && sold_by.is_measured() {
-        let why = "an item sold by weight cannot have a deposit";
-        return Err(cells.problem("deposit", why).into());
+        let hint = "an item sold by weight cannot have a deposit";
+        return Err(cells.field_problem("deposit", hint).into());
     }
     Ok(PricedFields {
         codes,
@@ -141,15 +141,15 @@ fn floor(cells: &RowPatch, price: Money, currency: Currency) -> Result<Option<Mo
         "" => return Ok(None),
         text => Money::parse(text, currency).ok(),
     };
-    let why = "write an amount such as 2.49, above zero and at most the price";
+    let hint = "write an amount such as 2.49, above zero and at most the price";
     let valid = floor.filter(|floor| !floor.is_zero() && !floor.is_negative() && *floor <= price);
     match valid {
         Some(floor) => Ok(Some(floor)),
-        None => Err(cells.problem("floor", why).into()),
+        None => Err(cells.field_problem("floor", hint).into()),
     }
 }
 
-fn with_dependencies(item: Item, department: Department, seen: &mut Seen) -> Vec<Record> {
+fn with_dependencies(item: Item, department: Department, seen: &mut SeenKeys) -> Vec<Record> {
     let mut records = Vec::new();
     if item.tax.0 == NO_TAX && !seen.no_tax {
         seen.no_tax = true;
@@ -169,12 +169,12 @@ fn with_dependencies(item: Item, department: Department, seen: &mut Seen) -> Vec
 }
 
 fn department_named(cells: &RowPatch) -> Result<Department, ImportProblem> {
-    let text = cells.required("department")?;
-    named(text).ok_or_else(|| cells.problem("department", "it has no letter or digit"))
+    let text = cells.required_text("department")?;
+    named(text).ok_or_else(|| cells.field_problem("department", "it has no letter or digit"))
 }
 
 fn named(text: &str) -> Option<Department> {
-    let id = slug(text);
+    let id = slugify(text);
     (!id.is_empty()).then(|| Department {
         id: DepartmentId(id),
         name: display_name(text),
@@ -197,7 +197,7 @@ fn description(cells: &RowPatch) -> Result<String, ImportProblem> {
     let parts = [
         base_name,
         display_name(cells.text("brand")?),
-        size(cells.text("package_size")?),
+        format_package_size(cells.text("package_size")?),
     ];
     let filled: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
     Ok(filled.join(", "))
@@ -220,7 +220,8 @@ fn codes(cells: &RowPatch) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
             .filter(|text| !text.is_empty());
         let parsed: Result<Vec<_>, ImportProblem> = texts
             .map(|text| {
-                let code = parse(text).map_err(|e| cells.problem(field, advice(&e)))?;
+                let code =
+                    parse(text).map_err(|e| cells.field_problem(field, code_error_hint(&e)))?;
                 Ok((field, code))
             })
             .collect();
@@ -238,7 +239,7 @@ fn codes(cells: &RowPatch) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
 
 /// Explains how to fix an invalid code in a file. The error's own message is for cashiers and says to scan
 /// again.
-fn advice(error: &CodeError) -> String {
+fn code_error_hint(error: &CodeError) -> String {
     match error {
         CodeError::WrongCheckDigit { text, expected } => {
             format!(
@@ -251,7 +252,7 @@ fn advice(error: &CodeError) -> String {
              short codes in the codes column"
                 .to_owned()
         }
-        CodeError::NotACode(text) if is_rounded(text) => ROUNDED.to_owned(),
+        CodeError::NotACode(text) if is_rounded(text) => ROUNDED_HINT.to_owned(),
         _ => "write codes like 4006381333931, 4011, HAM-2 or e:12345, separated by ;".to_owned(),
     }
 }
@@ -264,7 +265,7 @@ fn price(
     let stated = match cells.text("sold_by")? {
         "" => None,
         text => Some(parse_unit(text).ok_or_else(|| {
-            cells.problem(
+            cells.field_problem(
                 "sold_by",
                 "write each, kg, lb, m, l or h, and give the price per that unit",
             )
@@ -280,16 +281,16 @@ fn price(
             continue;
         }
         if found.replace((field, unit)).is_some() {
-            return Err(cells.problem(field, "there are two prices: leave one out"));
+            return Err(cells.field_problem(field, "there are two prices: leave one out"));
         }
     }
     let Some((field, sold_by)) = found else {
-        return Err(cells.problem("price", "there is no price"));
+        return Err(cells.field_problem("price", "there is no price"));
     };
     if stated.is_some_and(|stated| stated != sold_by) {
         let message =
             format!("the price is in {field}: leave sold_by out, or write the price there");
-        return Err(cells.problem("sold_by", message));
+        return Err(cells.field_problem("sold_by", message));
     }
     Ok((field, amount(cells, field, currency)?, sold_by))
 }
@@ -298,7 +299,7 @@ fn price(
 fn amount(cells: &RowPatch, field: &str, currency: Currency) -> Result<Money, ImportProblem> {
     let wrong = |_| {
         let message = format!("write an amount in {currency}, such as 12.34");
-        cells.problem(field, message)
+        cells.field_problem(field, message)
     };
     let amount = Money::parse(cells.text(field)?, currency).map_err(wrong)?;
     let decimals = cells
@@ -306,13 +307,13 @@ fn amount(cells: &RowPatch, field: &str, currency: Currency) -> Result<Money, Im
         .split_once('.')
         .map(|(_, decimals)| decimals.len());
     if decimals == Some(3) && currency.minor_digits() < 3 {
-        return Err(cells.problem(
+        return Err(cells.field_problem(
             field,
             "the point may mark thousands: write it without one, or with two decimals",
         ));
     }
     if amount.is_negative() {
-        return Err(cells.problem(field, "it is below zero"));
+        return Err(cells.field_problem(field, "it is below zero"));
     }
     Ok(amount)
 }
@@ -322,7 +323,7 @@ fn age_min(cells: &RowPatch) -> Result<Option<u8>, ImportProblem> {
         "" | "0" => Ok(None),
         text => match text.parse() {
             Ok(age @ 1..=99) => Ok(Some(age)),
-            _ => Err(cells.problem("age_min", "write whole years from 1 to 99, or nothing")),
+            _ => Err(cells.field_problem("age_min", "write whole years from 1 to 99, or nothing")),
         },
     }
 }
@@ -335,30 +336,32 @@ fn deposit(cells: &RowPatch, currency: Currency) -> Result<Option<Money>, Import
     Ok(Some(deposit).filter(|deposit| !deposit.is_zero()))
 }
 
-pub(super) fn department(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
+pub(super) fn department(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, Problems> {
     let field = "department_id";
-    let department = cells.required(field).and_then(|text| {
-        named(text).ok_or_else(|| cells.problem(field, "it has no letter or digit"))
+    let department = cells.required_text(field).and_then(|text| {
+        named(text).ok_or_else(|| cells.field_problem(field, "it has no letter or digit"))
     });
     let (mut department, name) = both(department, cells.text("name"))?;
     if !name.is_empty() {
         department.name = name.to_owned();
     }
-    seen.record(cells, &[(field, department.id.0.clone())])?;
+    seen.insert_unique(cells, &[(field, department.id.0.clone())])?;
     Ok(vec![Record::Department(department)])
 }
 
-/// Reads a recall: an item and its lots, or `*` for all lots. The lots are added to those already recalled.
-/// Only an empty cell lifts the item's recall.
+/// Reads a recall row, which names an item and its lots. `*` means all lots. The lots are added to any that
+/// are already recalled. An empty `recalled_lots` cell cancels the item's recall.
 pub(super) fn recall(
     cells: &RowPatch,
     existing: Option<Recall>,
-    seen: &mut Seen,
+    seen: &mut SeenKeys,
 ) -> Result<Vec<Record>, Problems> {
     let field = "recalled_lots";
     let (id, reason) = both(item_number(cells), cells.text("reason"))?;
-    if !cells.has(field) {
-        return Err(cells.problem(field, "write the lots, or * for all").into());
+    if !cells.has_field(field) {
+        return Err(cells
+            .field_problem(field, "write the lots, or * for all")
+            .into());
     }
     let text = cells.get(field);
     let before = seen
@@ -370,14 +373,15 @@ pub(super) fn recall(
     let (mut all_lots, mut lots) = before
         .map(|old| (old.all_lots, old.lots))
         .unwrap_or_default();
-    // A comma may be part of a lot number or may separate two, so recall both readings.
+    // A comma may be part of a lot number or may separate two lot numbers, so recall the lots under both
+    // interpretations.
     for lot in text.split(';').chain(text.split([';', ','])).map(str::trim) {
         all_lots |= lot == "*";
         if !matches!(lot, "" | "*") && !lots.iter().any(|known| known == lot) {
             lots.push(lot.to_owned());
         }
         if lots.len() > Recall::LOTS_MAX {
-            return Err(cells.problem(field, "recall all lots with *").into());
+            return Err(cells.field_problem(field, "recall all lots with *").into());
         }
     }
     let recall = Recall {

@@ -1,8 +1,8 @@
-//! Splits a CSV file into rows, tolerating damage.
+//! Splits a CSV file into rows and recovers from malformed rows.
 //!
-//! This module exists, instead of the `csv` crate, for one reason: an unclosed quote must not swallow the
-//! rest of the file. A row with unbalanced quotes is reported at its first line, and parsing resumes at the
-//! next line. Well-formed files are read exactly as the `csv` crate reads them (a test compares the two).
+//! The `csv` crate is not used because it reads the rest of the file as one cell after an unclosed quote.
+//! Here, a row with unbalanced quotes is reported at its first line, and parsing resumes at the next line.
+//! Well-formed files are read exactly as the `csv` crate reads them (a test compares the two).
 
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
@@ -24,15 +24,18 @@ pub(super) struct Row {
 
 impl Row {
     /// Returns whether the cell at `index` is the only non-empty one.
-    pub fn has_only(&self, index: usize) -> bool {
+    pub fn has_only_cell(&self, index: usize) -> bool {
         (0..self.cells.len())
             .filter(|at| !self.cells[*at].is_empty())
             .eq([index])
     }
 
-    /// Returns whether a multi-line cell appears to contain other rows: its lines each have `cells` cells,
-    /// and one of those is an amount. This happens when an inch mark closes a quote that was left open.
-    pub fn swallows_rows(&self, cells: usize, delimiter: u8) -> bool {
+    /// Returns whether a multi-line cell appears to contain other rows. This happens when a quote is left
+    /// open and an inch mark (`"`) in a later row closes it.
+    ///
+    /// A cell is suspect if its lines would form rows with `cells` columns each, and one of the values looks
+    /// like an amount.
+    pub fn contains_other_rows(&self, cells: usize, delimiter: u8) -> bool {
         let mut long = self
             .cells
             .iter()
@@ -76,16 +79,16 @@ impl<R: Read> Rows<R> {
     }
 
     /// Returns the next raw line without consuming it, so that the delimiter can be detected.
-    pub fn peek(&mut self) -> Option<&[u8]> {
+    pub fn peek_line(&mut self) -> Option<&[u8]> {
         if self.ahead.is_empty()
-            && let Some(line) = self.line()
+            && let Some(line) = self.next_line()
         {
             self.ahead.push_front(line);
         }
         self.ahead.front()?.text.as_deref().ok()
     }
 
-    pub fn line(&mut self) -> Option<Line> {
+    pub fn next_line(&mut self) -> Option<Line> {
         self.ahead.pop_front().or_else(|| self.read_line())
     }
 
@@ -148,11 +151,11 @@ impl<R: Read> Rows<R> {
         }
     }
 
-    /// Reads lines until all quotes are closed in the row that starts with `first`.
+    /// Reads the row that starts with the line `first`, consuming more lines until all quotes are closed.
     fn row(&mut self, number: u64, first: Vec<u8>) -> Result<Row, ImportProblem> {
         let mut text = first;
         let mut taken = Vec::new();
-        let why = loop {
+        let reason = loop {
             match split(&text, self.delimiter) {
                 Ok(cells) => {
                     return Ok(Row {
@@ -166,7 +169,7 @@ impl<R: Read> Rows<R> {
                 Err(QuoteError::Open) => {}
             }
             let next = (taken.len() + 1 < ROW_LINES_MAX && text.len() < LINE_BYTES_MAX)
-                .then(|| self.line())
+                .then(|| self.next_line())
                 .flatten();
             let Some(next) = next else {
                 break "a quote is opened in this row and not closed";
@@ -184,7 +187,7 @@ impl<R: Read> Rows<R> {
         for line in taken.into_iter().rev() {
             self.ahead.push_front(line);
         }
-        Err(ImportProblem::for_row(number, why))
+        Err(ImportProblem::for_row(number, reason))
     }
 }
 
@@ -194,7 +197,7 @@ impl<R: Read> Iterator for Rows<R> {
     /// Returns the next non-empty row.
     fn next(&mut self) -> Option<Self::Item> {
         loop {
-            let Line { number, text } = self.line()?;
+            let Line { number, text } = self.next_line()?;
             let first = match text {
                 Ok(first) => first,
                 Err(message) => return Some(Err(ImportProblem::for_row(number, message))),

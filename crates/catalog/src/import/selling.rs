@@ -14,13 +14,15 @@ use super::RowPatch;
 use super::{ImportProblem, Problems, both};
 use crate::{Attributes, ItemId, KitChoice, KitPart, SellingOptions};
 
-/// The maximum tare weight, in grams.
 const TARE_GRAMS_MAX: i64 = 100_000;
 
 pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
     let prompts = both(
-        cells.flag("open_price"),
-        both(cells.flag("ask_serial"), cells.flag("gift_card")),
+        cells.parse_flag("open_price"),
+        both(
+            cells.parse_flag("ask_serial"),
+            cells.parse_flag("gift_card"),
+        ),
     );
     let parts = both(
         linked(cells),
@@ -29,13 +31,13 @@ pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
     let known = both(
         attributes(cells),
         both(
-            cells.flag("fee"),
-            both(cells.flag("is_deposit"), cells.flag("by_lot")),
+            cells.parse_flag("fee"),
+            both(cells.parse_flag("is_deposit"), cells.parse_flag("by_lot")),
         ),
     );
     let ((open_price, (ask_serial, gift_card)), (not_returnable, parts)) = both(
         prompts,
-        both(cells.flag("not_returnable"), both(parts, known)),
+        both(cells.parse_flag("not_returnable"), both(parts, known)),
     )?;
     let ((linked, (kit, (choices, tare_grams))), (attributes, (fee, (is_deposit, by_lot)))) = parts;
     Ok(SellingOptions {
@@ -60,13 +62,13 @@ fn item(text: &str) -> Option<ItemId> {
 }
 
 fn linked(cells: &RowPatch) -> Result<Vec<ItemId>, ImportProblem> {
-    let why = "write item numbers separated by ;";
-    cells.list("linked", SellingOptions::PARTS_MAX, why, item)
+    let hint = "write item numbers separated by ;";
+    cells.parse_list("linked", SellingOptions::PARTS_MAX, hint, item)
 }
 
 fn kit(cells: &RowPatch) -> Result<Vec<KitPart>, ImportProblem> {
-    let why = "write parts like: 4711 x 2; 4712 x 0.5";
-    cells.list("kit", SellingOptions::PARTS_MAX, why, |text| {
+    let hint = "write parts like: 4711 x 2; 4712 x 0.5";
+    cells.parse_list("kit", SellingOptions::PARTS_MAX, hint, |text| {
         let (id, quantity_text) = text.rsplit_once(" x ").unwrap_or((text, "1"));
         // Quantities are stored in thousandths, whether the component is sold by the piece or by weight.
         let quantity = Quantity::parse(quantity_text, Unit::Kilogram).ok()?;
@@ -78,8 +80,8 @@ fn kit(cells: &RowPatch) -> Result<Vec<KitPart>, ImportProblem> {
 }
 
 fn choices(cells: &RowPatch) -> Result<Vec<KitChoice>, ImportProblem> {
-    let why = "write choices like: 6 of 4801 4802 4803; 1 of 4901 4902";
-    let choices = cells.list("choose", SellingOptions::PARTS_MAX, why, |text| {
+    let hint = "write choices like: 6 of 4801 4802 4803; 1 of 4901 4902";
+    let choices = cells.parse_list("choose", SellingOptions::PARTS_MAX, hint, |text| {
         let (pieces, of) = text.split_once(" of ")?;
         let pieces = pieces.trim().parse().ok();
         let pieces = pieces.filter(|pieces| (1..=KitChoice::PIECES_MAX).contains(pieces))?;
@@ -90,7 +92,7 @@ fn choices(cells: &RowPatch) -> Result<Vec<KitChoice>, ImportProblem> {
     let mut seen = BTreeSet::new();
     let mut items = choices.iter().flat_map(|choice| &choice.of);
     match items.find(|id| !seen.insert(*id)) {
-        Some(twice) => Err(cells.problem("choose", format!("{twice} appears twice"))),
+        Some(twice) => Err(cells.field_problem("choose", format!("{twice} appears twice"))),
         None => Ok(choices),
     }
 }
@@ -100,7 +102,7 @@ fn tare(cells: &RowPatch) -> Result<i64, ImportProblem> {
         "" => Ok(0),
         text => match text.parse() {
             Ok(grams) if (0..=TARE_GRAMS_MAX).contains(&grams) => Ok(grams),
-            _ => Err(cells.problem("tare", "write whole grams")),
+            _ => Err(cells.field_problem("tare", "write whole grams")),
         },
     }
 }
@@ -109,7 +111,7 @@ fn attributes(cells: &RowPatch) -> Result<Attributes, ImportProblem> {
     let read = Attributes::parse(cells.text("attributes")?);
     read.ok_or_else(|| {
         let max = Attributes::COUNT_MAX;
-        let why = format!("write at most {max} words like organic=yes size=xl, each name once");
-        cells.problem("attributes", why)
+        let hint = format!("write at most {max} words like organic=yes size=xl, each name once");
+        cells.field_problem("attributes", hint)
     })
 }

@@ -1,37 +1,46 @@
 //! Imports tax category rows, including taxes that are split among several authorities.
 //!
-//! A part is written as `City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100`: the authority,
-//! its percentage, a threshold (`exempt-below` or `only-above` a unit price), and any number of tax holidays,
-//! each with the maximum unit price that it applies to. Parts are separated by `;`.
+//! Each authority's part is written like `City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100`.
+//! Parts are separated by `;`. A part consists of:
+//!
+//! - The authority's name.
+//! - Its rate, as a percentage.
+//! - A threshold, written as `exempt-below` or `only-above` followed by a unit price.
+//! - Any number of tax holidays. `up-to` sets the maximum unit price that a holiday covers.
 
 use money::{Currency, Money, Rate};
 
 use super::RowPatch;
 use super::reference::NO_TAX;
-use super::words::{display_name, slug};
-use super::{ImportProblem, Problems, Seen, both};
+use super::words::{display_name, slugify};
+use super::{ImportProblem, Problems, SeenKeys, both};
 use crate::dates::is_date;
 use crate::{Record, TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold};
 
-/// The maximum number of authorities per tax, and of holidays per authority.
+/// The maximum number of authorities per tax. `HOLIDAYS_MAX` limits the holidays per authority.
 const PARTS_MAX: usize = 10;
 const HOLIDAYS_MAX: usize = 20;
 
 pub(super) fn tax(
     cells: &RowPatch,
     currency: Currency,
-    seen: &mut Seen,
+    seen: &mut SeenKeys,
 ) -> Result<Vec<Record>, Problems> {
     let field = "tax_id";
-    let named = cells.required(field).and_then(|text| match slug(text) {
-        none if none.is_empty() => Err(cells.problem(field, "it has no letter or digit")),
-        id => Ok((text, id)),
+    let named = cells
+        .required_text(field)
+        .and_then(|text| match slugify(text) {
+            none if none.is_empty() => Err(cells.field_problem(field, "it has no letter or digit")),
+            id => Ok((text, id)),
+        });
+    let rate = cells.required_text("rate").and_then(|text| {
+        let hint = "write a percentage from 0 to 100, such as 8.25";
+        rate(text).ok_or_else(|| cells.field_problem("rate", hint))
     });
-    let rate = cells.required("rate").and_then(|text| {
-        let why = "write a percentage from 0 to 100, such as 8.25";
-        rate(text).ok_or_else(|| cells.problem("rate", why))
-    });
-    let rates = both(rate, both(cells.flag("included"), parts(cells, currency)));
+    let rates = both(
+        rate,
+        both(cells.parse_flag("included"), parts(cells, currency)),
+    );
     let (((text, id), name), (rate, (included, parts))) =
         both(both(named, cells.text("name")), rates)?;
     let name = match name {
@@ -39,15 +48,15 @@ pub(super) fn tax(
         name => name.to_owned(),
     };
     if id == NO_TAX && rate != Rate::ZERO {
-        let why = "'none' is reserved for untaxed items: its rate must be 0";
-        return Err(cells.problem(field, why).into());
+        let hint = "'none' is reserved for untaxed items: its rate must be 0";
+        return Err(cells.field_problem(field, hint).into());
     }
     let sum: i64 = parts.iter().map(|part| part.rate.millionths()).sum();
     if !parts.is_empty() && sum != rate.millionths() {
-        let why = "the rates of the parts do not add up to the rate";
-        return Err(cells.problem("parts", why).into());
+        let hint = "the rates of the parts do not add up to the rate";
+        return Err(cells.field_problem("parts", hint).into());
     }
-    seen.record(cells, &[(field, id.clone())])?;
+    seen.insert_unique(cells, &[(field, id.clone())])?;
     Ok(vec![Record::Tax(TaxCategory {
         id: TaxId(id),
         name,
@@ -62,13 +71,14 @@ fn rate(text: &str) -> Option<Rate> {
 }
 
 fn parts(cells: &RowPatch, currency: Currency) -> Result<Vec<TaxPart>, ImportProblem> {
-    let why = "write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100";
-    cells.list("parts", PARTS_MAX, why, |text| part(text, currency))
+    let hint = "write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100";
+    cells.parse_list("parts", PARTS_MAX, hint, |text| part(text, currency))
 }
 
 fn part(text: &str, currency: Currency) -> Option<TaxPart> {
     let words: Vec<&str> = text.split_whitespace().collect();
-    // A name may contain digits, so the rate is the last word before the clauses.
+    // A name may contain digits, so find the rate by position. It is the last word before any threshold or
+    // holiday.
     let clauses = ["exempt-below", "only-above", "holiday"];
     let end = words.iter().position(|word| clauses.contains(word));
     let at = end

@@ -11,7 +11,7 @@ const CHUNK_BYTES: u64 = 16 * 1024;
 
 /// A reader that strips the byte order mark, converts UTF-16 to UTF-8, and normalizes line endings to line
 /// feeds.
-pub(super) struct PlainText<R> {
+pub(super) struct PlainTextReader<R> {
     file: R,
     has_begun: bool,
     utf16: Option<Decoder>,
@@ -20,9 +20,9 @@ pub(super) struct PlainText<R> {
     failure: Option<io::Error>,
 }
 
-impl<R: Read> PlainText<R> {
-    pub fn new(file: R) -> PlainText<R> {
-        PlainText {
+impl<R: Read> PlainTextReader<R> {
+    pub fn new(file: R) -> PlainTextReader<R> {
+        PlainTextReader {
             file,
             has_begun: false,
             utf16: None,
@@ -61,7 +61,7 @@ impl<R: Read> PlainText<R> {
     }
 }
 
-impl<R: Read> Read for PlainText<R> {
+impl<R: Read> Read for PlainTextReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         while self.ready.is_empty() {
             if let Some(failure) = self.failure.take() {
@@ -83,9 +83,9 @@ impl<R: Read> Read for PlainText<R> {
     }
 }
 
-/// Decodes a cell into a single line, removing the escapes (`="…"` and a leading `'`) that stop spreadsheets
-/// from treating it as a number.
-pub(super) fn cell_text(cell: &[u8]) -> String {
+/// Decodes a cell into a single line of text. Removes any `="…"` wrapper or leading `'`, which programs add
+/// to stop spreadsheets from treating the cell as a number.
+pub(super) fn decode_cell(cell: &[u8]) -> String {
     let text = std::str::from_utf8(cell).map_or_else(
         |_| WINDOWS_1252.decode_without_bom_handling(cell).0,
         Into::into,
@@ -105,8 +105,8 @@ pub(super) fn cell_text(cell: &[u8]) -> String {
         .to_owned()
 }
 
-/// Normalizes an amount to the form `1299.5`. Returns `None` if it has another currency's symbol or is
-/// ambiguous.
+/// Normalizes an amount to the form `1299.5`. Returns `None` if the amount is ambiguous or has the symbol of
+/// another currency.
 pub(super) fn normalize_amount(
     text: &str,
     currency: Currency,
@@ -167,8 +167,8 @@ fn without_float_noise(number: String) -> String {
     }
 }
 
-/// Normalizes a number to use a decimal point and no grouping. The last point or comma is the decimal
-/// separator, unless it occurs more than once.
+/// Normalizes a number so that it has a decimal point and no thousands separators. The last point or comma is
+/// taken as the decimal separator, unless the same character also appears earlier.
 pub(super) fn normalize_number(text: &str) -> Option<String> {
     let last = text
         .rfind(['.', ','])
@@ -199,7 +199,7 @@ pub(super) fn normalize_number(text: &str) -> Option<String> {
     })
 }
 
-pub(super) fn yes_or_no(text: &str) -> Option<bool> {
+pub(super) fn parse_yes_no(text: &str) -> Option<bool> {
     match text.to_lowercase().as_str() {
         "yes" | "y" | "true" | "1" | "ja" | "oui" | "sí" => Some(true),
         "" | "no" | "n" | "false" | "0" | "nein" | "non" => Some(false),

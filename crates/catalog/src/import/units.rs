@@ -1,11 +1,12 @@
-//! Recognizes other systems' names for units of sale.
+//! Recognizes the names that other systems use for units of sale.
 //!
-//! Grams and ounces are deliberately omitted: `100 g` is just as often a package size, and a later price list
-//! would give no indication that its prices need converting.
+//! Grams and ounces are deliberately omitted, for two reasons. First, `100 g` may be a package size instead
+//! of a unit of sale. Second, prices would have to be converted to a price per kilogram or pound. If a later
+//! price list had no unit column, its prices would be imported without that conversion.
 
 use money::Unit;
 
-use super::words::slug;
+use super::words::slugify;
 
 const UNITS: [(Unit, &str); 6] = [
     (
@@ -23,7 +24,7 @@ const UNITS: [(Unit, &str); 6] = [
 /// Parses a unit from text such as `Pound (0.01)` or `Boxes`. Rejects text such as `case/kg`, which names two
 /// units.
 pub(super) fn parse_unit(text: &str) -> Option<Unit> {
-    let name = slug(text);
+    let name = slugify(text);
     let word = name.split('-').next().filter(|_| !text.contains('/'))?;
     let is_match = |name: &str| word == name || word.strip_suffix('s') == Some(name);
     let (unit, _) = UNITS

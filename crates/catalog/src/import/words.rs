@@ -2,11 +2,12 @@
 
 /// Converts a name to an id: `DRUG GM` becomes `drug-gm`. Returns an empty string if the name has no letters
 /// or digits.
-pub(super) fn slug(text: &str) -> String {
+pub(super) fn slugify(text: &str) -> String {
     let words: Vec<String> = text
         .split(|c: char| !c.is_alphanumeric())
         .filter(|word| !word.is_empty())
-        // Lowercasing İ adds a combining dot, which is not a letter. Remove it so that `slug` is idempotent.
+        // Lowercasing İ adds a combining dot, which is not a letter. Remove the dot so that `slugify` is
+        // idempotent.
         .map(|word| word.to_lowercase().replace('\u{307}', ""))
         .collect();
     words.join("-")
@@ -16,17 +17,17 @@ pub(super) fn slug(text: &str) -> String {
 /// `Drug GM`.
 pub(super) fn display_name(text: &str) -> String {
     let text = text.trim();
-    if text == slug(text) {
-        return title(&text.replace('-', " "));
+    if text == slugify(text) {
+        return to_title_case(&text.replace('-', " "));
     }
     if text.chars().any(char::is_lowercase) {
         return text.to_owned();
     }
-    title(text)
+    to_title_case(text)
 }
 
 /// Formats a package size as it is printed on packaging: `22 LB` becomes `22 lb`.
-pub(super) fn size(text: &str) -> String {
+pub(super) fn format_package_size(text: &str) -> String {
     text.split_whitespace()
         .map(|word| match word {
             "L" => word.to_owned(),
@@ -36,7 +37,7 @@ pub(super) fn size(text: &str) -> String {
         .join(" ")
 }
 
-fn title(text: &str) -> String {
+fn to_title_case(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut word = String::new();
     for c in text.chars() {
@@ -52,8 +53,8 @@ fn title(text: &str) -> String {
     out.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Capitalizes a word: `GROCERY` becomes `Grocery`. Two letters without a vowel, such as `GM`, are treated as
-/// an abbreviation.
+/// Capitalizes a word: `GROCERY` becomes `Grocery`. A two-letter word with no vowel, such as `GM`, is treated
+/// as an abbreviation.
 fn title_word(word: &str) -> String {
     let abbreviation = word.chars().count() == 2
         && word
@@ -72,7 +73,7 @@ fn title_word(word: &str) -> String {
 impl crate::DepartmentId {
     /// Returns the id that an import assigns to the department with this name: `beer-wine` for `Beer & Wine`.
     pub fn from_name(name: &str) -> Self {
-        Self(slug(name))
+        Self(slugify(name))
     }
 }
 
@@ -84,7 +85,7 @@ mod tests {
     fn derives_ids_and_display_names() {
         let check = |text: &str, id: &str, name: &str| {
             assert_eq!(
-                (slug(text).as_str(), display_name(text).as_str()),
+                (slugify(text).as_str(), display_name(text).as_str()),
                 (id, name)
             );
         };
@@ -102,7 +103,7 @@ mod tests {
         check("İçecek", "içecek", "İçecek");
         check(" - ", "", "-");
         check("", "", "");
-        assert_eq!(size("1/2 GAL"), "1/2 gal");
-        assert_eq!(size("2 L"), "2 L");
+        assert_eq!(format_package_size("1/2 GAL"), "1/2 gal");
+        assert_eq!(format_package_size("2 L"), "2 L");
     }
 }

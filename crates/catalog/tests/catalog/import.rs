@@ -18,7 +18,7 @@ fn import<R: Read>(file: R, kind: Option<ImportKind>) -> Import<R> {
     Import::new(file, kind, Currency::USD, pin_hasher())
 }
 
-fn selling(options: &SellingOptions) -> String {
+fn render_selling_options(options: &SellingOptions) -> String {
     let linked: Vec<&str> = options.linked.iter().map(|id| id.0.as_str()).collect();
     let parts = options.kit.iter();
     let parts: Vec<String> = parts.map(|p| format!("{} {}", p.item, p.milli)).collect();
@@ -77,7 +77,7 @@ fn render(result: Result<Record, ImportProblem>) -> String {
                 ("deposit", item.deposit.map(|deposit| deposit.to_string())),
                 (
                     "sold so:",
-                    (!item.selling.is_default()).then(|| selling(&item.selling)),
+                    (!item.selling.is_default()).then(|| render_selling_options(&item.selling)),
                 ),
                 ("codes", Some(codes.join(" ")).filter(|c| !c.is_empty())),
             ] {
@@ -537,13 +537,13 @@ fn reports_the_file_kind_and_ignored_columns() {
 }
 
 proptest! {
-    /// For any bytes, the import terminates and still finds a valid row after a line break.
+    /// Whatever bytes a file contains, the import terminates and still finds a valid row on a later line.
     #[test]
     fn arbitrary_bytes_do_not_stop_an_import(damage in "[a1,;\"'\\\\\r\n\u{0}é]{0,80}", bytes in any::<[u8; 4]>()) {
         let mut file = b"item_id,description,department,price\n".to_vec();
         file.extend_from_slice(damage.as_bytes());
         file.extend_from_slice(&bytes);
-        // Add more lines than a row may span, in case the damage left a quote open.
+        // Add blank lines before the valid row, in case the random bytes left a quote open.
         file.extend_from_slice(&b"\n".repeat(20));
         file.extend_from_slice(b"good-1,Good,x,1\n");
         let last = import(file.as_slice(), None).last();

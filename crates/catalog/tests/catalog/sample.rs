@@ -103,12 +103,12 @@ fn departments_and_taxes_match_the_items() {
         rates.insert(tax.id.clone(), tax.rate.to_string());
     }
     let rates: Vec<String> = rates.into_values().collect();
-    // Clothing, none, reduced and standard.
+    // The rates for the `clothing`, `none`, `reduced` and `standard` categories, in that order.
     assert_eq!(rates, ["8.25%", "0%", "2%", "8.25%"]);
     let mut used = BTreeSet::new();
     for record in records("items.csv") {
         match record {
-            // The item file must use exactly the same department names.
+            // The item file must use exactly the same department names as the department file.
             Record::Department(named) => assert_eq!(departments[&named.id], named),
             Record::Item(item) => {
                 used.insert(item.tax.0.clone());
@@ -158,7 +158,7 @@ fn people_have_roles_and_tiers() {
     let [before, after] = ["2025-06-30", "2025-07-01"].map(|day| {
         known
             .iter()
-            .filter_map(|detail| detail.exemption_on(day))
+            .filter_map(|detail| detail.exemption_valid_on(day))
             .count()
     });
     assert_eq!((before, after), (2, 1), "one certificate has expired");

@@ -16,7 +16,7 @@ fn block() -> &'static str {
     rest.split_once("```").unwrap().0
 }
 
-/// Returns the valid names listed in the error for `text`, which must contain an unknown name.
+/// Parses `text`, which must contain an unknown key, and returns the valid keys that the error message lists.
 fn expected_names(text: &str) -> BTreeSet<String> {
     let error = toml::from_str::<Settings>(text).unwrap_err();
     let (_, names) = error.message().split_once("expected one of").unwrap();

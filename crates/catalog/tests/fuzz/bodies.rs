@@ -6,7 +6,8 @@ use catalog::{
 };
 use money::Currency;
 
-/// Returns the default scale label layouts, plus one with a value check digit and one with a count.
+/// Returns the default scale label layouts plus two more. One has a check digit for the value, and the other
+/// embeds a count.
 fn layouts() -> Vec<EmbeddedLayout> {
     let layout = |prefix: &str, value_digits, embeds, value_check| EmbeddedLayout {
         prefix: prefix.to_owned(),
@@ -21,7 +22,7 @@ fn layouts() -> Vec<EmbeddedLayout> {
     layouts
 }
 
-/// Parses bytes as a scan. The result must be a sellable item whose code round-trips, a coupon, or an error.
+/// Parses bytes as a scan. The result must be a coupon, an error, or a sellable item whose code round-trips.
 pub fn scan(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     let rules = CodeRules {
@@ -56,6 +57,7 @@ pub fn import(bytes: &[u8]) {
     let kind = ImportKind::ALL.get(usize::from(kind % 8)).copied();
     let hash = Box::new(|pin: &str| format!("hash of {} digits", pin.len()));
     let results = Import::new(file, kind, Currency::USD, hash).count();
-    // A row yields either an item with its department, codes and tax, or at most one problem per column.
+    // A valid row yields an item with its department, codes and tax. An invalid row yields at most one
+    // problem per column.
     assert!(results <= 1 + 4 * file.len(), "{results}");
 }

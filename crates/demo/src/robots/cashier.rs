@@ -19,15 +19,16 @@ use tokio::sync::watch;
 use super::crew::RobotReport;
 use super::retrying_client::{RetryingClient, RobotError};
 use super::work::{RobotJob, SuspendedJob, WorkQueue};
-use crate::sample::{self, Person};
+use crate::sample::{self, SampleEmployee};
 
 /// How often to check whether a person has finished their sale on the robot's lane.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// The delay between resuming suspended sales at the end of a shift.
+/// The delay between attempts to resume suspended sales at the end of a shift.
 const REPLICATION_DELAY: Duration = Duration::from_millis(50);
-/// The maximum number of attempts at a basket whose cart a person keeps voiding or paying.
+/// The maximum number of attempts to ring up a basket. An attempt fails if a person voids or completes the
+/// robot's sale.
 const ATTEMPTS_MAX: u32 = 5;
-/// The maximum number of sign-in attempts, [`POLL_INTERVAL`] apart.
+/// The maximum number of sign-in attempts. The robot waits [`POLL_INTERVAL`] between attempts.
 const SIGN_IN_TRIES: u32 = 20;
 
 /// The maximum number of prompts that a robot answers for one item.
@@ -56,7 +57,7 @@ impl Pace {
     }
 
     /// Works several times faster than a person could.
-    pub fn rush() -> Pace {
+    pub fn rushed() -> Pace {
         Pace {
             between_scans_ms: 40..160,
             between_baskets_ms: 200..600,
@@ -79,16 +80,17 @@ pub struct RobotCashier {
     pub dir: PathBuf,
     /// The name of the lane's directory, which identifies the robot in the progress file.
     pub lane: String,
-    /// The employee that the robot signs in as. Another employee approves anything that this one may not do.
-    pub person: Person,
+    /// The employee that the robot signs in as. Another employee approves any action that needs a higher
+    /// role.
+    pub person: SampleEmployee,
     pub pace: Pace,
-    /// Whether the robot opens the drawer, makes cash drops and counts it.
+    /// Whether the robot is responsible for opening the drawer, making cash drops and counting the drawer.
     pub manages_drawer: bool,
 }
 
 /// The reason that a basket was not finished.
 pub(super) enum BasketError {
-    /// A person voided or paid the robot's cart.
+    /// A person voided or completed the robot's sale.
     CartGone,
     /// The robot cannot continue.
     Lane(RobotError),
@@ -114,8 +116,8 @@ pub(super) struct FinishedBasket {
 
 impl RobotCashier {
     /// Rings up baskets until none are left or the robot is asked to stop.
-    pub async fn work(self, work: Arc<WorkQueue>, stop: watch::Receiver<bool>) -> RobotReport {
-        let mut at = Shift {
+    pub async fn run_shift(self, work: Arc<WorkQueue>, stop: watch::Receiver<bool>) -> RobotReport {
+        let mut shift = Shift {
             lane: RetryingClient::new(&self.dir),
             cashier: &self,
             work: &work,
@@ -128,32 +130,38 @@ impl RobotCashier {
         };
         while !*stop.borrow() {
             if let Some(suspended) = work.take_suspended(&self.lane)
-                && let Err(lane_error) = at.resume(suspended).await
+                && let Err(lane_error) = shift.resume(suspended).await
             {
-                at.report.problem(format!("{}: {lane_error}", self.lane));
+                shift
+                    .report
+                    .record_problem(format!("{}: {lane_error}", self.lane));
                 break;
             }
-            let job = match work.take(&self.lane) {
+            let job = match work.claim_next(&self.lane) {
                 Ok(Some(job)) => job,
                 Ok(None) => break,
                 Err(error) => {
                     let message = "cannot write the robots' progress file";
-                    at.report.problem(format!("{message}: {error}"));
+                    shift.report.record_problem(format!("{message}: {error}"));
                     break;
                 }
             };
-            if let Err(problem) = at.ring_up(job).await {
-                at.report.problem(format!("{}: {problem}", self.lane));
+            if let Err(problem) = shift.ring_up(job).await {
+                shift
+                    .report
+                    .record_problem(format!("{}: {problem}", self.lane));
                 break;
             }
-            at.pause(&self.pace.between_baskets_ms).await;
+            shift.pause(&self.pace.between_baskets_ms).await;
         }
-        if let Err(lane_error) = at.end_shift().await {
-            at.report.problem(format!("{}: {lane_error}", self.lane));
+        if let Err(lane_error) = shift.end_shift().await {
+            shift
+                .report
+                .record_problem(format!("{}: {lane_error}", self.lane));
         }
-        let Shift { lane, report, .. } = at;
+        let Shift { lane, report, .. } = shift;
         RobotReport {
-            retries: lane.retries(),
+            retries: lane.retry_count(),
             ..report
         }
     }
@@ -166,7 +174,7 @@ pub(super) struct Shift<'a> {
     pub report: RobotReport,
     /// The store's currency.
     pub currency: Currency,
-    /// A register that replays the robot's own events.
+    /// The robot's own copy of the register state, built from the events that its commands produce.
     pub shadow_register: Register,
     /// The numbers of the unspent gift cards sold at this lane.
     pub gift_cards: Vec<String>,
@@ -175,7 +183,7 @@ pub(super) struct Shift<'a> {
 }
 
 impl Shift<'_> {
-    /// Rings up and completes a basket, starting over if a person takes the cart away.
+    /// Rings up and completes a basket. Starts over if a person voids or completes the sale first.
     async fn ring_up(&mut self, job: RobotJob) -> Result<(), String> {
         let work = self.work;
         let RobotJob {
@@ -195,18 +203,18 @@ impl Shift<'_> {
                 .map_err(write)?;
         }
         loop {
-            match self.attempt(&basket, attempt).await {
+            match self.try_ring_up(&basket, attempt).await {
                 Ok(finished) => {
                     if let Some(finished) = finished {
                         self.record_basket(&basket, &finished);
                     }
-                    return work.done(&basket.id).map_err(write);
+                    return work.mark_finished(&basket.id).map_err(write);
                 }
                 Err(BasketError::Lane(lane_error)) => return Err(lane_error.to_string()),
                 Err(BasketError::CartGone) if attempt < ATTEMPTS_MAX => {
                     let note =
                         format!("basket {} was taken away and is being restarted", basket.id);
-                    self.report.problem(note);
+                    self.report.record_problem(note);
                     attempt += 1;
                     work.record_retry(&self.cashier.lane, &basket.id, attempt)
                         .map_err(write)?;
@@ -229,7 +237,7 @@ impl Shift<'_> {
         {
             let id = &basket.id;
             let note = format!("basket {id} came to {gross} instead of the expected {expected}");
-            self.report.problem(note);
+            self.report.record_problem(note);
         }
     }
 
@@ -241,7 +249,7 @@ impl Shift<'_> {
         }
         let ticket = suspended.ticket.clone();
         let resume = Command::Cart(CartCommand::Resume { ticket });
-        let resumed = self.step(&suspended.basket, suspended.attempt, "again", resume);
+        let resumed = self.run_step(&suspended.basket, suspended.attempt, "again", resume);
         let done = match resumed.await {
             Ok(done) => done,
             Err(RobotError::Refused { .. }) => {
@@ -260,12 +268,12 @@ impl Shift<'_> {
         let Some(cart) = cart else {
             return Ok(());
         };
-        self.report.add_to_mix("sales-resumed");
+        self.report.count_activity("sales-resumed");
         match self.pay(&suspended.basket, suspended.attempt, cart).await {
             Ok(finished) => self.record_basket(&suspended.basket, &finished),
             Err(BasketError::CartGone) => {
                 let note = format!("basket {} was taken away", suspended.basket.id);
-                self.report.problem(note);
+                self.report.record_problem(note);
             }
             Err(BasketError::Lane(lane_error)) => return Err(lane_error),
         }
@@ -276,20 +284,20 @@ impl Shift<'_> {
     async fn end_shift(&mut self) -> Result<(), RobotError> {
         while let Some(suspended) = self.work.take_any_suspended() {
             self.resume(suspended).await?;
-            // The sale may not have reached this lane yet, in which case it is retried.
+            // The suspended sale may not have replicated to this lane yet, so wait before trying again.
             tokio::time::sleep(REPLICATION_DELAY).await;
         }
         self.count_drawer().await
     }
 
-    /// Returns whether an earlier robot's attempt can continue under the same command ids, because its cart
-    /// is still open or it has already been paid or suspended.
+    /// Returns whether this robot can continue an earlier robot's attempt using the same command ids. This is
+    /// possible if the attempt's sale is still open, or has already been paid for or suspended.
     async fn can_continue(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
     ) -> Result<bool, RobotError> {
-        let register = self.lane.view().await?.register;
+        let register = self.lane.fetch_view().await?.register;
         if register
             .cart
             .as_ref()
@@ -304,11 +312,11 @@ impl Shift<'_> {
         if last.is_some_and(|last| last.reference.as_deref() == Some(basket.id.as_str())) {
             return Ok(true);
         }
-        // With no cart open, these commands are refused unless they already ran, in which case the original
-        // response is replayed.
+        // Resend the attempt's final commands to find out whether they already ran. If so, the lane replays
+        // the original response. Otherwise it refuses them, because no cart is open.
         let pay = Command::Tender(TenderCommand::TenderCash { amount: None });
         for (step, command) in [("pay", pay), ("aside", Command::Cart(CartCommand::Suspend))] {
-            match self.step(basket, attempt, step, command).await {
+            match self.run_step(basket, attempt, step, command).await {
                 Ok(_) => return Ok(true),
                 Err(RobotError::Refused { .. }) => {}
                 Err(lane_error) => return Err(lane_error),
@@ -318,7 +326,7 @@ impl Shift<'_> {
     }
 
     /// Rings up a basket. Returns `None` if the sale was suspended.
-    async fn attempt(
+    async fn try_ring_up(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
@@ -327,7 +335,7 @@ impl Shift<'_> {
         if self.cashier.manages_drawer {
             self.manage_drawer(basket, attempt).await?;
         }
-        let cart = self.open(basket, attempt).await?;
+        let cart = self.open_cart(basket, attempt).await?;
         if let Some(customer) = &basket.customer {
             let customer = CustomerId::from(customer.as_str());
             let set = Command::Customer(CustomerCommand::SetCustomer { customer });
@@ -335,23 +343,24 @@ impl Shift<'_> {
         }
         let mut ages = BTreeSet::new();
         let mut lines = Vec::new();
-        for (place, ring) in basket.scans().iter().enumerate() {
+        for (place, scan) in basket.scans().iter().enumerate() {
             self.pause(&self.cashier.pace.between_scans_ms).await;
-            let line = self.scan_item(basket, attempt, cart, place + 1, ring, &mut ages);
+            let line = self.scan_item(basket, attempt, cart, place + 1, scan, &mut ages);
             lines.extend(line.await?);
         }
-        if let Some(slip) = self.before_paying(basket, attempt, &lines).await? {
-            let suspended = SuspendedJob::new(basket, attempt, slip, &self.cashier.lane);
+        if let Some(ticket) = self.act_before_payment(basket, attempt, &lines).await? {
+            let suspended = SuspendedJob::new(basket, attempt, ticket, &self.cashier.lane);
             self.work.push_suspended(suspended);
             return Ok(None);
         }
         self.pay(basket, attempt, cart).await.map(Some)
     }
 
-    /// Waits until no other cart is open and the robot, or someone with at least its role, is signed in.
+    /// Waits until no other cart is open and a suitable cashier is signed in. That can be the robot or anyone
+    /// with the same or a higher role.
     async fn wait_for_turn(&mut self, basket: &ShoppingTrip) -> Result<(), RobotError> {
         loop {
-            let view = self.lane.view().await?;
+            let view = self.lane.fetch_view().await?;
             self.currency = view.currency;
             let register = view.register;
             match (&register.cart, &register.cashier) {
@@ -360,25 +369,29 @@ impl Shift<'_> {
                 (Some(_), Some(_)) if register.cards.in_flight.is_some() => {
                     tokio::time::sleep(POLL_INTERVAL).await;
                 }
-                // A cart with a reference was left open by an earlier robot.
+                // This cart has a `reference`, which robots set on their carts. It was therefore left open by
+                // an earlier robot.
                 (Some(cart), Some(_)) if cart.reference.is_some() => {
-                    self.send(Command::Tender(TenderCommand::CancelTender))
+                    self.send_ignoring_refusal(Command::Tender(TenderCommand::CancelTender))
                         .await?;
                     let reason = "left open by an earlier robot".to_owned();
-                    self.send(Command::Cart(CartCommand::VoidCart { reason }))
+                    self.send_ignoring_refusal(Command::Cart(CartCommand::VoidCart { reason }))
                         .await?;
                 }
                 // A person is selling.
                 (Some(_), Some(_)) => tokio::time::sleep(POLL_INTERVAL).await,
                 (None, Some(cashier)) if cashier.role >= self.cashier.person.role => return Ok(()),
-                (None, Some(_)) => self.send(Command::Session(SessionCommand::SignOut)).await?,
+                (None, Some(_)) => {
+                    self.send_ignoring_refusal(Command::Session(SessionCommand::SignOut))
+                        .await?
+                }
                 (_, None) => self.sign_in().await?,
             }
         }
     }
 
-    /// Signs in, unless someone else already has. A lane that has just joined may not have the employee list
-    /// yet, so a wrong PIN is retried.
+    /// Signs in, unless someone else already has. Retries if the PIN is rejected, because a lane that has
+    /// just joined may not have the employee list yet.
     async fn sign_in(&mut self) -> Result<(), RobotError> {
         let person = &self.cashier.person;
         let sign_in = Command::Session(SessionCommand::SignIn {
@@ -386,8 +399,8 @@ impl Shift<'_> {
             pin: Pin(person.pin.clone()),
         });
         for tries in 1.. {
-            let answer = self.lane.command(None, sign_in.clone()).await;
-            match answer {
+            let response = self.lane.execute(None, sign_in.clone()).await;
+            match response {
                 Err(RobotError::Refused {
                     refusal: Refusal::WrongPin,
                     ..
@@ -403,16 +416,20 @@ impl Shift<'_> {
         Ok(())
     }
 
-    /// Sends a command and ignores a refusal, which only means that the state has changed in the meantime.
-    pub(super) async fn send(&mut self, command: Command) -> Result<(), RobotError> {
-        match self.lane.command(None, command).await {
+    /// Sends a command and ignores any refusal. A refusal only means that the register's state has changed in
+    /// the meantime.
+    pub(super) async fn send_ignoring_refusal(
+        &mut self,
+        command: Command,
+    ) -> Result<(), RobotError> {
+        match self.lane.execute(None, command).await {
             Ok(_) | Err(RobotError::Refused { .. }) => Ok(()),
             Err(lane_error) => Err(lane_error),
         }
     }
 
     /// Executes one step of an attempt exactly once, adding an approval if the lane requires one.
-    pub(super) async fn step(
+    pub(super) async fn run_step(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
@@ -422,10 +439,10 @@ impl Shift<'_> {
         let id = command_id(&basket.id, attempt, step);
         let mut command = command;
         loop {
-            let answer = self.lane.command(Some(id.clone()), command.clone()).await;
-            let lane_error = match answer {
+            let response = self.lane.execute(Some(id.clone()), command.clone()).await;
+            let lane_error = match response {
                 Ok(done) => {
-                    self.track(&done);
+                    self.apply_events(&done);
                     return Ok(done);
                 }
                 Err(lane_error) => lane_error,
@@ -435,7 +452,7 @@ impl Shift<'_> {
             };
             if *refusal == Refusal::NotSignedIn {
                 self.sign_in().await?;
-            } else if let Some(approved) = approved(&command, refusal) {
+            } else if let Some(approved) = with_approval(&command, refusal) {
                 command = approved;
             } else {
                 return Err(lane_error);
@@ -443,7 +460,7 @@ impl Shift<'_> {
         }
     }
 
-    /// Executes a step that the basket can do without. A refusal is reported as a problem but is not fatal.
+    /// Executes an optional step. A refusal is reported as a problem, but the sale continues.
     async fn optional_step(
         &mut self,
         basket: &ShoppingTrip,
@@ -452,25 +469,29 @@ impl Shift<'_> {
         command: Command,
     ) -> Result<Option<CommandOutput>, BasketError> {
         match self
-            .step(basket, attempt, step, command)
+            .run_step(basket, attempt, step, command)
             .await
             .map_err(BasketError::from)
         {
             Ok(done) => Ok(Some(done)),
             Err(BasketError::Lane(lane_error @ RobotError::Refused { .. })) => {
                 self.report
-                    .problem(format!("basket {}: {lane_error}", basket.id));
+                    .record_problem(format!("basket {}: {lane_error}", basket.id));
                 Ok(None)
             }
             Err(broken) => Err(broken),
         }
     }
 
-    async fn open(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<CartId, BasketError> {
+    async fn open_cart(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+    ) -> Result<CartId, BasketError> {
         let open = Command::Cart(CartCommand::OpenCart {
             reference: Some(basket.id.clone()),
         });
-        match self.step(basket, attempt, "open", open).await {
+        match self.run_step(basket, attempt, "open", open).await {
             Ok(done) => done
                 .events
                 .iter()
@@ -479,12 +500,13 @@ impl Shift<'_> {
                     _ => None,
                 })
                 .ok_or(BasketError::CartGone),
-            // The cart was opened so long ago that the lane has forgotten the command id.
+            // The cart is already open, but the lane no longer remembers the id of the command that opened
+            // it, so it refused the repeat.
             Err(RobotError::Refused {
                 refusal: Refusal::SaleOpen,
                 ..
             }) => {
-                let register = self.lane.view().await?.register;
+                let register = self.lane.fetch_view().await?.register;
                 let own = register.cart.filter(|cart| belongs_to(cart, basket));
                 own.map(|cart| cart.id).ok_or(BasketError::CartGone)
             }
@@ -498,38 +520,38 @@ impl Shift<'_> {
         attempt: u32,
         cart: CartId,
         place: usize,
-        ring: &TripScan,
+        scan: &TripScan,
         ages: &mut BTreeSet<u8>,
     ) -> Result<Option<u32>, BasketError> {
         let mut command = Command::Item(ItemCommand::Scan {
-            code: ring.code.clone(),
-            quantity: ring.quantity.clone(),
+            code: scan.code.clone(),
+            quantity: scan.quantity.clone(),
         });
         let step = place.to_string();
-        let mut answer = self.step(basket, attempt, &step, command.clone()).await;
+        let mut response = self.run_step(basket, attempt, &step, command.clone()).await;
         for _ in 0..PROMPTS_MAX {
-            let Err(RobotError::Refused { refusal, .. }) = &answer else {
+            let Err(RobotError::Refused { refusal, .. }) = &response else {
                 break;
             };
             if let Refusal::AgeCheck { years, .. } = refusal
                 && ages.insert(*years)
             {
                 let confirm = Command::Item(ItemCommand::ConfirmAge { years: *years });
-                self.step(basket, attempt, &format!("{place}-age"), confirm)
+                self.run_step(basket, attempt, &format!("{place}-age"), confirm)
                     .await?;
-            } else if let Some(answered) = answer_prompt(ring, refusal, &command, &basket.id, place)
+            } else if let Some(answered) = answer_prompt(scan, refusal, &command, &basket.id, place)
             {
                 command = answered;
             } else {
                 break;
             }
-            answer = self.step(basket, attempt, &step, command.clone()).await;
+            response = self.run_step(basket, attempt, &step, command.clone()).await;
         }
-        let done = match answer.map_err(BasketError::from) {
+        let done = match response.map_err(BasketError::from) {
             Ok(done) => done,
             Err(BasketError::Lane(lane_error @ RobotError::Refused { .. })) => {
                 self.report
-                    .problem(format!("basket {}: {lane_error}", basket.id));
+                    .record_problem(format!("basket {}: {lane_error}", basket.id));
                 return Ok(None);
             }
             Err(broken) => return Err(broken),
@@ -537,7 +559,7 @@ impl Shift<'_> {
         let Some((number, price)) = added_line(&done, cart) else {
             return Err(BasketError::CartGone);
         };
-        if let Some(wanted) = ring.unit_price.filter(|wanted| *wanted != price) {
+        if let Some(wanted) = scan.unit_price.filter(|wanted| *wanted != price) {
             let set = Command::Line(LineCommand::OverridePrice {
                 line: number,
                 unit_price: wanted.to_string(),
@@ -567,33 +589,33 @@ impl Shift<'_> {
     }
 }
 
-/// Wraps a refused command in the approval of an employee who has the required role.
-fn approved(command: &Command, refusal: &Refusal) -> Option<Command> {
+/// Adds an approval to a refused command. The approval comes from an employee who has the required role.
+fn with_approval(command: &Command, refusal: &Refusal) -> Option<Command> {
     let needs = match refusal {
         Refusal::NotAllowed { needs } | Refusal::DiscountLimit { needs, .. } => *needs,
         Refusal::RoleLimit { .. } => Role::Manager,
         _ => return None,
     };
-    let asked = match command {
+    let inner = match command {
         Command::Session(SessionCommand::Approved { command, .. }) => command.clone(),
         _ => Box::new(command.clone()),
     };
-    let mut people = sample::people().into_iter();
+    let mut people = sample::employees().into_iter();
     let person = people.find(|person| person.role == needs)?;
     let approved = Command::Session(SessionCommand::Approved {
         employee: EmployeeId(person.number),
         pin: Pin(person.pin),
-        command: asked,
+        command: inner,
         reason: APPROVED_REASON.to_owned(),
     });
     // Give up if this same approval was already refused.
     (approved != *command).then_some(approved)
 }
 
-/// Adds the detail that the lane prompted for to a sell command. Returns `None` if a robot cannot answer the
-/// prompt.
+/// Answers the lane's prompt by adding the missing detail, such as a price, to a sell command. Returns `None`
+/// if a robot cannot answer the prompt.
 fn answer_prompt(
-    ring: &TripScan,
+    scan: &TripScan,
     refusal: &Refusal,
     before: &Command,
     basket: &str,
@@ -602,8 +624,8 @@ fn answer_prompt(
     let mut sell = match before {
         Command::Item(ItemCommand::Sell { .. }) => before.clone(),
         _ => Command::Item(ItemCommand::Sell {
-            code: ring.code.clone(),
-            quantity: ring.quantity.clone(),
+            code: scan.code.clone(),
+            quantity: scan.quantity.clone(),
             price: None,
             serial: None,
             chosen: Vec::new(),
@@ -648,14 +670,14 @@ fn command_id(basket: &str, attempt: u32, step: &str) -> String {
     }
 }
 
-pub(crate) fn receipt_of(done: &CommandOutput) -> Option<&Receipt> {
+pub(crate) fn find_receipt(done: &CommandOutput) -> Option<&Receipt> {
     done.events.iter().find_map(|event| match event {
         Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.as_ref()),
         _ => None,
     })
 }
 
-/// Returns the number and price of the line that a scan added to this cart.
+/// Returns the line number and price for the line that a scan added to the cart `to`.
 fn added_line(done: &CommandOutput, to: CartId) -> Option<(u32, Money)> {
     done.events.iter().find_map(|event| match event {
         Event::Cart(CartEvent::LineAdded { cart, line }) if *cart == to => {

@@ -22,22 +22,22 @@ pub struct RobotReport {
     pub gross_minor: i64,
     /// The number of requests that were retried because the lane was unavailable.
     pub retries: u64,
-    /// Counts by activity: each tender kind as named by [`model::Tender::kind`], plus `approvals`,
-    /// `drawers-counted` and `sales-resumed`.
+    /// How often each activity occurred. The keys are the tender kinds from [`model::Tender::kind`], plus
+    /// `approvals`, `drawers-counted` and `sales-resumed`.
     pub mix: BTreeMap<&'static str, u64>,
     pub problems: Vec<String>,
     pub problem_count: u64,
 }
 
 impl RobotReport {
-    pub fn problem(&mut self, text: String) {
+    pub fn record_problem(&mut self, text: String) {
         self.problem_count += 1;
         if self.problems.len() < PROBLEMS_MAX {
             self.problems.push(text);
         }
     }
 
-    pub(super) fn add_to_mix(&mut self, activity: &'static str) {
+    pub(super) fn count_activity(&mut self, activity: &'static str) {
         *self.mix.entry(activity).or_default() += 1;
     }
 
@@ -51,27 +51,26 @@ impl RobotReport {
         }
         let omitted = other.problem_count - other.problems.len() as u64;
         for problem in other.problems {
-            self.problem(problem);
+            self.record_problem(problem);
         }
         self.problem_count += omitted;
     }
 }
 
 /// All robots of a demo.
-pub struct Crew {
+pub struct RobotCrew {
     stop: watch::Sender<bool>,
     robots: JoinSet<RobotReport>,
 }
 
-impl Crew {
-    /// Starts the robots.
-    pub fn start(cashiers: Vec<RobotCashier>, work: &Arc<WorkQueue>) -> Crew {
+impl RobotCrew {
+    pub fn start(cashiers: Vec<RobotCashier>, work: &Arc<WorkQueue>) -> RobotCrew {
         let (stop, stopping) = watch::channel(false);
         let mut robots = JoinSet::new();
         for cashier in cashiers {
-            robots.spawn(cashier.work(work.clone(), stopping.clone()));
+            robots.spawn(cashier.run_shift(work.clone(), stopping.clone()));
         }
-        Crew { stop, robots }
+        RobotCrew { stop, robots }
     }
 
     /// Returns whether all robots have finished.
@@ -80,14 +79,16 @@ impl Crew {
     }
 
     /// Adds the reports of the robots that have finished so far.
-    pub fn collect(&mut self, report: &mut RobotReport) {
+    pub fn collect_reports(&mut self, report: &mut RobotReport) {
         while let Some(ended) = self.robots.try_join_next() {
             add(report, ended);
         }
     }
 
-    /// Asks the robots to finish their current baskets. A robot that takes longer than `limit` is aborted,
-    /// and the next robot on its lane finishes the basket, or voids it if it was a resumed sale.
+    /// Asks the robots to finish their current baskets, and aborts any robot that takes longer than `limit`.
+    ///
+    /// If an aborted robot leaves a sale open, the next robot on its lane finishes that sale. A sale that had
+    /// been resumed is voided instead.
     pub async fn finish(mut self, limit: Duration, report: &mut RobotReport) {
         self.stop.send_replace(true);
         let all = async {
@@ -104,7 +105,7 @@ impl Crew {
 fn add(report: &mut RobotReport, ended: Result<RobotReport, tokio::task::JoinError>) {
     match ended {
         Ok(one) => report.add(one),
-        Err(error) => report.problem(format!("a robot failed: {error}")),
+        Err(error) => report.record_problem(format!("a robot failed: {error}")),
     }
 }
 
@@ -121,8 +122,8 @@ mod tests {
             retries: 2,
             ..RobotReport::default()
         };
-        (0..25).for_each(|n| one.problem(n.to_string()));
-        one.add_to_mix("card");
+        (0..25).for_each(|n| one.record_problem(n.to_string()));
+        one.count_activity("card");
         let mut sum = one.clone();
         sum.add(one);
         assert_eq!(

@@ -1,7 +1,7 @@
 //! Manages the drawer at a robot's lane: the opening float, cash drops and the closing count.
 //!
-//! Counts are blind, even for robots. A robot tracks the cash it handled itself, and does not touch a drawer
-//! that someone else opened.
+//! The lane does not reveal the expected balance before a count, so a robot tracks the cash that it handles.
+//! It does not touch a drawer that someone else opened.
 
 use std::collections::BTreeMap;
 
@@ -61,13 +61,13 @@ impl Shift<'_> {
         let counted = drawer_count(drawer.cash_minor, &drawer.others, self.currency);
         match self
             .lane
-            .command(
+            .execute(
                 None,
                 Command::Drawer(DrawerCommand::CountDrawer { counted }),
             )
             .await
         {
-            Ok(_) => self.report.add_to_mix("drawers-counted"),
+            Ok(_) => self.report.count_activity("drawers-counted"),
             Err(RobotError::Refused { .. }) => {}
             Err(error) => return Err(error),
         }
@@ -75,18 +75,18 @@ impl Shift<'_> {
     }
 
     /// Applies a command's events to the robot's own copy of the register.
-    pub(super) fn track(&mut self, done: &api::CommandOutput) {
+    pub(super) fn apply_events(&mut self, done: &api::CommandOutput) {
         for event in &done.events {
             evolve(&mut self.shadow_register, event);
             if matches!(event, Event::Session(SessionEvent::Approved { .. })) {
-                self.report.add_to_mix("approvals");
+                self.report.count_activity("approvals");
             }
         }
     }
 
     pub(super) fn record_receipt(&mut self, receipt: &Receipt) {
         for tender in &receipt.tenders {
-            self.report.add_to_mix(tender.kind());
+            self.report.count_activity(tender.kind());
         }
         let cards = receipt.lines.iter();
         let cards =

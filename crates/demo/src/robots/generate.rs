@@ -10,22 +10,22 @@ use money::{Money, Quantity, Rounding};
 const LINES_MAX: u64 = 24;
 /// The range of weights on the scale, in grams.
 const GRAMS: std::ops::RangeInclusive<u64> = 150..=2400;
-/// One in this many lines is an item with special selling rules.
+/// How often a line is an item with special selling rules, as one in N.
 const SPECIAL_ONE_IN: u64 = 20;
 /// The percentage of shoppers who have a loyalty card.
 const WITH_CARD_PERCENT: u64 = 40;
-/// One in this many loyalty shoppers is a regular, meaning a customer with extra details on file.
+/// How often a loyalty shopper is a regular, as one in N. A regular is a customer with extra details on file.
 const REGULAR_ONE_IN: u64 = 4;
-/// One in this many shoppers also buys a gift card.
+/// How often a shopper also buys a gift card, as one in N.
 const GIFT_CARD_ONE_IN: u64 = 12;
 
 /// A deterministic generator of baskets.
 #[derive(Clone, Debug)]
-pub struct Shoppers {
+pub struct TripGenerator {
     items: Vec<Item>,
     /// The subset of `items` with special selling rules.
     special: Vec<Item>,
-    /// The code of a gift card that is loaded with its price.
+    /// The code of a gift card item whose price is the amount loaded onto the card.
     gift_card: Option<String>,
     customers: Vec<Customer>,
     /// Customers with extra details, such as an account or a group membership.
@@ -33,16 +33,16 @@ pub struct Shoppers {
     seed: u64,
 }
 
-impl Shoppers {
+impl TripGenerator {
     /// Creates a generator for these items and customers. Returns `None` if there are no items to buy.
-    pub fn new(items: Vec<Item>, customers: Vec<Customer>, seed: u64) -> Option<Shoppers> {
-        // Nobody buys a deposit by itself.
+    pub fn new(items: Vec<Item>, customers: Vec<Customer>, seed: u64) -> Option<TripGenerator> {
+        // Bottle deposits are never sold by themselves.
         let items = items.into_iter().filter(|item| !item.selling.is_deposit);
         let items: Vec<Item> = items.collect();
         let special = items.iter().filter(|item| !item.selling.is_default());
         let is_loaded = |item: &&Item| item.selling.gift_card && !item.price.is_zero();
         let regulars = customers.iter().filter(|known| !known.detail.is_empty());
-        (!items.is_empty()).then_some(Shoppers {
+        (!items.is_empty()).then_some(TripGenerator {
             special: special.cloned().collect(),
             gift_card: items.iter().find(is_loaded).map(code_of),
             items,
@@ -52,8 +52,8 @@ impl Shoppers {
         })
     }
 
-    /// Returns the basket of shopper `number`, starting from 1.
-    pub fn basket(&self, number: u64) -> ShoppingTrip {
+    /// Returns the basket for the given shopper. Shoppers are numbered from 1.
+    pub fn generate_trip(&self, number: u64) -> ShoppingTrip {
         let mut rng = SplitMix64(self.seed ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         // Take the smaller of two random numbers to get many small baskets and few large ones.
         let lines = 1 + rng.below(LINES_MAX).min(rng.below(LINES_MAX));
@@ -67,10 +67,10 @@ impl Shoppers {
             });
         }
         ShoppingTrip {
-            id: Shoppers::id(number),
+            id: TripGenerator::trip_id(number),
             customer: customer.map(|known| known.id.0.clone()),
             lines,
-            behavior: habit(customer, &mut rng),
+            behavior: pick_behavior(customer, &mut rng),
         }
     }
 
@@ -86,13 +86,13 @@ impl Shoppers {
         (!from.is_empty()).then(|| rng.choose(from))
     }
 
-    /// Returns the id of shopper `number`'s basket.
-    pub fn id(number: u64) -> String {
+    /// Returns the basket id for the given shopper.
+    pub fn trip_id(number: u64) -> String {
         format!("robot-{number:06}")
     }
 
     /// Extracts the shopper number from a basket id.
-    pub fn number(id: &str) -> Option<u64> {
+    pub fn parse_shopper_number(id: &str) -> Option<u64> {
         id.strip_prefix("robot-")?.parse().ok()
     }
 
@@ -104,7 +104,7 @@ impl Shoppers {
         let grams = rng.within(GRAMS);
         let (code, quantity) = match item.codes.iter().find(|code| is_label(code)) {
             Some(ItemCode::Embedded(number)) => (
-                label(*number, label_price(item, grams)),
+                price_barcode(*number, label_price(item, grams)),
                 LineAmount::InBarcode,
             ),
             _ if item.sold_by.is_measured() => {
@@ -136,7 +136,7 @@ impl Shoppers {
     }
 }
 
-fn habit(customer: Option<&Customer>, rng: &mut SplitMix64) -> ShopperBehavior {
+fn pick_behavior(customer: Option<&Customer>, rng: &mut SplitMix64) -> ShopperBehavior {
     let roll = rng.below(24);
     if let (Some(known), 0..12) = (customer, roll)
         && !known.detail.is_empty()
@@ -186,12 +186,12 @@ fn label_price(item: &Item, grams: u64) -> Money {
         Money::from_minor(grams, item.price.currency())
     } else {
         item.price
-            .for_quantity(Quantity::grams(grams), Rounding::HalfUp)
+            .for_quantity(Quantity::from_grams(grams), Rounding::HalfUp)
     }
 }
 
-/// Builds a price-embedded barcode in the first default layout.
-fn label(item: u32, price: Money) -> String {
+/// Builds a barcode that contains a price, using the first default layout for such barcodes.
+fn price_barcode(item: u32, price: Money) -> String {
     let layout = EmbeddedLayout::defaults()
         .into_iter()
         .find(|layout| layout.embeds == EmbeddedValueKind::Price);
@@ -244,16 +244,16 @@ mod tests {
     use crate::sample;
     use catalog::{CodeRules, ScannedCode, Settings};
 
-    fn shoppers(seed: u64) -> Shoppers {
-        let items = sample::items(sample::text_of("items").as_bytes());
-        Shoppers::new(items, sample::customers(), seed).unwrap()
+    fn shoppers(seed: u64) -> TripGenerator {
+        let items = sample::parse_items(sample::file_text("items").as_bytes());
+        TripGenerator::new(items, sample::customers(), seed).unwrap()
     }
 
     #[test]
     fn baskets_are_determined_by_seed_and_number() {
         let baskets = |seed: u64| -> Vec<ShoppingTrip> {
             let shoppers = shoppers(seed);
-            (1..=50).map(|n| shoppers.basket(n)).collect()
+            (1..=50).map(|n| shoppers.generate_trip(n)).collect()
         };
         assert_eq!(baskets(7), baskets(7));
         assert_ne!(baskets(7), baskets(8));
@@ -265,7 +265,7 @@ mod tests {
     #[test]
     fn every_kind_of_line_is_bought() {
         let shoppers = shoppers(1);
-        let baskets: Vec<ShoppingTrip> = (1..=300).map(|n| shoppers.basket(n)).collect();
+        let baskets: Vec<ShoppingTrip> = (1..=300).map(|n| shoppers.generate_trip(n)).collect();
         let lines = || baskets.iter().flat_map(|basket| &basket.lines);
         let has =
             |predicate: &dyn Fn(&LineAmount) -> bool| lines().any(|line| predicate(&line.quantity));
@@ -285,7 +285,7 @@ mod tests {
         let settings = Settings::default();
         let shoppers = shoppers(3);
         let codes: std::collections::BTreeSet<String> = (1..=300)
-            .flat_map(|n| shoppers.basket(n).lines)
+            .flat_map(|n| shoppers.generate_trip(n).lines)
             .map(|line| line.code)
             .collect();
         for code in codes {
@@ -308,8 +308,11 @@ mod tests {
 
     #[test]
     fn ids_carry_their_number() {
-        assert_eq!(Shoppers::id(12), "robot-000012");
-        assert_eq!(Shoppers::number("robot-000012"), Some(12));
-        assert_eq!(Shoppers::number("31198481877"), None);
+        assert_eq!(TripGenerator::trip_id(12), "robot-000012");
+        assert_eq!(
+            TripGenerator::parse_shopper_number("robot-000012"),
+            Some(12)
+        );
+        assert_eq!(TripGenerator::parse_shopper_number("31198481877"), None);
     }
 }

@@ -10,17 +10,17 @@ use model::{
 };
 use money::Money;
 
-use super::cashier::{BasketError, Shift, receipt_of};
+use super::cashier::{BasketError, Shift, find_receipt};
 use super::retrying_client::RobotError;
 
 const RETURN_REASON: &str = "not as expected";
-/// The discount for damaged packaging, which is more than a cashier may give without approval.
+/// The discount for damaged packaging. It exceeds the cashier's limit, so it requires approval.
 const DAMAGED_PERCENT: &str = "10";
 
 impl Shift<'_> {
-    /// Applies the shopper's habit after all items are scanned. Returns the ticket number if the sale was
-    /// suspended.
-    pub(super) async fn before_paying(
+    /// Simulates the shopper's behavior between the last scan and payment. Returns the ticket number if the
+    /// sale was suspended.
+    pub(super) async fn act_before_payment(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
@@ -49,19 +49,19 @@ impl Shift<'_> {
         Ok(None)
     }
 
-    /// Returns an empty bottle for the first item that has a deposit.
+    /// Rings up a bottle return for the first item that has a deposit.
     async fn return_bottles(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
     ) -> Result<(), BasketError> {
         for (place, line) in basket.lines.iter().enumerate() {
-            let empties = Command::Return(ReturnCommand::BottleReturn {
+            let bottle_return = Command::Return(ReturnCommand::BottleReturn {
                 code: line.code.clone(),
                 quantity: None,
             });
             let step = format!("empties-{place}");
-            let taken = self.try_step(basket, attempt, &step, empties).await?;
+            let taken = self.try_step(basket, attempt, &step, bottle_return).await?;
             if taken.is_some() {
                 break;
             }
@@ -75,24 +75,24 @@ impl Shift<'_> {
         basket: &ShoppingTrip,
         attempt: u32,
     ) -> Result<Option<String>, BasketError> {
-        let aside = self.try_step(
+        let suspended = self.try_step(
             basket,
             attempt,
             "aside",
             Command::Cart(CartCommand::Suspend),
         );
-        let done = aside.await?;
+        let done = suspended.await?;
         let events = done.into_iter().flat_map(|done| done.events);
-        let mut slips = events.filter_map(|event| match event {
+        let mut tickets = events.filter_map(|event| match event {
             Event::Sale(SaleEvent::Suspended { ticket, .. }) => Some(ticket),
             _ => None,
         });
-        Ok(slips.next())
+        Ok(tickets.next())
     }
 
-    /// Returns the first item if the shopper has that habit. The result is the gross total of the refund
-    /// receipt.
-    pub(super) async fn after_paying(
+    /// Returns the first item on the receipt for a refund, if the shopper's behavior calls for it. The result
+    /// is the gross total of the refund receipt.
+    pub(super) async fn act_after_payment(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
@@ -102,11 +102,12 @@ impl Shift<'_> {
         let Some(line) = line.filter(|_| basket.behavior == ShopperBehavior::ReturnsItem) else {
             return Ok(None);
         };
-        // Use a reference so that a later robot voids the cart if this one leaves it open.
+        // Set `reference` to mark this as a robot's cart. If the cart is left open, a later robot will then
+        // void it.
         let open = Command::Cart(CartCommand::OpenCart {
             reference: Some(format!("{}-back", basket.id)),
         });
-        let back = Command::Return(ReturnCommand::Return {
+        let return_item = Command::Return(ReturnCommand::Return {
             receipt: receipt.id.to_string(),
             line: line.number,
             quantity: None,
@@ -116,7 +117,11 @@ impl Shift<'_> {
         });
         let refund = Command::Tender(TenderCommand::TenderCash { amount: None });
         let mut done = None;
-        for (step, command) in [("back-open", open), ("back", back), ("refund", refund)] {
+        for (step, command) in [
+            ("back-open", open),
+            ("back", return_item),
+            ("refund", refund),
+        ] {
             done = self.try_step(basket, attempt, step, command).await?;
             if done.is_none() {
                 let reason = RETURN_REASON.to_owned();
@@ -125,7 +130,7 @@ impl Shift<'_> {
                 break;
             }
         }
-        let refunded = done.as_ref().and_then(receipt_of);
+        let refunded = done.as_ref().and_then(find_receipt);
         Ok(refunded.map(|receipt| receipt.totals.gross))
     }
 
@@ -137,7 +142,7 @@ impl Shift<'_> {
         step: &str,
         command: Command,
     ) -> Result<Option<CommandOutput>, BasketError> {
-        match self.step(basket, attempt, step, command).await {
+        match self.run_step(basket, attempt, step, command).await {
             Ok(done) => Ok(Some(done)),
             Err(RobotError::Refused { .. }) => Ok(None),
             Err(error) => Err(error.into()),

@@ -6,15 +6,16 @@ use baskets::{ShopperBehavior, ShoppingTrip};
 use model::{CartCommand, CartId, Command, PaymentMethod, Receipt, Refusal, TenderCommand};
 use money::{Currency, Money};
 
-use super::cashier::{BasketError, FinishedBasket, Shift, receipt_of};
+use super::cashier::{BasketError, FinishedBasket, Shift, find_receipt};
 use super::retrying_client::RobotError;
 
 /// How often to poll for the card terminal's response.
 const CARD_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// The number of polls with an unknown card outcome after which the payment is left for a person to resolve.
+/// The maximum number of polls while a card payment's outcome is unknown. After that, the payment is left for
+/// a person to resolve.
 const UNKNOWN_POLLS_MAX: u32 = 100;
 /// The value of a voucher, in major units.
-const VOUCHER: &str = "5";
+const VOUCHER_AMOUNT: &str = "5";
 
 impl Shift<'_> {
     /// Takes payment for the open sale, then performs any return that follows it.
@@ -32,11 +33,11 @@ impl Shift<'_> {
             return self.give_up(basket, attempt).await;
         };
         self.record_receipt(&receipt);
-        let back = self.after_paying(basket, attempt, &receipt).await?;
+        let refund = self.act_after_payment(basket, attempt, &receipt).await?;
         let gross = receipt.totals.gross;
         Ok(FinishedBasket {
             lines: receipt.lines.len() as u64,
-            gross: back.map_or(gross, |back| gross + back),
+            gross: refund.map_or(gross, |refund| gross + refund),
         })
     }
 
@@ -47,25 +48,27 @@ impl Shift<'_> {
         attempt: u32,
         cart: CartId,
     ) -> Result<Option<Receipt>, BasketError> {
-        let mut ways = Vec::new();
+        let mut tenders = Vec::new();
         match basket.behavior {
             ShopperBehavior::PaysByCard => return self.pay_by_card(basket, attempt, cart).await,
-            ShopperBehavior::PaysOnAccount => ways.push(("account", PaymentMethod::Account, None)),
+            ShopperBehavior::PaysOnAccount => {
+                tenders.push(("account", PaymentMethod::Account, None))
+            }
             ShopperBehavior::SplitsTender => {
-                ways.push(("points", PaymentMethod::Points, None));
+                tenders.push(("points", PaymentMethod::Points, None));
                 if let Some(number) = self.gift_cards.pop() {
-                    ways.push(("gift-card", PaymentMethod::GiftCard { number }, None));
+                    tenders.push(("gift-card", PaymentMethod::GiftCard { number }, None));
                 }
                 let number = format!("V-{}", basket.id);
-                let worth = Some(VOUCHER.to_owned());
-                ways.push(("voucher", PaymentMethod::Voucher { number }, worth));
+                let worth = Some(VOUCHER_AMOUNT.to_owned());
+                tenders.push(("voucher", PaymentMethod::Voucher { number }, worth));
             }
             _ => {}
         }
-        for (step, with, amount) in ways {
+        for (step, with, amount) in tenders {
             let pay = Command::Tender(TenderCommand::Tender { with, amount });
             let done = self.try_step(basket, attempt, step, pay).await?;
-            if let Some(receipt) = done.as_ref().and_then(receipt_of) {
+            if let Some(receipt) = done.as_ref().and_then(find_receipt) {
                 return Ok(Some(receipt.clone()));
             }
         }
@@ -82,12 +85,12 @@ impl Shift<'_> {
             with: PaymentMethod::Card { tip: None },
             amount: None,
         });
-        let asked = self.try_step(basket, attempt, "card", card).await?;
-        if asked.is_none() {
+        let requested = self.try_step(basket, attempt, "card", card).await?;
+        if requested.is_none() {
             return Ok(None);
         }
         self.wait_for_card(basket, attempt).await?;
-        let register = self.lane.view().await?.register;
+        let register = self.lane.fetch_view().await?.register;
         // The cart is still open, so the card was declined.
         if register.cart.is_some_and(|open| open.id == cart) {
             return Ok(None);
@@ -104,10 +107,10 @@ impl Shift<'_> {
         basket: &ShoppingTrip,
         attempt: u32,
     ) -> Result<(), BasketError> {
-        let mut doubts = 0;
-        while let Some(open) = self.lane.view().await?.register.cards.in_flight {
-            doubts += u32::from(open.unknown_reason.is_some());
-            if doubts > UNKNOWN_POLLS_MAX {
+        let mut unknown_polls = 0;
+        while let Some(open) = self.lane.fetch_view().await?.register.cards.in_flight {
+            unknown_polls += u32::from(open.unknown_reason.is_some());
+            if unknown_polls > UNKNOWN_POLLS_MAX {
                 let reason = "the terminal did not report a result".to_owned();
                 let leave = Command::Tender(TenderCommand::DeferCard { reason });
                 self.try_step(basket, attempt, "defer-card", leave).await?;
@@ -129,20 +132,21 @@ impl Shift<'_> {
             None => None,
         };
         let pay = Command::Tender(TenderCommand::TenderCash { amount });
-        let mut done = self.step(basket, attempt, "pay", pay).await;
+        let mut done = self.run_step(basket, attempt, "pay", pay).await;
         if let Ok(part) = &done
-            && receipt_of(part).is_none()
+            && find_receipt(part).is_none()
         {
-            // An offer expired between reading the total and paying.
+            // The cash did not cover the total, because an offer expired after the total was read. Pay the
+            // rest.
             let rest = Command::Tender(TenderCommand::TenderCash { amount: None });
-            done = self.step(basket, attempt, "pay-rest", rest).await;
+            done = self.run_step(basket, attempt, "pay-rest", rest).await;
         }
         match done {
             Ok(done) => {
-                let receipt = receipt_of(&done).ok_or(BasketError::CartGone)?;
+                let receipt = find_receipt(&done).ok_or(BasketError::CartGone)?;
                 Ok(Some(receipt.clone()))
             }
-            // Every line was refused.
+            // The cart is empty because the lane refused every item.
             Err(RobotError::Refused {
                 refusal: Refusal::NothingToPay,
                 ..
@@ -159,7 +163,7 @@ impl Shift<'_> {
         let void = Command::Cart(CartCommand::VoidCart {
             reason: "none of the items could be sold".to_owned(),
         });
-        self.step(basket, attempt, "void", void).await?;
+        self.run_step(basket, attempt, "void", void).await?;
         Ok(FinishedBasket {
             lines: 0,
             gross: Money::zero(Currency::USD),
@@ -168,28 +172,30 @@ impl Shift<'_> {
 
     /// Returns the balance due, or `None` if the cart is already closed.
     async fn due(&mut self, cart: CartId) -> Result<Option<Money>, RobotError> {
-        let view = self.lane.view().await?;
+        let view = self.lane.fetch_view().await?;
         let open = view.register.cart.filter(|open| open.id == cart);
         let due = open.zip(view.totals).map(|(open, totals)| {
-            let paid = open.paid().unwrap_or(Money::zero(totals.total.currency()));
+            let paid = open
+                .amount_paid()
+                .unwrap_or(Money::zero(totals.total.currency()));
             totals.total - paid
         });
         Ok(due)
     }
 }
 
-/// Returns the cash that the customer hands over: the amount rounded up to a multiple of 5, 10 or 20, or
-/// `None` for exact change. The choice is deterministic for each basket.
+/// Returns the cash that the customer hands over, or `None` if they pay the exact amount. The amount due is
+/// rounded up to a multiple of 5, 10 or 20 major units. The choice is deterministic for each basket.
 fn cash_for(due: Money, basket: &str) -> Option<Money> {
-    let notes = [0, 5, 10, 20];
-    let choice = usize::from(blake3::hash(basket.as_bytes()).as_bytes()[0]) % notes.len();
-    let note = notes[choice] * 10_i64.pow(due.currency().minor_digits());
-    if note == 0 {
+    let bills = [0, 5, 10, 20];
+    let choice = usize::from(blake3::hash(basket.as_bytes()).as_bytes()[0]) % bills.len();
+    let bill = bills[choice] * 10_i64.pow(due.currency().minor_digits());
+    if bill == 0 {
         return None;
     }
-    let minor = due.minor().div_euclid(note) * note;
+    let minor = due.minor().div_euclid(bill) * bill;
     let enough = if minor < due.minor() {
-        minor + note
+        minor + bill
     } else {
         minor
     };

@@ -11,7 +11,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-/// The store's gross sales before the first of these baskets, in minor units.
+/// The store's gross sales before the robots rang up their first basket, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SalesBaseline {
     pub lanes_gross: i64,
@@ -45,7 +45,8 @@ pub struct PendingBasket {
 pub struct ProgressFile {
     file: File,
     baseline: Option<SalesBaseline>,
-    /// The unfinished basket of each lane, by directory name. A robot works on one basket at a time.
+    /// Each lane's unfinished basket, keyed by the lane's directory name. A robot works on one basket at a
+    /// time.
     pending: BTreeMap<String, PendingBasket>,
     taken: BTreeSet<String>,
     done: usize,
@@ -54,8 +55,8 @@ pub struct ProgressFile {
 impl ProgressFile {
     /// Opens the file, creating it if necessary.
     pub fn open(path: &Path) -> std::io::Result<ProgressFile> {
-        if let Some(folder) = path.parent() {
-            std::fs::create_dir_all(folder)?;
+        if let Some(dir) = path.parent() {
+            std::fs::create_dir_all(dir)?;
         }
         let mut file = OpenOptions::new()
             .read(true)
@@ -117,8 +118,8 @@ impl ProgressFile {
         self.write(Line::Begin(begin))
     }
 
-    /// Returns the unfinished basket of the robot on this lane.
-    pub fn pending(&self, lane: &str) -> Option<&PendingBasket> {
+    /// Returns the unfinished basket on the given lane, if any.
+    pub fn pending_basket(&self, lane: &str) -> Option<&PendingBasket> {
         self.pending.get(lane)
     }
 
@@ -127,21 +128,21 @@ impl ProgressFile {
         self.pending.keys().map(String::as_str)
     }
 
-    pub fn is_taken(&self, basket: &str) -> bool {
+    pub fn is_claimed(&self, basket: &str) -> bool {
         self.taken.contains(basket)
     }
 
     /// Returns the id of every basket that was ever claimed.
-    pub fn taken(&self) -> impl Iterator<Item = &str> {
+    pub fn claimed_ids(&self) -> impl Iterator<Item = &str> {
         self.taken.iter().map(String::as_str)
     }
 
-    pub fn done(&self) -> usize {
+    pub fn finished_count(&self) -> usize {
         self.done
     }
 
     /// Records a claim. Call this before the first command of an attempt.
-    pub fn record_taken(&mut self, basket: &str, lane: &str, attempt: u32) -> std::io::Result<()> {
+    pub fn record_claim(&mut self, basket: &str, lane: &str, attempt: u32) -> std::io::Result<()> {
         self.write(Line::Taken {
             basket: basket.to_owned(),
             lane: lane.to_owned(),
@@ -149,7 +150,7 @@ impl ProgressFile {
         })
     }
 
-    pub fn record_done(&mut self, basket: &str) -> std::io::Result<()> {
+    pub fn record_finished(&mut self, basket: &str) -> std::io::Result<()> {
         self.write(Line::Done {
             basket: basket.to_owned(),
         })
@@ -162,8 +163,8 @@ mod tests {
 
     #[test]
     fn progress_survives_reopening() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("robots/a.jsonl");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("robots/a.jsonl");
         let mut first = ProgressFile::open(&path).unwrap();
         assert_eq!(first.baseline(), None);
         let begin = SalesBaseline {
@@ -171,18 +172,22 @@ mod tests {
             hq_gross: 7,
         };
         first.record_baseline(begin).unwrap();
-        first.record_taken("b1", "lane-1", 1).unwrap();
-        first.record_taken("b2", "lane-2", 1).unwrap();
-        first.record_done("b1").unwrap();
-        first.record_taken("b3", "lane-1", 1).unwrap();
-        first.record_taken("b3", "lane-1", 2).unwrap();
+        first.record_claim("b1", "lane-1", 1).unwrap();
+        first.record_claim("b2", "lane-2", 1).unwrap();
+        first.record_finished("b1").unwrap();
+        first.record_claim("b3", "lane-1", 1).unwrap();
+        first.record_claim("b3", "lane-1", 2).unwrap();
         drop(first);
 
         let again = ProgressFile::open(&path).unwrap();
         assert_eq!(again.baseline(), Some(begin));
-        assert_eq!(again.done(), 1);
-        assert_eq!(again.taken().collect::<Vec<_>>(), ["b1", "b2", "b3"]);
-        let pending = |lane: &str| again.pending(lane).map(|p| (p.basket.as_str(), p.attempt));
+        assert_eq!(again.finished_count(), 1);
+        assert_eq!(again.claimed_ids().collect::<Vec<_>>(), ["b1", "b2", "b3"]);
+        let pending = |lane: &str| {
+            again
+                .pending_basket(lane)
+                .map(|p| (p.basket.as_str(), p.attempt))
+        };
         assert_eq!(pending("lane-1"), Some(("b3", 2)));
         assert_eq!(pending("lane-2"), Some(("b2", 1)));
         assert_eq!(pending("lane-3"), None);
@@ -190,19 +195,19 @@ mod tests {
 
     #[test]
     fn a_truncated_line_is_ignored_without_losing_the_next() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("a.jsonl");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("a.jsonl");
         let mut progress = ProgressFile::open(&path).unwrap();
-        progress.record_taken("b1", "lane-1", 1).unwrap();
+        progress.record_claim("b1", "lane-1", 1).unwrap();
         drop(progress);
         let mut text = std::fs::read_to_string(&path).unwrap();
         text.push_str("{\"done\":{\"bas");
         std::fs::write(&path, text).unwrap();
 
         let mut progress = ProgressFile::open(&path).unwrap();
-        assert_eq!(progress.done(), 0);
-        progress.record_done("b1").unwrap();
+        assert_eq!(progress.finished_count(), 0);
+        progress.record_finished("b1").unwrap();
         drop(progress);
-        assert_eq!(ProgressFile::open(&path).unwrap().done(), 1);
+        assert_eq!(ProgressFile::open(&path).unwrap().finished_count(), 1);
     }
 }

@@ -46,13 +46,12 @@ impl RetryingClient {
         }
     }
 
-    /// Returns the number of retries so far.
-    pub fn retries(&self) -> u64 {
+    pub fn retry_count(&self) -> u64 {
         self.retries.load(Ordering::Relaxed)
     }
 
     /// Executes a command, retrying as needed. With an `id`, the command runs at most once.
-    pub async fn command(
+    pub async fn execute(
         &mut self,
         id: Option<String>,
         command: Command,
@@ -62,7 +61,7 @@ impl RetryingClient {
         loop {
             let sent = match self.client() {
                 Ok(client) => {
-                    tokio::time::timeout(RESPONSE_TIMEOUT, client.command(&request)).await
+                    tokio::time::timeout(RESPONSE_TIMEOUT, client.execute(&request)).await
                 }
                 Err(error) => Ok(Err(error)),
             };
@@ -87,8 +86,8 @@ impl RetryingClient {
         }
     }
 
-    /// Returns the state that the lane's window shows.
-    pub async fn view(&mut self) -> Result<LaneView, RobotError> {
+    /// Fetches the lane's current view, which is the state shown in the checkout window.
+    pub async fn fetch_view(&mut self) -> Result<LaneView, RobotError> {
         let mut wait = BACKOFF_MIN;
         loop {
             let response = match self.client() {
@@ -112,8 +111,11 @@ impl RetryingClient {
         Ok(self.client.insert(client))
     }
 
-    /// Discards the lane's address so that it is read again, and returns an error if retrying cannot help. A
-    /// 401 is retried, because another lane may have taken over a killed lane's port.
+    /// Discards the cached lane address so that the next attempt reloads it. Returns an error if retrying
+    /// cannot help.
+    ///
+    /// HTTP 401 is retried, because the lane may have been killed and another lane may now be listening on
+    /// its port.
     fn handle_error(&mut self, error: ClientError) -> Result<(), RobotError> {
         self.client = None;
         match &error {

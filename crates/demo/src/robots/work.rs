@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use baskets::ShoppingTrip;
 
-use super::generate::Shoppers;
+use super::generate::TripGenerator;
 use super::progress::ProgressFile;
 
 /// How many times a robot skips a sale that it suspended itself, to give another robot a chance to resume it.
@@ -18,7 +18,7 @@ pub enum BasketSource {
     /// A fixed list of baskets, each rung up once.
     Fixed(Vec<ShoppingTrip>),
     /// An endless sequence of generated baskets.
-    Generated(Shoppers),
+    Generated(TripGenerator),
 }
 
 /// A basket assigned to one robot.
@@ -76,24 +76,27 @@ enum Baskets {
         waiting: Vec<String>,
     },
     Generated {
-        shoppers: Shoppers,
+        shoppers: TripGenerator,
         next: u64,
     },
 }
 
 impl WorkQueue {
-    /// Creates a queue of the baskets in `source` that `progress` does not list as finished.
+    /// Creates a queue from `source`, leaving out the baskets that `progress` lists as finished.
     pub fn new(source: BasketSource, progress: ProgressFile) -> WorkQueue {
         let source = match source {
             BasketSource::Fixed(given) => {
-                let untouched = given.iter().filter(|b| !progress.is_taken(&b.id)).rev();
+                let untouched = given.iter().filter(|b| !progress.is_claimed(&b.id)).rev();
                 Baskets::Fixed {
                     waiting: untouched.map(|basket| basket.id.clone()).collect(),
                     baskets: given.into_iter().map(|b| (b.id.clone(), b)).collect(),
                 }
             }
             BasketSource::Generated(shoppers) => {
-                let last = progress.taken().filter_map(Shoppers::number).max();
+                let last = progress
+                    .claimed_ids()
+                    .filter_map(TripGenerator::parse_shopper_number)
+                    .max();
                 let next = last.unwrap_or(0) + 1;
                 Baskets::Generated { shoppers, next }
             }
@@ -107,21 +110,22 @@ impl WorkQueue {
         }
     }
 
-    fn with<T>(&self, act: impl FnOnce(&mut State) -> T) -> T {
+    fn with_state<T>(&self, act: impl FnOnce(&mut State) -> T) -> T {
         act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Returns the next basket for the robot on a lane: the one an earlier robot left unfinished there, or a
-    /// new one. Returns `None` when all are handed out. The claim is written to disk before this returns.
-    pub fn take(&self, lane: &str) -> std::io::Result<Option<RobotJob>> {
-        self.with(|state| {
+    /// Claims the next basket for the robot on `lane`, or returns `None` if none are left. A basket that an
+    /// earlier robot left unfinished on that lane comes first. The claim is written to disk before this
+    /// returns.
+    pub fn claim_next(&self, lane: &str) -> std::io::Result<Option<RobotJob>> {
+        self.with_state(|state| {
             if let Some(job) = state.unfinished_job(lane) {
                 return Ok(Some(job));
             }
             let Some(basket) = state.next_unclaimed() else {
                 return Ok(None);
             };
-            state.progress.record_taken(&basket.id, lane, 1)?;
+            state.progress.record_claim(&basket.id, lane, 1)?;
             Ok(Some(RobotJob {
                 basket,
                 attempt: 1,
@@ -132,15 +136,16 @@ impl WorkQueue {
 
     /// Records a new attempt at a basket on the same lane.
     pub fn record_retry(&self, lane: &str, basket: &str, attempt: u32) -> std::io::Result<()> {
-        self.with(|state| state.progress.record_taken(basket, lane, attempt))
+        self.with_state(|state| state.progress.record_claim(basket, lane, attempt))
     }
 
     /// Queues a suspended sale for the next robot.
     pub fn push_suspended(&self, suspended: SuspendedJob) {
-        self.with(|state| state.suspended.push_back(suspended));
+        self.with_state(|state| state.suspended.push_back(suspended));
     }
 
-    /// Requeues a suspended sale that had not yet reached the lane that tried to resume it.
+    /// Requeues a suspended sale that could not be resumed because it had not been replicated to the resuming
+    /// lane yet.
     pub fn requeue_suspended(&self, mut suspended: SuspendedJob) {
         suspended.unknown += 1;
         if suspended.unknown < UNKNOWN_MAX {
@@ -148,10 +153,10 @@ impl WorkQueue {
         }
     }
 
-    /// Returns a suspended sale for the robot on a lane to resume: one from another lane, or one of its own
-    /// that no other robot took.
+    /// Takes a suspended sale for the robot on `lane` to resume. A sale suspended on that same lane is
+    /// skipped a few times first, to give other robots a chance.
     pub fn take_suspended(&self, lane: &str) -> Option<SuspendedJob> {
-        self.with(|state| {
+        self.with_state(|state| {
             let place = state.suspended.iter_mut().position(|suspended| {
                 suspended.skips += u32::from(suspended.lane == lane);
                 suspended.lane != lane || suspended.skips > OWN_SKIPS_MAX
@@ -162,36 +167,38 @@ impl WorkQueue {
 
     /// Returns the oldest suspended sale, from any lane.
     pub fn take_any_suspended(&self) -> Option<SuspendedJob> {
-        self.with(|state| state.suspended.pop_front())
+        self.with_state(|state| state.suspended.pop_front())
     }
 
-    pub fn done(&self, basket: &str) -> std::io::Result<()> {
-        self.with(|state| state.progress.record_done(basket))
+    pub fn mark_finished(&self, basket: &str) -> std::io::Result<()> {
+        self.with_state(|state| state.progress.record_finished(basket))
     }
 
     /// Returns the number of unfinished baskets, or `None` if the source is endless.
-    pub fn remaining(&self) -> Option<usize> {
-        self.with(|state| match &state.source {
-            Baskets::Fixed { baskets, .. } => {
-                Some(baskets.len().saturating_sub(state.progress.done()))
-            }
+    pub fn remaining_count(&self) -> Option<usize> {
+        self.with_state(|state| match &state.source {
+            Baskets::Fixed { baskets, .. } => Some(
+                baskets
+                    .len()
+                    .saturating_sub(state.progress.finished_count()),
+            ),
             Baskets::Generated { .. } => None,
         })
     }
 
     /// Returns the lanes that have an unfinished basket.
     pub fn pending_lanes(&self) -> Vec<String> {
-        self.with(|state| state.progress.pending_lanes().map(str::to_owned).collect())
+        self.with_state(|state| state.progress.pending_lanes().map(str::to_owned).collect())
     }
 }
 
 impl State {
     fn unfinished_job(&self, lane: &str) -> Option<RobotJob> {
-        let pending = self.progress.pending(lane)?;
+        let pending = self.progress.pending_basket(lane)?;
         let basket = match &self.source {
             Baskets::Fixed { baskets, .. } => baskets.get(&pending.basket)?.clone(),
             Baskets::Generated { shoppers, .. } => {
-                shoppers.basket(Shoppers::number(&pending.basket)?)
+                shoppers.generate_trip(TripGenerator::parse_shopper_number(&pending.basket)?)
             }
         };
         Some(RobotJob {
@@ -205,7 +212,7 @@ impl State {
         match &mut self.source {
             Baskets::Fixed { baskets, waiting } => baskets.get(&waiting.pop()?).cloned(),
             Baskets::Generated { shoppers, next } => {
-                let basket = shoppers.basket(*next);
+                let basket = shoppers.generate_trip(*next);
                 *next += 1;
                 Some(basket)
             }
@@ -237,37 +244,37 @@ mod tests {
     }
 
     fn take(work: &WorkQueue, lane: &str) -> Option<(String, bool)> {
-        let job = work.take(lane).unwrap();
+        let job = work.claim_next(lane).unwrap();
         job.map(|job| (job.basket.id, job.is_started))
     }
 
     #[test]
     fn baskets_are_handed_out_once_and_stay_on_their_lane() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("p.jsonl");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("p.jsonl");
         let first = given(&path);
-        assert_eq!(first.remaining(), Some(3));
+        assert_eq!(first.remaining_count(), Some(3));
         assert_eq!(take(&first, "lane-1"), Some(("a".to_owned(), false)));
         assert_eq!(take(&first, "lane-2"), Some(("b".to_owned(), false)));
-        first.done("a").unwrap();
+        first.mark_finished("a").unwrap();
         drop(first);
 
         let second = given(&path);
-        assert_eq!(second.remaining(), Some(2));
+        assert_eq!(second.remaining_count(), Some(2));
         assert_eq!(second.pending_lanes(), ["lane-2"]);
         assert_eq!(take(&second, "lane-1"), Some(("c".to_owned(), false)));
         assert_eq!(take(&second, "lane-2"), Some(("b".to_owned(), true)));
         second.record_retry("lane-2", "b", 2).unwrap();
-        second.done("c").unwrap();
-        second.done("b").unwrap();
+        second.mark_finished("c").unwrap();
+        second.mark_finished("b").unwrap();
         assert_eq!(take(&second, "lane-1"), None);
-        assert_eq!(second.remaining(), Some(0));
+        assert_eq!(second.remaining_count(), Some(0));
     }
 
     #[test]
     fn a_suspended_sale_goes_to_another_lane_first() {
-        let folder = tempfile::tempdir().unwrap();
-        let work = given(&folder.path().join("p.jsonl"));
+        let dir = tempfile::tempdir().unwrap();
+        let work = given(&dir.path().join("p.jsonl"));
         let ticket = |suspended: Option<SuspendedJob>| suspended.map(|suspended| suspended.ticket);
         let put = |ticket: &str| {
             work.push_suspended(SuspendedJob::new(
@@ -301,17 +308,17 @@ mod tests {
 
     #[test]
     fn generated_baskets_continue_from_the_last_number() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("p.jsonl");
-        let items = sample::items(sample::text_of("items").as_bytes());
-        let shoppers = Shoppers::new(items, Vec::new(), 1).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("p.jsonl");
+        let items = sample::parse_items(sample::file_text("items").as_bytes());
+        let shoppers = TripGenerator::new(items, Vec::new(), 1).unwrap();
         let open = || {
             let progress = ProgressFile::open(&path).unwrap();
             WorkQueue::new(BasketSource::Generated(shoppers.clone()), progress)
         };
         let first = open();
         let (id, _) = take(&first, "lane-1").unwrap();
-        first.done(&id).unwrap();
+        first.mark_finished(&id).unwrap();
         let (begun, _) = take(&first, "lane-1").unwrap();
         assert_eq!(
             (id.as_str(), begun.as_str()),

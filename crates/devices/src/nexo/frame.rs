@@ -7,7 +7,7 @@ use super::message::TerminalMessage;
 /// The maximum size of an incoming message, in bytes.
 const MESSAGE_BYTES_MAX: usize = 256 * 1024;
 
-pub(crate) fn write(stream: &mut impl Write, message: &TerminalMessage) -> io::Result<()> {
+pub(crate) fn write_message(stream: &mut impl Write, message: &TerminalMessage) -> io::Result<()> {
     let body = serde_json::to_vec(message)?;
     let length = u32::try_from(body.len()).map_err(io::Error::other)?;
     // Use a single write, so that the message is not split across two packets.
@@ -25,10 +25,10 @@ pub(crate) fn tls_expected_error() -> io::Error {
 }
 
 /// Reads one message. A connection that ends before or during the message is an error.
-pub(crate) fn read(stream: &mut impl Read) -> io::Result<TerminalMessage> {
+pub(crate) fn read_message(stream: &mut impl Read) -> io::Result<TerminalMessage> {
     let mut length = [0; 4];
     stream.read_exact(&mut length)?;
-    // The start of a TLS alert.
+    // These two bytes start a TLS alert record.
     if length.starts_with(&[21, 3]) {
         return Err(tls_expected_error());
     }
@@ -53,7 +53,7 @@ mod tests {
             "SaleID":"3-a0","POIID":"POI-1"},"SoundRequest":{"SoundAction":"StartSound"}}}"#;
         let length = u32::try_from(body.len()).unwrap().to_be_bytes();
         let bytes = [&length[..], body.as_bytes()].concat();
-        let TerminalMessage::Request(request) = read(&mut &bytes[..]).unwrap() else {
+        let TerminalMessage::Request(request) = read_message(&mut &bytes[..]).unwrap() else {
             panic!("expected a request");
         };
         assert_eq!(request.message_header.message_category, Category::Other);
@@ -62,7 +62,7 @@ mod tests {
     #[test]
     fn rejects_malformed_frames() {
         let check = |bytes: &[u8], expected: &str| {
-            let error = read(&mut &bytes[..]).unwrap_err().to_string();
+            let error = read_message(&mut &bytes[..]).unwrap_err().to_string();
             assert!(error.contains(expected), "{bytes:?}: {error}");
         };
         check(b"", "fill whole buffer");

@@ -35,10 +35,10 @@ pub struct Header {
     pub message_class: String,
     pub message_category: Category,
     pub message_type: String,
-    /// Matches a response to its request. At most ten characters.
+    /// The id that matches a response to its request. It has at most ten characters.
     #[serde(rename = "ServiceID", skip_serializing_if = "Option::is_none")]
     pub service_id: Option<String>,
-    /// Matches a response to a device request that the terminal sent.
+    /// The id that matches a response to a device request from the terminal.
     #[serde(rename = "DeviceID", default, skip_serializing_if = "Option::is_none")]
     pub device_id: Option<String>,
     #[serde(rename = "SaleID")]
@@ -66,7 +66,7 @@ pub struct TerminalRequest {
     pub abort_request: Option<AbortRequest>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_request: Option<DisplayRequest>,
-    /// Only sent by terminals.
+    /// A request to print a document. Only terminals send it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub print_request: Option<PrintRequest>,
 }
@@ -87,7 +87,7 @@ pub struct TerminalResponse {
     pub diagnosis_response: Option<DiagnosisResponse>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub display_response: Option<DisplayResponse>,
-    /// Only sent to terminals.
+    /// The response to a terminal's print request. Only the lane sends it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub print_response: Option<PrintResponse>,
 }
@@ -148,7 +148,7 @@ pub struct TransactionId {
 pub struct SaleData {
     #[serde(rename = "SaleTransactionID")]
     pub sale_transaction_id: TransactionId,
-    /// Data that the protocol has no field for, as `name=value`.
+    /// Extra data for which the protocol has no field, as `name=value`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sale_to_acquirer_data: Option<String>,
 }
@@ -212,7 +212,8 @@ pub struct ReversalRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct OriginalPoiTransaction {
-    /// The terminal that holds the transaction, if it is a different terminal.
+    /// The id of the terminal that processed the transaction, if it is not the terminal receiving this
+    /// request.
     #[serde(rename = "POIID", default, skip_serializing_if = "Option::is_none")]
     pub poi_id: Option<String>,
     #[serde(rename = "POITransactionID")]
@@ -277,7 +278,7 @@ pub struct DisplayRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Output {
-    /// Defaults to true.
+    /// Whether the sender expects a response. Defaults to true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub response_required_flag: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -331,7 +332,7 @@ pub struct PrintResponse {
 
 impl DisplayRequest {
     /// Returns the display text as a single line, preferring the output meant for the cashier.
-    pub fn prompt(&self) -> Option<String> {
+    pub fn prompt_text(&self) -> Option<String> {
         const CHARS_MAX: usize = 160;
         let outputs = self.display_output.iter();
         let output =
@@ -346,7 +347,7 @@ impl DisplayRequest {
     }
 
     /// Returns the acknowledgment to send, if the terminal expects one.
-    pub fn acknowledgment(&self, request_header: &Header) -> Option<TerminalResponse> {
+    pub fn build_acknowledgment(&self, request_header: &Header) -> Option<TerminalResponse> {
         let waiting = self
             .display_output
             .iter()
@@ -371,7 +372,7 @@ impl DisplayRequest {
 
 impl PrintRequest {
     /// Returns the acknowledgment to send, if the terminal expects one.
-    pub fn acknowledgment(&self, request_header: &Header) -> Option<TerminalResponse> {
+    pub fn build_acknowledgment(&self, request_header: &Header) -> Option<TerminalResponse> {
         let output = &self.print_output;
         let header = Header {
             message_type: "Response".to_owned(),
@@ -475,7 +476,7 @@ pub struct PoiData {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct PaymentResult {
-    /// `None` if nothing was authorized.
+    /// The authorized amounts, or `None` if nothing was authorized.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amounts_resp: Option<AmountsResp>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -11,7 +11,7 @@ mod simulator;
 mod store_and_forward;
 mod terminal;
 
-pub use simulator::{Charge, PaymentBehavior, PaymentScript, ResponseLoss, Simulator};
+pub use simulator::{Charge, PaymentBehavior, PaymentScript, ResponseLossScript, Simulator};
 pub use terminal::{
     Approval, CardDetails, PaymentNumber, PaymentOutcome, Terminal, TerminalError,
     TerminalPreferences, TerminalSettings, TerminalTransport,

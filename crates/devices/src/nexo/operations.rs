@@ -10,17 +10,22 @@ use super::terminal::{Approval, PaymentNumber, PaymentOutcome, Terminal, Termina
 const LOGIN_NUMBER: u64 = 0;
 
 impl Terminal {
-    /// Executes a new request on the terminal. The request must be durable before this call. `time` is in ISO
-    /// 8601 format.
-    pub fn execute(&self, request: &CardRequest, time: &str, release: &str) -> CardResponse {
+    /// Executes a new request on the terminal. The caller must first store the request durably. `time` is in
+    /// ISO 8601 format.
+    pub fn execute_request(
+        &self,
+        request: &CardRequest,
+        time: &str,
+        release: &str,
+    ) -> CardResponse {
         if let Some(remote) = self.charging_terminal(request) {
-            return remote.execute(request, time, release);
+            return remote.execute_request(request, time, release);
         }
         if let Err(error) = self.login(&PaymentNumber::new(LOGIN_NUMBER), time, release) {
             let reason = error.localize(self.language());
             return match request.operation {
-                // No sale is waiting for this reversal, but it still has to be done, so leave it in doubt to
-                // be retried.
+                // The login failed, and no sale is waiting for this reversal. The charge must still be
+                // reversed, so report the outcome as unknown to trigger a retry.
                 CardOperation::Reverse {
                     tender: None,
                     source: None,
@@ -66,9 +71,9 @@ impl Terminal {
                     reason: self.localize(terminal::UNKNOWN_READER),
                 };
             };
-            // The customer has left that terminal. If it is too late to cancel, the query below reports the
-            // outcome.
-            drop(remote.cancel(first.number));
+            // This request was taken over from another lane. The customer has left that lane's terminal, so
+            // cancel the request there. If it is too late to cancel, the query below reports the outcome.
+            drop(remote.cancel_request(first.number));
             return remote.recover_outcome(&CardRequest {
                 number: first.number,
                 inherited: None,
@@ -81,11 +86,11 @@ impl Terminal {
         let number = PaymentNumber::new(request.number);
         match &request.operation {
             CardOperation::Pay { amount, tip } => {
-                let outcome = self.resolve(&number, amount.currency());
+                let outcome = self.poll_outcome(&number, amount.currency());
                 self.to_card_response(outcome, with_tip(*amount, *tip))
             }
             CardOperation::Refund { amount, tip, .. } => {
-                let outcome = self.resolve(&number, amount.currency());
+                let outcome = self.poll_outcome(&number, amount.currency());
                 self.to_card_response(outcome, with_tip(*amount, *tip))
             }
             CardOperation::Reverse {
@@ -94,14 +99,13 @@ impl Terminal {
         }
     }
 
-    /// Shows rows of text to the customer.
-    pub fn show(&self, rows: &[String]) -> Result<(), TerminalError> {
-        self.display(&PaymentNumber::new(LOGIN_NUMBER), &rows.join("\n"))
+    pub fn show_to_customer(&self, rows: &[String]) -> Result<(), TerminalError> {
+        self.display_text(&PaymentNumber::new(LOGIN_NUMBER), &rows.join("\n"))
     }
 
     /// Asks the terminal to cancel a request.
-    pub fn cancel(&self, number: u64) -> Result<(), TerminalError> {
-        self.abort(&PaymentNumber::new(number))
+    pub fn cancel_request(&self, number: u64) -> Result<(), TerminalError> {
+        self.abort_payment(&PaymentNumber::new(number))
     }
 
     /// Converts an outcome to the register's response type. `requested` is the amount that the register asked
@@ -154,7 +158,7 @@ impl Terminal {
         amount: Money,
         original: &CardTransaction,
     ) -> CardResponse {
-        match self.reverse(number, original) {
+        match self.reverse_payment(number, original) {
             Ok(()) => CardResponse::Approved {
                 approval: Box::new(CardApproval {
                     amount,

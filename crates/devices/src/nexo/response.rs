@@ -17,8 +17,8 @@ pub(super) fn check_success(response: &Response, language: Language) -> Result<(
 
 /// Returns the reason for a failure, preferring the terminal's own message.
 pub(super) fn failure_reason(response: &Response, language: Language) -> String {
-    if let Some(words) = &response.additional_response {
-        return words.clone();
+    if let Some(message) = &response.additional_response {
+        return message.clone();
     }
     let condition = response.error_condition.as_deref();
     let text = match condition.unwrap_or_default() {
@@ -43,7 +43,7 @@ pub(super) fn failure_reason(response: &Response, language: Language) -> String 
 }
 
 /// Converts a payment response to an outcome.
-pub(super) fn outcome(
+pub(super) fn payment_outcome(
     response: &PaymentResponse,
     currency: Currency,
     language: Language,
@@ -74,7 +74,7 @@ pub(super) fn outcome(
 }
 
 /// Returns whether a refusal is final, so that retrying the payment cannot succeed.
-pub(super) fn is_final(response: &PaymentResponse) -> bool {
+pub(super) fn is_final_refusal(response: &PaymentResponse) -> bool {
     let condition = response.response.error_condition.as_deref();
     // These conditions concern the terminal or its connection, not the card.
     !matches!(
@@ -106,7 +106,8 @@ fn approval(response: &PaymentResponse, currency: Currency) -> Option<Approval> 
             .iter()
             .find(|receipt| receipt.document_qualifier == kind)
     };
-    // Some terminals use a different name for the store's copy.
+    // Some terminals do not call the store's copy `CashierReceipt`, so fall back to any slip other than the
+    // customer's.
     let others = receipts
         .iter()
         .find(|receipt| receipt.document_qualifier != "CustomerReceipt");
@@ -150,8 +151,8 @@ fn card_details(response: &PaymentResponse) -> Option<CardDetails> {
     })
 }
 
-/// Returns the last four digits of a masked card number, discarding any others that the terminal left
-/// unmasked.
+/// Returns the last four digits of a masked card number. Any other digits that the terminal left unmasked are
+/// discarded.
 fn last_four(masked: &str) -> Option<String> {
     let digits: Vec<char> = masked.chars().filter(char::is_ascii_digit).collect();
     let from = digits.len().checked_sub(4)?;
@@ -162,14 +163,14 @@ fn last_four(masked: &str) -> Option<String> {
 mod tests {
     use super::*;
 
-    /// Checks the outcome of a payment response, formatted as a short string.
+    /// Asserts that a payment response has the expected outcome, which is given as a short string.
     fn check(response: &str, rest: &str, expected: &str) {
         let text = format!(
             r#"{{"Response": {{{response}}},
                 "POIData": {{"POITransactionID": {{"TransactionID": "7", "TimeStamp": "now"}}}}{rest}}}"#
         );
         let response: PaymentResponse = serde_json::from_str(&text).expect("a valid response");
-        let got = match outcome(&response, Currency::USD, Language::English) {
+        let got = match payment_outcome(&response, Currency::USD, Language::English) {
             PaymentOutcome::Approved(approval) => {
                 let tip = approval.tip.map(|tip| format!(", tip {tip}"));
                 format!("{}{}", approval.amount, tip.unwrap_or_default())
@@ -194,7 +195,8 @@ mod tests {
             assert_eq!(last_four(masked).as_deref(), expected, "{masked}");
         };
         check("XXXXXXXXXXXX0119", Some("0119"));
-        // Some terminals also leave the first digits unmasked. These belong to no real card.
+        // Some terminals also leave the first digits unmasked. The digits in this test belong to no real
+        // card.
         check("000000XXXXXX0119", Some("0119"));
         check("XXXXXXXXXXXXXX19", None);
     }

@@ -20,14 +20,14 @@ use super::message::{
     PoiData, RepeatedBody, RepeatedMessage, Response, SimpleResponse, StatusResponse,
     TerminalMessage, TerminalRequest, TerminalResponse, TransactionId,
 };
-use super::terminal::{ASK_FOR_TIP, text_content};
+use super::terminal::{TIP_PROMPT_OPTION, text_content};
 use crate::loopback_server::LoopbackServer;
 
 /// How the simulator handles a payment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PaymentBehavior {
     Approve,
-    /// Approves, and adds this tip in minor units if the lane requested a tip prompt.
+    /// Approves. If the lane asked for a tip prompt, also adds this tip, in minor units.
     Tip(i64),
     /// Approves and requires the cardholder's signature on the slip.
     RequireSignature,
@@ -49,12 +49,12 @@ const MERCHANT_SLIP: &str = "MERCHANT COPY";
 /// The text of the customer's copy of the slip.
 const CUSTOMER_SLIP: &str = "CUSTOMER COPY";
 
-/// Chooses the behavior for a payment, given the number of earlier payments.
+/// A function that chooses the behavior for a payment, given the number of earlier payments.
 pub type PaymentScript = Box<dyn FnMut(u64) -> PaymentBehavior + Send>;
 
-/// Decides whether to drop the response to a request other than a payment. The request is executed either
-/// way.
-pub type ResponseLoss = Box<dyn FnMut() -> bool + Send>;
+/// A function that decides whether to drop a response. It is called for every request except payments. The
+/// request is executed either way.
+pub type ResponseLossScript = Box<dyn FnMut() -> bool + Send>;
 
 /// A payment that was charged.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,14 +64,15 @@ pub struct Charge {
     /// The authorized amount, such as `12.34`.
     pub amount: String,
     pub refund: bool,
-    /// The terminal's id of the earlier transaction that this one refunds or takes its card data from.
+    /// The terminal's id for a related earlier transaction. This charge either refunds that transaction or
+    /// reuses its card data.
     pub original: Option<String>,
     pub reversed: bool,
 }
 
 struct TerminalState {
     script: PaymentScript,
-    response_loss: ResponseLoss,
+    response_loss: ResponseLossScript,
     payment_count: u64,
     /// The response to each payment, including responses that were never delivered.
     responses: BTreeMap<MessageReference, PaymentResponse>,
@@ -85,9 +86,9 @@ struct TerminalState {
 
 impl TerminalState {
     /// Returns whether the terminal knows an earlier transaction.
-    fn knows(&mut self, original: &OriginalPoiTransaction) -> bool {
+    fn knows_transaction(&mut self, original: &OriginalPoiTransaction) -> bool {
         match original.reuse_card_data_flag {
-            Some(false) => original.poi_id.is_some() || self.charge(original).is_some(),
+            Some(false) => original.poi_id.is_some() || self.find_charge(original).is_some(),
             _ => {
                 let id = &original.poi_transaction_id.transaction_id;
                 self.stored_cards.contains(id)
@@ -95,7 +96,7 @@ impl TerminalState {
         }
     }
 
-    fn charge(&mut self, original: &OriginalPoiTransaction) -> Option<&mut Charge> {
+    fn find_charge(&mut self, original: &OriginalPoiTransaction) -> Option<&mut Charge> {
         let number: usize = original.poi_transaction_id.transaction_id.parse().ok()?;
         self.charges.get_mut(number.checked_sub(1)?)
     }
@@ -118,8 +119,9 @@ impl Simulator {
         Simulator::listen(port, script, serve)
     }
 
-    /// Starts the simulator behind a custom transport. `transport` receives each connection and a function
-    /// that handles a request. That function returns `None` if the connection should be closed.
+    /// Starts the simulator behind a custom transport. For each connection, `transport` is called with the
+    /// stream and a request handler. The handler returns the response, or `None` if the connection should be
+    /// closed.
     pub fn start_with_transport(
         port: u16,
         script: PaymentScript,
@@ -174,7 +176,7 @@ impl Simulator {
     }
 
     /// Sets the function that decides which responses are dropped.
-    pub fn set_response_loss(&self, response_loss: ResponseLoss) {
+    pub fn set_response_loss(&self, response_loss: ResponseLossScript) {
         lock(&self.state).response_loss = response_loss;
     }
 
@@ -183,7 +185,7 @@ impl Simulator {
         self.offline.store(offline, Ordering::SeqCst);
     }
 
-    /// Makes all acquirers unreachable regardless of the script, or reachable again.
+    /// Sets whether all acquirers are unreachable. If `true`, this overrides the script.
     pub fn set_unreachable(&self, unreachable: bool) {
         lock(&self.state).unreachable = unreachable;
     }
@@ -202,18 +204,20 @@ impl Simulator {
 /// Serves one connection until the client or the script closes it.
 fn serve(mut stream: TcpStream, state: &Mutex<TerminalState>) {
     let _ = stream.set_nodelay(true);
-    while let Ok(TerminalMessage::Request(request)) = frame::read(&mut stream) {
+    while let Ok(TerminalMessage::Request(request)) = frame::read_message(&mut stream) {
         if request.payment_request.is_some() {
             // The payment proceeds even if the prompt cannot be delivered.
-            let _ = prompt(&mut stream, &request.message_header);
+            let _ = send_prompt(&mut stream, &request.message_header);
         }
-        if reply(&request, state).is_none_or(|reply| frame::write(&mut stream, &reply).is_err()) {
+        if reply(&request, state)
+            .is_none_or(|reply| frame::write_message(&mut stream, &reply).is_err())
+        {
             return;
         }
     }
 }
 
-fn prompt(stream: &mut TcpStream, payment: &Header) -> io::Result<()> {
+fn send_prompt(stream: &mut TcpStream, payment: &Header) -> io::Result<()> {
     let header = Header {
         message_class: "Device".to_owned(),
         message_category: Category::Display,
@@ -229,14 +233,14 @@ fn prompt(stream: &mut TcpStream, payment: &Header) -> io::Result<()> {
             "OutputContent": text_content("Waiting for the PIN"),
         }] },
     }))?;
-    frame::write(stream, &TerminalMessage::Request(request))
+    frame::write_message(stream, &TerminalMessage::Request(request))
 }
 
 /// Returns the response to a request, unless it is dropped.
 fn reply(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<TerminalMessage> {
-    let answer = handle_request(request, state)?;
+    let response = handle_request(request, state)?;
     let is_lost = request.payment_request.is_none() && (lock(state).response_loss)();
-    (!is_lost).then(|| TerminalMessage::Response(Box::new(answer)))
+    (!is_lost).then(|| TerminalMessage::Response(Box::new(response)))
 }
 
 fn failure(condition: &str) -> Response {
@@ -252,7 +256,7 @@ fn handle_request(
     request: &TerminalRequest,
     state: &Mutex<TerminalState>,
 ) -> Option<TerminalResponse> {
-    let mut answer = TerminalResponse::empty(Header {
+    let mut response = TerminalResponse::empty(Header {
         message_type: "Response".to_owned(),
         ..request.message_header.clone()
     });
@@ -260,17 +264,18 @@ fn handle_request(
         response: Response::success(),
     };
     match request.message_header.message_category {
-        Category::Login => answer.login_response = Some(plain()),
+        Category::Login => response.login_response = Some(plain()),
         Category::Payment => {
-            answer.payment_response = Some(pay(request, request.payment_request.as_ref()?, state)?);
+            response.payment_response =
+                Some(pay(request, request.payment_request.as_ref()?, state)?);
         }
-        Category::Reversal => answer.reversal_response = Some(reverse(request, state)?),
+        Category::Reversal => response.reversal_response = Some(reverse(request, state)?),
         Category::TransactionStatus => {
-            answer.transaction_status_response = Some(status(request, state)?);
+            response.transaction_status_response = Some(status(request, state)?);
         }
         Category::Diagnosis => {
             let is_reachable_flag = Some(!lock(state).unreachable);
-            answer.diagnosis_response = Some(DiagnosisResponse {
+            response.diagnosis_response = Some(DiagnosisResponse {
                 response: Response::success(),
                 host_status: vec![HostStatus { is_reachable_flag }],
             });
@@ -288,10 +293,10 @@ fn handle_request(
             return request
                 .display_request
                 .as_ref()?
-                .acknowledgment(&request.message_header);
+                .build_acknowledgment(&request.message_header);
         }
     }
-    Some(answer)
+    Some(response)
 }
 
 fn pay(
@@ -311,7 +316,7 @@ fn pay(
     }
     let transaction = &payment.payment_transaction;
     let original = transaction.original_poi_transaction.as_ref();
-    let is_known = original.is_none_or(|original| guard.knows(original));
+    let is_known = original.is_none_or(|original| guard.knows_transaction(original));
     let original = original.map(|original| original.poi_transaction_id.transaction_id.clone());
     let index = guard.payment_count;
     guard.payment_count += 1;
@@ -354,6 +359,11 @@ fn pay(
     };
     guard.responses.insert(reference, response.clone());
     drop(guard);
+    deliver(response, behavior)
+}
+
+/// Delivers a response immediately, after a delay or not at all, depending on `behavior`.
+fn deliver(response: PaymentResponse, behavior: PaymentBehavior) -> Option<PaymentResponse> {
     match behavior {
         PaymentBehavior::DisconnectAfterCharge => None,
         PaymentBehavior::Delay(time) => {
@@ -364,7 +374,7 @@ fn pay(
     }
 }
 
-/// Builds the response for the `count`th charge.
+/// Builds the response for charge number `count`.
 fn charge_response(
     payment: &PaymentRequest,
     authorized: AmountsResp,
@@ -400,7 +410,7 @@ fn poi_data(payment: &PaymentRequest, transaction_id: String) -> PoiData {
     }
 }
 
-/// Builds a payment result with the simulator's only card.
+/// Builds a payment result. The simulator always reports the same card.
 fn result(amounts_resp: Option<AmountsResp>, token_value: String) -> PaymentResult {
     PaymentResult {
         amounts_resp,
@@ -420,9 +430,10 @@ fn result(amounts_resp: Option<AmountsResp>, token_value: String) -> PaymentResu
 /// Returns the amount to charge, including the customer's tip.
 fn authorized(payment: &PaymentRequest, behavior: PaymentBehavior) -> AmountsResp {
     let amounts = &payment.payment_transaction.amounts_req;
-    let asks = payment.sale_data.sale_to_acquirer_data.as_deref() == Some(ASK_FOR_TIP);
+    let prompts_for_tip =
+        payment.sale_data.sale_to_acquirer_data.as_deref() == Some(TIP_PROMPT_OPTION);
     let with_tip = match behavior {
-        PaymentBehavior::Tip(minor) if asks => add_tip(amounts, minor),
+        PaymentBehavior::Tip(minor) if prompts_for_tip => add_tip(amounts, minor),
         _ => None,
     };
     let (authorized_amount, tip_amount) = match with_tip {
@@ -436,7 +447,7 @@ fn authorized(payment: &PaymentRequest, behavior: PaymentBehavior) -> AmountsRes
     }
 }
 
-/// Returns the total including the tip, and the tip itself, or `None` if the amounts are invalid.
+/// Adds a tip to the amount and returns `(total, tip)`, or `None` if the amounts are invalid.
 fn add_tip(amounts: &AmountsReq, tip_minor: i64) -> Option<(Number, Number)> {
     let currency: Currency = amounts.currency.parse().ok()?;
     let requested = Money::parse(&amounts.requested_amount.to_string(), currency).ok()?;
@@ -481,7 +492,7 @@ fn slip(document_qualifier: &str, text: &str, required_signature_flag: bool) -> 
 fn reverse(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<SimpleResponse> {
     let original = &request.reversal_request.as_ref()?.original_poi_transaction;
     let mut guard = lock(state);
-    let response = match guard.charge(original) {
+    let response = match guard.find_charge(original) {
         Some(charge) => {
             charge.reversed = true;
             Response::success()

@@ -1,10 +1,13 @@
 //! Store-and-forward: charges cards that were read while the acquirer was unreachable.
 //!
-//! Only the terminal that read a card can charge it, because it holds the card data. The charge refers to the
-//! earlier payment instead of a card, and any lane can request it. Payment numbers are derived from the
-//! original request's number and lane, so the terminal recognizes a repeated payment no matter which lane
-//! sends it. If an attempt fails because the acquirer is unreachable again, the next number is used only
-//! after the terminal confirms that nothing was charged under the previous one.
+//! Only the terminal that read a card can charge it, because that terminal holds the card data. The charge
+//! refers to the earlier payment instead of a card, and any lane can request it.
+//!
+//! Payment numbers are derived from the original request's number and lane. The terminal therefore recognizes
+//! a repeated payment no matter which lane sends it.
+//!
+//! An attempt can fail because the acquirer is unreachable again. The next attempt then needs a new number,
+//! which is used only after the terminal confirms that nothing was charged under the previous number.
 
 use std::net::SocketAddr;
 
@@ -16,7 +19,7 @@ use super::message::{
     Category, DiagnosisRequest, HostStatus, PaymentResponse, TerminalResponse,
     TransactionConditions,
 };
-use super::response::{is_final, outcome};
+use super::response::{is_final_refusal, payment_outcome};
 use super::terminal::{
     PaymentNumber, PaymentOutcome, Terminal, TerminalError, original_transaction,
 };
@@ -42,8 +45,8 @@ impl Terminal {
         )
     }
 
-    /// If the request reverses a charge made on another terminal, returns a client for that terminal that
-    /// uses this lane's sale id.
+    /// If the request reverses a charge made on another terminal, returns a client for that terminal. The
+    /// client uses this lane's sale id.
     pub(super) fn charging_terminal(&self, request: &model::CardRequest) -> Option<Terminal> {
         let is_reversal = matches!(request.operation, model::CardOperation::Reverse { .. });
         let mut remote = self.with_route(request.route.as_deref().filter(|_| is_reversal)?)?;
@@ -51,9 +54,11 @@ impl Terminal {
         (remote.route() != self.route()).then_some(remote)
     }
 
-    /// Returns whether `other` has the same name and loopback address as this terminal. If it belongs to
-    /// another machine, a request from here would reach this terminal instead, which would wrongly deny the
-    /// charge.
+    /// Returns whether `other` has the same terminal id and loopback address as this terminal.
+    ///
+    /// A loopback address does not identify a machine, so `other` may be a different terminal on another
+    /// machine. A request meant for `other` would then reach this terminal, which would wrongly report that
+    /// the charge does not exist.
     pub(super) fn has_ambiguous_address(&self, other: &Terminal) -> bool {
         self.settings.address.ip().is_loopback()
             && (self.settings.address, &self.settings.poi_id)
@@ -72,8 +77,8 @@ impl Terminal {
         Some(remote)
     }
 
-    /// Charges a stored card on the terminal that read it, unless it was already charged. `time` is in ISO
-    /// 8601 format. If the outcome is in doubt, call this again.
+    /// Charges a stored card on the terminal that read it, unless the card was already charged. `time` is in
+    /// ISO 8601 format. If the outcome is in doubt, call this method again.
     pub fn charge_stored_card(
         &self,
         stored: &OfflineCardPayment,
@@ -136,8 +141,8 @@ impl Terminal {
                 force_online_flag: Some(true),
             });
         }
-        // Another lane may be requesting the same charge, so a refusal counts only once the terminal has
-        // recorded it.
+        // Another lane may be requesting the same charge at the same time, so a failure response is not
+        // conclusive. After a failure, ask the terminal which outcome it recorded.
         let response = match self.exchange(request) {
             Ok(TerminalResponse {
                 payment_response: Some(response),
@@ -159,9 +164,9 @@ impl Terminal {
 
     fn classify_attempt(&self, response: &PaymentResponse, stored: &OfflineCardPayment) -> Attempt {
         let requested: Money = stored.card.approval.amount;
-        match outcome(response, requested.currency(), self.language()) {
+        match payment_outcome(response, requested.currency(), self.language()) {
             PaymentOutcome::AcquirerUnreachable { reason, .. } => Attempt::Retryable(reason),
-            PaymentOutcome::NotCharged { reason } if !is_final(response) => {
+            PaymentOutcome::NotCharged { reason } if !is_final_refusal(response) => {
                 Attempt::Retryable(reason)
             }
             outcome => Attempt::Final(self.to_card_response(outcome, requested)),
@@ -173,7 +178,7 @@ impl Terminal {
         let text = |error: TerminalError| error.localize(self.language());
         self.login(&PaymentNumber::new(0), time, release)
             .map_err(text)?;
-        let mut request = self.request(Category::Diagnosis, "d000000000");
+        let mut request = self.new_request(Category::Diagnosis, "d000000000");
         request.diagnosis_request = Some(DiagnosisRequest {
             host_diagnosis_flag: true,
         });

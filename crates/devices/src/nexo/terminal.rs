@@ -1,9 +1,10 @@
 //! The lane's client for a card terminal.
 //!
-//! The lane assigns each payment a number and makes it durable before sending the request. If the connection
-//! fails, the terminal can be queried for the outcome of that number. A payment is therefore never repeated
-//! under a different number, and a lost response never causes a double charge. All calls block, so make them
-//! on a thread that is allowed to block.
+//! The lane assigns each payment a number and stores the number durably before sending the request. If the
+//! connection fails, the lane queries the terminal for the outcome of that number. A payment is therefore
+//! never repeated under a different number, and a lost response never causes a double charge.
+//!
+//! All calls block, so make them on a thread that is allowed to block.
 
 use std::net::{SocketAddr, TcpStream};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,19 +25,19 @@ use super::message::{
     PaymentRequest, PaymentResponse, PaymentTransaction, ReversalRequest, SaleData, SaleSoftware,
     StatusRequest, TerminalMessage, TerminalRequest, TransactionId,
 };
-use super::response::{check_success, failure_reason, outcome};
+use super::response::{check_success, failure_reason, payment_outcome};
 
 /// The option that makes a terminal prompt the customer for a tip. nexo has no field for this, so the value
 /// comes from Adyen's Terminal API.
-pub(super) const ASK_FOR_TIP: &str = "tenderOption=AskGratuity";
+pub(super) const TIP_PROMPT_OPTION: &str = "tenderOption=AskGratuity";
 
 /// The port that HTTPS terminals listen on.
 const TLS_PORT: u16 = 8443;
 
 /// A transport for terminals that do not accept plain TCP.
 pub trait TerminalTransport: fmt::Debug + Send + Sync {
-    /// Sends a request and blocks until the response arrives. `PermissionDenied` indicates a wrong key or
-    /// certificate.
+    /// Sends a request and blocks until the response arrives. Fails with `PermissionDenied` if the key or
+    /// certificate is wrong.
     fn exchange(&self, to: &TerminalSettings, request: &Value) -> io::Result<Value>;
 }
 
@@ -53,7 +54,7 @@ pub struct TerminalSettings {
     pub response_timeout: Duration,
     /// How long to keep polling for the outcome of a payment whose response was lost.
     pub recovery_timeout: Duration,
-    /// The pause between those polls.
+    /// The interval between polls for the outcome of a payment whose response was lost.
     pub poll_interval: Duration,
 }
 
@@ -119,14 +120,14 @@ pub enum PaymentOutcome {
     NotCharged {
         reason: String,
     },
-    /// Nothing was charged because the terminal could not reach the acquirer. A card that it read can be
-    /// charged later with [`Terminal::charge_stored_card`].
+    /// Nothing was charged because the terminal could not reach the acquirer. If the terminal read the card,
+    /// it can be charged later with [`Terminal::charge_stored_card`].
     AcquirerUnreachable {
         reason: String,
         card: Option<CardDetails>,
     },
     /// The outcome could not be determined in time, so the card may have been charged. Query again with
-    /// [`Terminal::resolve`], or let a person decide.
+    /// [`Terminal::poll_outcome`], or let a person decide.
     InDoubt {
         reason: String,
     },
@@ -190,14 +191,14 @@ pub struct Terminal {
 pub struct PaymentNumber(String);
 
 impl PaymentNumber {
-    /// Returns the number for a lane's `n`th terminal request, counting from 1. Numbers repeat after 10^10
-    /// requests.
+    /// Returns the payment number for a lane's `n`th terminal request, where `n` starts at 1. Numbers repeat
+    /// after 10^10 requests.
     pub fn new(n: u64) -> PaymentNumber {
         PaymentNumber(format!("{:010}", n % 10_000_000_000))
     }
 
-    /// Returns the number for a store-and-forward charge of the `n`th request. Attempts count from 0, and
-    /// numbers repeat after 10^7 requests.
+    /// Returns the payment number for an attempt to charge the card that was stored during request `n`.
+    /// Attempts are numbered from 0. Payment numbers repeat after 10^7 requests.
     pub(super) fn for_stored_card(n: u64, attempt: u8) -> PaymentNumber {
         PaymentNumber(format!("f{attempt:02}{:07}", n % 10_000_000))
     }
@@ -230,7 +231,8 @@ impl Terminal {
         Terminal { transport, ..self }
     }
 
-    /// Returns the terminal's current message to the cashier about the request in progress.
+    /// Returns the message that the terminal currently has for the cashier, if any. It concerns the request
+    /// in progress.
     pub fn prompt(&self) -> Option<String> {
         self.prompt.lock().ok()?.clone()
     }
@@ -265,7 +267,7 @@ impl Terminal {
         }
     }
 
-    pub(super) fn request(&self, category: Category, service_id: &str) -> TerminalRequest {
+    pub(super) fn new_request(&self, category: Category, service_id: &str) -> TerminalRequest {
         TerminalRequest {
             message_header: self.header(category, service_id),
             login_request: None,
@@ -317,8 +319,10 @@ impl Terminal {
         }
     }
 
-    /// Exchanges a request over TCP. Print requests that arrive before the response are added to the
-    /// payment's slips, display requests update the prompt, and other messages are ignored.
+    /// Sends a request over TCP and waits for its response.
+    ///
+    /// The terminal may send other messages first. Print requests are added to the payment's slips, display
+    /// requests update the prompt, and the rest are ignored.
     fn exchange_over_tcp(
         &self,
         request: TerminalRequest,
@@ -327,36 +331,41 @@ impl Terminal {
         const OTHER_MESSAGES_MAX: usize = 100;
         let expected = request.message_header.clone();
         let mut stream = self.connect()?;
-        frame::write(&mut stream, &TerminalMessage::Request(Box::new(request)))?;
+        frame::write_message(&mut stream, &TerminalMessage::Request(Box::new(request)))?;
         let mut printed = Vec::new();
         for _ in 0..OTHER_MESSAGES_MAX {
-            match frame::read(&mut stream)? {
-                TerminalMessage::Response(mut answer) => {
-                    let header = &answer.message_header;
+            match frame::read_message(&mut stream)? {
+                TerminalMessage::Response(mut response) => {
+                    let header = &response.message_header;
                     if header.service_id == expected.service_id
                         && header.message_category == expected.message_category
                     {
-                        if let Some(payment) = &mut answer.payment_response {
+                        if let Some(payment) = &mut response.payment_response {
                             payment.payment_receipt.append(&mut printed);
                         }
-                        return Ok(*answer);
+                        return Ok(*response);
                     }
                 }
                 TerminalMessage::Request(request) => {
                     if let Some(display) = &request.display_request {
-                        self.set_prompt(display.prompt());
-                        if let Some(answer) = display.acknowledgment(&request.message_header) {
-                            frame::write(
+                        self.set_prompt(display.prompt_text());
+                        if let Some(response) =
+                            display.build_acknowledgment(&request.message_header)
+                        {
+                            frame::write_message(
                                 &mut stream,
-                                &TerminalMessage::Response(Box::new(answer)),
+                                &TerminalMessage::Response(Box::new(response)),
                             )?;
                         }
                     }
                     let Some(print) = request.print_request else {
                         continue;
                     };
-                    if let Some(answer) = print.acknowledgment(&request.message_header) {
-                        frame::write(&mut stream, &TerminalMessage::Response(Box::new(answer)))?;
+                    if let Some(response) = print.build_acknowledgment(&request.message_header) {
+                        frame::write_message(
+                            &mut stream,
+                            &TerminalMessage::Response(Box::new(response)),
+                        )?;
                     }
                     printed.extend(print.print_output.into_receipt());
                 }
@@ -374,7 +383,7 @@ impl Terminal {
         time: &str,
         release: &str,
     ) -> Result<(), TerminalError> {
-        let mut request = self.request(Category::Login, number.as_str());
+        let mut request = self.new_request(Category::Login, number.as_str());
         request.login_request = Some(LoginRequest {
             date_time: time.to_owned(),
             operator_language: self.preferences.language.code().to_owned(),
@@ -385,14 +394,15 @@ impl Terminal {
                 certification_code: "0".to_owned(),
             },
         });
-        let answer = self.exchange(request)?.login_response;
-        let answer = answer.ok_or(TerminalError::InvalidResponse("no login"))?;
-        check_success(&answer.response, self.language())
+        let response = self.exchange(request)?.login_response;
+        let response = response.ok_or(TerminalError::InvalidResponse("no login"))?;
+        check_success(&response.response, self.language())
     }
 
-    /// Charges a card with an amount plus an optional tip. The number must be durable before this call and
-    /// must never be reused for another payment. If the response is lost, the terminal is queried for the
-    /// outcome.
+    /// Charges an amount plus an optional tip to a card. If the response is lost, the terminal is queried for
+    /// the outcome.
+    ///
+    /// The caller must store `number` durably before this call and must never reuse it for another payment.
     pub fn pay(
         &self,
         number: &PaymentNumber,
@@ -408,15 +418,15 @@ impl Terminal {
                 amounts.tip_amount = tip.and_then(|tip| tip.to_string().parse().ok());
                 let prompt_for_tip = self.preferences.prompt_for_tip && tip.is_none();
                 payment.sale_data.sale_to_acquirer_data =
-                    prompt_for_tip.then(|| ASK_FOR_TIP.to_owned());
+                    prompt_for_tip.then(|| TIP_PROMPT_OPTION.to_owned());
             }
             request
         });
         self.charge(number, request, total)
     }
 
-    /// Refunds an earlier payment to a card that the customer presents. `charged_at` names the terminal that
-    /// took the payment, if it was a different one.
+    /// Refunds an earlier payment to a card that the customer presents. If a different terminal took the
+    /// payment, `charged_at` is that terminal's id.
     pub fn refund(
         &self,
         number: &PaymentNumber,
@@ -452,8 +462,8 @@ impl Terminal {
             Ok(TerminalResponse {
                 payment_response: Some(response),
                 ..
-            }) => outcome(&response, amount.currency(), self.language()),
-            Ok(_) | Err(_) => self.resolve(number, amount.currency()),
+            }) => payment_outcome(&response, amount.currency(), self.language()),
+            Ok(_) | Err(_) => self.poll_outcome(number, amount.currency()),
         }
     }
 
@@ -466,7 +476,7 @@ impl Terminal {
         kind: &str,
     ) -> Option<TerminalRequest> {
         let requested_amount = amount.to_string().parse().ok()?;
-        let mut request = self.request(Category::Payment, number.as_str());
+        let mut request = self.new_request(Category::Payment, number.as_str());
         request.payment_request = Some(PaymentRequest {
             sale_data: SaleData {
                 sale_transaction_id: TransactionId {
@@ -491,15 +501,15 @@ impl Terminal {
         Some(request)
     }
 
-    /// Polls for the outcome of a payment until it is known or the recovery timeout expires.
+    /// Polls for the outcome of a payment until the outcome is known or the recovery timeout expires.
     ///
-    /// If the terminal does not know the payment, it is queried once more after a pause, because the request
-    /// may still have been in flight when the connection broke.
-    pub fn resolve(&self, number: &PaymentNumber, currency: Currency) -> PaymentOutcome {
+    /// If the terminal has no record of the payment, the request may still have been in flight when the
+    /// connection broke. The terminal is therefore queried once more after a pause.
+    pub fn poll_outcome(&self, number: &PaymentNumber, currency: Currency) -> PaymentOutcome {
         let started = Instant::now();
         let mut was_unknown = false;
         loop {
-            let found = match self.status(number, currency) {
+            let found = match self.query_outcome(number, currency) {
                 Some(found) => {
                     was_unknown = false;
                     found
@@ -525,9 +535,13 @@ impl Terminal {
     }
 
     /// Queries the outcome of a payment once. Returns `None` if the terminal does not know the payment.
-    pub fn status(&self, number: &PaymentNumber, currency: Currency) -> Option<PaymentOutcome> {
+    pub fn query_outcome(
+        &self,
+        number: &PaymentNumber,
+        currency: Currency,
+    ) -> Option<PaymentOutcome> {
         match self.recorded_response(number) {
-            Ok(Some(response)) => Some(outcome(&response, currency, self.language())),
+            Ok(Some(response)) => Some(payment_outcome(&response, currency, self.language())),
             Ok(None) => None,
             Err(reason) => Some(PaymentOutcome::InDoubt { reason }),
         }
@@ -539,11 +553,11 @@ impl Terminal {
         &self,
         number: &PaymentNumber,
     ) -> Result<Option<PaymentResponse>, String> {
-        // The status request's own id only needs to differ from the payment's.
+        // The status request needs its own id, which only has to differ from the payment's id.
         let service_id = format!("s{}", &number.as_str()[1..]);
-        let mut request = self.request(Category::TransactionStatus, &service_id);
+        let mut request = self.new_request(Category::TransactionStatus, &service_id);
         request.transaction_status_request = Some(StatusRequest {
-            message_reference: self.reference(number),
+            message_reference: self.payment_reference(number),
         });
         let answer = self.exchange(request);
         let answer = answer.map_err(|error| error.localize(self.language()))?;
@@ -558,7 +572,7 @@ impl Terminal {
         }
     }
 
-    fn reference(&self, number: &PaymentNumber) -> MessageReference {
+    fn payment_reference(&self, number: &PaymentNumber) -> MessageReference {
         MessageReference {
             message_category: "Payment".to_owned(),
             sale_id: self.settings.sale_id.clone(),
@@ -567,28 +581,28 @@ impl Terminal {
     }
 
     /// Reverses a payment in full. Reversals are idempotent.
-    pub fn reverse(
+    pub fn reverse_payment(
         &self,
         number: &PaymentNumber,
         original: &CardTransaction,
     ) -> Result<(), TerminalError> {
-        let mut request = self.request(Category::Reversal, number.as_str());
+        let mut request = self.new_request(Category::Reversal, number.as_str());
         request.reversal_request = Some(ReversalRequest {
             original_poi_transaction: original_transaction(original, true),
             reversal_reason: "MerchantCancel".to_owned(),
         });
-        let answer = self.exchange(request)?.reversal_response;
-        let answer = answer.ok_or(TerminalError::InvalidResponse("no reversal"))?;
-        check_success(&answer.response, self.language())
+        let response = self.exchange(request)?.reversal_response;
+        let response = response.ok_or(TerminalError::InvalidResponse("no reversal"))?;
+        check_success(&response.response, self.language())
     }
 
-    /// Asks the terminal to cancel a payment in progress. An abort has no response. The payment's own
-    /// response reports how it ended.
-    pub fn abort(&self, number: &PaymentNumber) -> Result<(), TerminalError> {
+    /// Asks the terminal to cancel a payment in progress. The terminal does not respond to this request. The
+    /// outcome is reported in the response to the payment instead.
+    pub fn abort_payment(&self, number: &PaymentNumber) -> Result<(), TerminalError> {
         let service_id = format!("a{}", &number.as_str()[1..]);
-        let mut request = self.request(Category::Abort, &service_id);
+        let mut request = self.new_request(Category::Abort, &service_id);
         request.abort_request = Some(AbortRequest {
-            message_reference: self.reference(number),
+            message_reference: self.payment_reference(number),
             abort_reason: "MerchantAbort".to_owned(),
         });
         let message = TerminalMessage::Request(Box::new(request));
@@ -596,14 +610,14 @@ impl Terminal {
             Some(transport) => {
                 drop(transport.exchange(&self.settings, &serde_json::json!(message))?)
             }
-            None => frame::write(&mut self.connect()?, &message)?,
+            None => frame::write_message(&mut self.connect()?, &message)?,
         }
         Ok(())
     }
 
     /// Shows text to the customer.
-    pub fn display(&self, number: &PaymentNumber, text: &str) -> Result<(), TerminalError> {
-        let mut request = self.request(Category::Display, number.as_str());
+    pub fn display_text(&self, number: &PaymentNumber, text: &str) -> Result<(), TerminalError> {
+        let mut request = self.new_request(Category::Display, number.as_str());
         request.display_request = Some(DisplayRequest {
             display_output: vec![Output {
                 response_required_flag: None,
@@ -612,9 +626,9 @@ impl Terminal {
                 output_content: text_content(text),
             }],
         });
-        let answer = self.exchange(request)?.display_response;
-        let answer = answer.ok_or(TerminalError::InvalidResponse("no display"))?;
-        answer
+        let response = self.exchange(request)?.display_response;
+        let response = response.ok_or(TerminalError::InvalidResponse("no display"))?;
+        response
             .output_result
             .iter()
             .try_for_each(|one| check_success(&one.response, self.language()))
@@ -629,7 +643,7 @@ pub(super) fn original_transaction(
     OriginalPoiTransaction {
         poi_id: None,
         poi_transaction_id: TransactionId {
-            transaction_id: original.terminal_id(),
+            transaction_id: original.original_id(),
             time_stamp: original.time.clone(),
         },
         reuse_card_data_flag: Some(same_card),

@@ -4,12 +4,12 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use crate::formats::{ROW_COLUMNS, Roll};
+use crate::formats::{ROW_COLUMNS_RANGE, Roll};
 
 /// The conventional port for raw printing.
 const RAW_PORT: u16 = 9100;
 /// The default speed of a serial port, in bits per second.
-const BAUD: u32 = 9600;
+const DEFAULT_BAUD: u32 = 9600;
 /// The prefix of a serial port address.
 const SERIAL: &str = "serial:";
 
@@ -28,9 +28,10 @@ pub struct PrinterAddress {
 /// Where a receipt printer is attached.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Endpoint {
-    /// `192.168.1.50`, `printer.local:9100`
+    /// A network printer, such as `192.168.1.50` or `printer.local:9100`.
     Network { host: String, port: u16 },
-    /// `serial:/dev/ttyUSB0:19200`, `serial:COM3`; 8 data bits, no parity, 1 stop bit.
+    /// A serial port, such as `serial:/dev/ttyUSB0:19200` or `serial:COM3`. It uses 8 data bits, no parity
+    /// and 1 stop bit.
     Serial { path: String, baud: u32 },
     /// A device such as `/dev/usb/lp0`, or a file that each job is appended to. A `.txt` file receives plain
     /// text, and any other file receives ESC/POS bytes.
@@ -50,26 +51,27 @@ impl FromStr for PrinterAddress {
     type Err = PrinterAddressError;
 
     fn from_str(text: &str) -> Result<PrinterAddress, PrinterAddressError> {
-        let (mut address, mut roll) = (text, Roll::MM_80);
+        let (mut address, mut roll) = (text, Roll::WIDTH_80_MM);
         while let Some((rest, suffix)) = address.rsplit_once(',') {
             match suffix.strip_suffix(COLUMNS).map(str::parse) {
-                Some(Ok(columns)) if ROW_COLUMNS.contains(&columns) => roll.columns = columns,
-                None if suffix == MM_58 => roll.columns = Roll::MM_58.columns,
+                Some(Ok(columns)) if ROW_COLUMNS_RANGE.contains(&columns) => roll.columns = columns,
+                None if suffix == MM_58 => roll.columns = Roll::WIDTH_58_MM.columns,
                 None if suffix == NO_CUTTER => roll.has_cutter = false,
                 _ => return Err(PrinterAddressError(text.to_owned())),
             }
             address = rest;
         }
-        let endpoint = place(address).ok_or_else(|| PrinterAddressError(text.to_owned()))?;
+        let endpoint =
+            parse_endpoint(address).ok_or_else(|| PrinterAddressError(text.to_owned()))?;
         Ok(PrinterAddress { endpoint, roll })
     }
 }
 
-fn place(text: &str) -> Option<Endpoint> {
+fn parse_endpoint(text: &str) -> Option<Endpoint> {
     if let Some(rest) = text.strip_prefix(SERIAL) {
         let (path, baud) = match rest.rsplit_once(':') {
             Some((path, baud)) => (path, baud.parse().ok()?),
-            None => (rest, BAUD),
+            None => (rest, DEFAULT_BAUD),
         };
         return (!path.is_empty() && baud > 0).then(|| Endpoint::Serial {
             path: path.to_owned(),
@@ -102,8 +104,8 @@ impl fmt::Display for PrinterAddress {
             Endpoint::File(path) => write!(f, "{}", path.display())?,
         }
         match self.roll.columns {
-            columns if columns == Roll::MM_80.columns => {}
-            columns if columns == Roll::MM_58.columns => write!(f, ",{MM_58}")?,
+            columns if columns == Roll::WIDTH_80_MM.columns => {}
+            columns if columns == Roll::WIDTH_58_MM.columns => write!(f, ",{MM_58}")?,
             columns => write!(f, ",{columns}{COLUMNS}")?,
         }
         if self.roll.has_cutter {
@@ -116,7 +118,7 @@ impl fmt::Display for PrinterAddress {
 
 impl PrinterAddress {
     /// Returns whether jobs are written to a text file.
-    pub(super) fn is_text(&self) -> bool {
+    pub(super) fn is_text_file(&self) -> bool {
         matches!(&self.endpoint, Endpoint::File(path) if is_text(path))
     }
 
@@ -156,8 +158,8 @@ mod tests {
         check("[fe80::1]:9100", Some("[fe80::1]:9100"));
         check("fe80::1", Some("[fe80::1]:9100"));
         check("/dev/usb/lp0", Some("/dev/usb/lp0"));
-        check("papers.txt", Some("papers.txt"));
-        check("./papers.bin", Some("./papers.bin"));
+        check("printouts.txt", Some("printouts.txt"));
+        check("./printouts.bin", Some("./printouts.bin"));
         check("serial:/dev/ttyUSB0", Some("serial:/dev/ttyUSB0:9600"));
         check("serial:COM3:19200", Some("serial:COM3:19200"));
         check("10.0.0.9,58mm", Some("10.0.0.9:9100,58mm"));

@@ -11,14 +11,14 @@ use serialport::{DataBits, FlowControl, Parity, SerialPort, StopBits};
 use super::PrinterAddress;
 use super::address::Endpoint;
 use crate::escpos::{AutomaticStatus, StatusByte};
-use crate::wire::{IO_TIMEOUT, dial, none_if_retryable};
+use crate::wire::{IO_TIMEOUT, connect_tcp, none_if_retryable};
 
 /// An open connection to a printer.
 pub(super) struct PrinterConnection {
     transport: Transport,
     /// Whether the printer has reported that the job is complete.
     finished: bool,
-    /// The bytes received so far of an automatic status message.
+    /// The part of an automatic status message that has been received so far.
     partial_status: Vec<u8>,
     /// The most recent complete automatic status message.
     automatic_status: Option<AutomaticStatus>,
@@ -39,7 +39,7 @@ impl PrinterConnection {
         timeout: Duration,
     ) -> io::Result<PrinterConnection> {
         let transport = match &address.endpoint {
-            Endpoint::Network { host, port } => Transport::Tcp(dial(host, *port, timeout)?),
+            Endpoint::Network { host, port } => Transport::Tcp(connect_tcp(host, *port, timeout)?),
             Endpoint::Serial { path, baud } => Transport::Serial(
                 serialport::new(path.as_str(), *baud)
                     .data_bits(DataBits::Eight)
@@ -66,8 +66,8 @@ impl PrinterConnection {
         !matches!(self.transport, Transport::RegularFile(_))
     }
 
-    /// Sends bytes until all are sent or the printer has accepted none for `timeout`. Returns the number of
-    /// bytes sent.
+    /// Sends bytes to the printer and returns how many were sent. Stops early if the printer accepts no data
+    /// for `timeout`.
     pub(super) fn send_some(&mut self, bytes: &[u8], timeout: Duration) -> io::Result<usize> {
         let transport: &mut dyn Write = match &mut self.transport {
             Transport::Tcp(stream) => stream,
@@ -113,7 +113,6 @@ impl PrinterConnection {
         Ok(self.finished)
     }
 
-    /// Returns the most recent automatic status message.
     pub(super) fn automatic_status(&self) -> Option<AutomaticStatus> {
         self.automatic_status
     }
@@ -150,7 +149,7 @@ impl PrinterConnection {
                     "the printer closed the connection",
                 ));
             }
-            // The device is not readable.
+            // A read of zero bytes means that the device is not readable. Sleep to avoid a busy loop.
             std::thread::sleep(IO_TIMEOUT);
             return Ok(None);
         }
@@ -178,7 +177,8 @@ impl PrinterConnection {
     }
 }
 
-/// Opens a device in non-blocking mode, because a printer that is out of paper accepts no data.
+/// Opens a device in non-blocking mode. A printer that is out of paper accepts no data, so a blocking write
+/// would hang.
 fn open_device(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     #[cfg(unix)]

@@ -1,5 +1,5 @@
-//! ESC/POS receipt printers on the network (raw TCP, conventionally port 9100), on a serial port, or behind a
-//! device file such as `/dev/usb/lp0`. A regular file can also stand in for a printer.
+//! Drives ESC/POS receipt printers. A printer can be reached over raw TCP (usually on port 9100), a serial
+//! port, or a device file such as `/dev/usb/lp0`. A regular file can also stand in for a printer.
 //!
 //! If a printer responds to status requests, its status is checked before each job and completion is
 //! confirmed afterward. A printer that never responds is assumed to have printed the job. Some printers also
@@ -35,7 +35,8 @@ pub struct PrinterTimeouts {
     pub status: Duration,
     /// How long the printer may take to accept the next bytes of a job.
     pub stall: Duration,
-    /// How long the printer may take to finish a job that it has received, unless it reports a fault.
+    /// How long the printer may take to finish a job after receiving it. The wait ends early if the printer
+    /// reports a fault.
     pub finish: Duration,
 }
 
@@ -118,7 +119,7 @@ pub struct Printer {
     /// The unfinished job and its connection. The connection is held only during a job, because the printer
     /// may be shared.
     in_progress: Option<(PrinterConnection, PartialJob)>,
-    /// Whether the printer confirms completion. This is learned from the first job.
+    /// Whether the printer confirms that a job is complete. The client finds this out during the first job.
     confirms_completion: bool,
 }
 
@@ -165,9 +166,9 @@ impl Printer {
         }
     }
 
-    /// Returns the characters of a document that cannot be printed because this machine has no font for them.
+    /// Returns the characters in a document that cannot be printed because this machine has no font for them.
     pub fn missing_characters(&self, document: &Document) -> String {
-        if self.address.is_text() {
+        if self.address.is_text_file() {
             String::new()
         } else {
             missing_characters(&text::render(document, self.address.roll.columns))
@@ -228,7 +229,7 @@ impl Printer {
         if !connection.can_respond() {
             return Ok(None);
         }
-        let sent = connection.send_some(&query.bytes(), self.timeouts.status);
+        let sent = connection.send_some(&query.to_bytes(), self.timeouts.status);
         // A printer with a full buffer does not even accept the request.
         if sent.map_err(connection_lost)? == 0 {
             return Ok(None);
@@ -249,7 +250,7 @@ impl Printer {
         }
     }
 
-    /// Fails if the printer cannot print, given its response to [`StatusQuery::Printer`].
+    /// Checks the printer's response to [`StatusQuery::Printer`], and fails if the printer cannot print.
     fn check_status(
         &self,
         connection: &mut PrinterConnection,
@@ -258,7 +259,7 @@ impl Printer {
         const PAPER_END: u8 = 0b0110_0000;
         const COVER_OPEN: u8 = 0b0000_0100;
         const CUTTER: u8 = 0b0000_1000;
-        let has = |answer: Option<u8>, bits: u8| answer.is_some_and(|byte| byte & bits != 0);
+        let has = |response: Option<u8>, bits: u8| response.is_some_and(|byte| byte & bits != 0);
         if has(
             self.query_status(connection, StatusQuery::Paper)?,
             PAPER_END,
@@ -288,7 +289,7 @@ impl Printer {
         document: &Document,
     ) -> Result<(), PrintError> {
         let roll = self.address.roll;
-        let mut bytes = if self.address.is_text() {
+        let mut bytes = if self.address.is_text_file() {
             text::render(document, roll.columns).into_bytes()
         } else {
             escpos::render(document, roll)
@@ -339,7 +340,8 @@ impl Printer {
                 let reason = "the printer stopped responding".to_owned();
                 return Err(PrintError::ConnectionLost { reason });
             }
-            // The printer is ready but never confirms completion, so stop asking it to.
+            // The printer is ready but has not confirmed completion in time. Assume that it never does, and
+            // stop asking for confirmation.
             self.confirms_completion = false;
             return Ok(());
         }
@@ -376,7 +378,8 @@ fn connection_lost(error: io::Error) -> PrintError {
     }
 }
 
-/// Reclassifies a connection loss that happened before the job started, when nothing can have been printed.
+/// Reports a lost connection as `NotResponding`. Use this only before the job has started, when nothing can
+/// have been printed yet.
 fn before_job_started(fault: PrintError) -> PrintError {
     match fault {
         PrintError::ConnectionLost { reason } => PrintError::NotResponding { reason },

@@ -18,8 +18,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The simulated printer's output and status.
 #[derive(Default)]
 struct State {
-    /// The completed printouts as text. A barcode appears between `|` characters, and each band of an image
-    /// in brackets.
+    /// The completed printouts as text. Barcodes are shown between `|` characters, and each horizontal strip
+    /// of an image is shown in brackets.
     printouts: Vec<String>,
     /// The rows that have been printed but not cut off yet.
     uncut_output: String,
@@ -29,12 +29,12 @@ struct State {
     rows_left: Option<usize>,
     is_cover_open: bool,
     is_silent: bool,
-    /// Whether automatic status messages are enabled. `last_status` is the most recent one sent.
+    /// Whether automatic status messages are enabled. `last_status` is the most recent message sent.
     sends_status: bool,
     last_status: Option<[u8; 4]>,
-    /// Whether Kanji mode is on, in which a byte from 0x80 up starts a two-byte character.
+    /// Whether Kanji mode is on. In Kanji mode, a byte of 0x80 or higher starts a two-byte character.
     is_kanji_mode: bool,
-    /// The number of rows to print before dropping the connection once.
+    /// The number of rows left to print before the connection is dropped. This happens only once.
     disconnect_after_rows: Option<usize>,
 }
 
@@ -112,7 +112,7 @@ impl PrinterSimulator {
     }
 
     /// Returns how many times the drawer was opened.
-    pub fn drawer_pulses(&self) -> usize {
+    pub fn drawer_pulse_count(&self) -> usize {
         lock(&self.state).drawer_pulses
     }
 
@@ -126,7 +126,7 @@ impl PrinterSimulator {
     }
 
     /// Sets whether the printer ignores status requests, as basic printers do.
-    pub fn set_silent(&self, is_silent: bool) {
+    pub fn set_ignores_status_requests(&self, is_silent: bool) {
         lock(&self.state).is_silent = is_silent;
     }
 
@@ -208,7 +208,7 @@ fn run_real_time_commands(
 }
 
 /// Executes the next command or prints the next character. Returns `false` if the buffer holds no complete
-/// one.
+/// command or character.
 fn print_next(
     buffer: &mut VecDeque<u8>,
     state: &mut State,
@@ -217,12 +217,8 @@ fn print_next(
     let bytes = &*buffer.make_contiguous();
     let consumed = match *bytes {
         [] | [ESC | GS | DLE | FS] => return Ok(false),
-        [ESC, b'@', ..] => {
-            state.is_kanji_mode = true;
-            2
-        }
-        [FS, b'.', ..] => {
-            state.is_kanji_mode = false;
+        [ESC, b'@', ..] | [FS, b'.', ..] => {
+            state.is_kanji_mode = bytes[0] == ESC;
             2
         }
         [ESC, b'd', rows, ..] => {

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 /// The default speed of a serial port, in bits per second.
-const BAUD: u32 = 9600;
+const DEFAULT_BAUD: u32 = 9600;
 /// The prefix of a serial port address.
 const SERIAL: &str = "serial:";
 
@@ -21,9 +21,10 @@ pub struct ScaleAddress {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ScaleEndpoint {
-    /// `192.168.1.60:4001`, typically a serial scale behind a network adapter.
+    /// A network address, such as `192.168.1.60:4001`. This is typically a serial scale behind a network
+    /// adapter.
     Network { host: String, port: u16 },
-    /// `serial:/dev/ttyUSB0:9600`, `serial:COM3`
+    /// A serial port, such as `serial:/dev/ttyUSB0:9600` or `serial:COM3`.
     Serial { path: String, baud: u32 },
 }
 
@@ -43,8 +44,8 @@ impl FromStr for ScaleAddress {
             None => (text, false),
         };
         let endpoint = match address.strip_prefix(SERIAL) {
-            Some(endpoint) => serial(endpoint),
-            None => network(address),
+            Some(endpoint) => parse_serial(endpoint),
+            None => parse_network(address),
         };
         let endpoint = endpoint.ok_or_else(|| ScaleAddressError(text.to_owned()))?;
         Ok(ScaleAddress {
@@ -54,10 +55,10 @@ impl FromStr for ScaleAddress {
     }
 }
 
-fn serial(line: &str) -> Option<ScaleEndpoint> {
+fn parse_serial(line: &str) -> Option<ScaleEndpoint> {
     let (path, baud) = match line.rsplit_once(':') {
         Some((path, baud)) => (path, baud.parse().ok()?),
-        None => (line, BAUD),
+        None => (line, DEFAULT_BAUD),
     };
     (!path.is_empty() && baud > 0).then(|| ScaleEndpoint::Serial {
         path: path.to_owned(),
@@ -65,7 +66,7 @@ fn serial(line: &str) -> Option<ScaleEndpoint> {
     })
 }
 
-fn network(text: &str) -> Option<ScaleEndpoint> {
+fn parse_network(text: &str) -> Option<ScaleEndpoint> {
     let (host, port) = text.rsplit_once(':')?;
     let host = host.trim_start_matches('[').trim_end_matches(']');
     let is_host = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':');

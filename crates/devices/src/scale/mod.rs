@@ -18,13 +18,13 @@ use serialport::{DataBits, FlowControl, Parity, SerialPort, StopBits};
 pub use address::{ScaleAddress, ScaleAddressError, ScaleEndpoint};
 pub use simulator::{ScaleLoad, ScaleSimulator};
 
-use crate::wire::{IO_TIMEOUT, dial, none_if_retryable};
+use crate::wire::{IO_TIMEOUT, connect_tcp, none_if_retryable};
 
 const STX: u8 = 0x02;
 const CR: u8 = b'\r';
 /// The command that requests the weight.
 const REQUEST_WEIGHT: u8 = b'W';
-/// The maximum length of a response between STX and CR.
+/// The maximum number of bytes between STX and CR in a response.
 const RESPONSE_BYTES_MAX: usize = 16;
 /// The delay before polling again while the weight is unstable.
 const SETTLE_DELAY: Duration = Duration::from_millis(100);
@@ -55,19 +55,19 @@ enum Reading {
 }
 
 /// Reads the weight, waiting up to `timeout` for it to stabilize.
-pub fn weigh(address: &ScaleAddress, timeout: Duration) -> Result<Quantity, ScaleError> {
+pub fn read_weight(address: &ScaleAddress, timeout: Duration) -> Result<Quantity, ScaleError> {
     let deadline = Instant::now() + timeout;
     let mut transport = open(address, timeout)?;
     let mut has_responded = false;
     loop {
-        let answer = write_all(&mut transport, &[REQUEST_WEIGHT], deadline)
+        let response = write_all(&mut transport, &[REQUEST_WEIGHT], deadline)
             .and_then(|()| read_response(&mut transport, deadline));
-        if has_responded && matches!(answer, Err(ScaleError::NoResponse)) {
+        if has_responded && matches!(response, Err(ScaleError::NoResponse)) {
             // The scale was responding but never stabilized before the deadline.
             return Err(ScaleError::Unstable);
         }
         has_responded = true;
-        match parse_response(&answer?, address.in_pounds) {
+        match parse_response(&response?, address.in_pounds) {
             Reading::Weight(weight) => return Ok(weight),
             Reading::Fault(error) => return Err(error),
             Reading::Unstable if Instant::now() + SETTLE_DELAY >= deadline => {
@@ -86,7 +86,9 @@ enum Transport {
 /// Connects to the scale. Serial ports use 7 data bits, even parity and 1 stop bit.
 fn open(address: &ScaleAddress, timeout: Duration) -> io::Result<Transport> {
     match &address.endpoint {
-        ScaleEndpoint::Network { host, port } => dial(host, *port, timeout).map(Transport::Tcp),
+        ScaleEndpoint::Network { host, port } => {
+            connect_tcp(host, *port, timeout).map(Transport::Tcp)
+        }
         ScaleEndpoint::Serial { path, baud } => {
             let port = serialport::new(path.as_str(), *baud)
                 .data_bits(DataBits::Seven)
@@ -137,9 +139,11 @@ fn read_response(transport: &mut Transport, deadline: Instant) -> Result<Vec<u8>
             }
             Some(_) => match (byte[0], &mut received) {
                 (STX, _) => received = Some(Vec::new()),
-                (CR, Some(answer)) => return Ok(std::mem::take(answer)),
-                (byte, Some(answer)) if answer.len() < RESPONSE_BYTES_MAX => answer.push(byte),
-                (_, Some(answer)) => return Err(invalid_response(answer)),
+                (CR, Some(response)) => return Ok(std::mem::take(response)),
+                (byte, Some(response)) if response.len() < RESPONSE_BYTES_MAX => {
+                    response.push(byte)
+                }
+                (_, Some(response)) => return Err(invalid_response(response)),
                 (_, None) => {}
             },
             None => {}
@@ -150,15 +154,15 @@ fn read_response(transport: &mut Transport, deadline: Instant) -> Result<Vec<u8>
     }
 }
 
-fn invalid_response(answer: &[u8]) -> ScaleError {
-    ScaleError::InvalidResponse(answer.escape_ascii().to_string())
+fn invalid_response(response: &[u8]) -> ScaleError {
+    ScaleError::InvalidResponse(response.escape_ascii().to_string())
 }
 
-fn parse_response(answer: &[u8], in_pounds: bool) -> Reading {
+fn parse_response(response: &[u8], in_pounds: bool) -> Reading {
     const IN_MOTION: u8 = 1;
     const OVER_CAPACITY: u8 = 1 << 1;
     const UNDER_ZERO: u8 = 1 << 2;
-    if let [b'?', status] = answer {
+    if let [b'?', status] = response {
         return match *status {
             status if status & OVER_CAPACITY != 0 => Reading::Fault(ScaleError::Overloaded),
             status if status & UNDER_ZERO != 0 => Reading::Fault(ScaleError::Empty),
@@ -167,9 +171,9 @@ fn parse_response(answer: &[u8], in_pounds: bool) -> Reading {
         };
     }
     // A net weight ends in `N`.
-    let text = std::str::from_utf8(answer).unwrap_or_default();
+    let text = std::str::from_utf8(response).unwrap_or_default();
     let number = text.trim().trim_end_matches('N');
-    // Without a decimal point, the magnitude of the number is unknown.
+    // Require a decimal point, because without one the number of decimal places is unknown.
     let is_weight = number.contains('.') && number.bytes().all(|b| b.is_ascii_digit() || b == b'.');
     let unit = if in_pounds {
         Unit::Pound
@@ -181,7 +185,7 @@ fn parse_response(answer: &[u8], in_pounds: bool) -> Reading {
         _ if is_weight && number.bytes().all(|b| matches!(b, b'0' | b'.')) => {
             Reading::Fault(ScaleError::Empty)
         }
-        _ => Reading::Fault(invalid_response(answer)),
+        _ => Reading::Fault(invalid_response(response)),
     }
 }
 

@@ -28,7 +28,7 @@ pub enum ScaleLoad {
 impl FromStr for ScaleLoad {
     type Err = String;
 
-    /// Parses `0.455`, `nothing`, `moving` or `too-much`.
+    /// Parses a weight such as `0.455`, or one of the words `nothing`, `moving` and `too-much`.
     fn from_str(text: &str) -> Result<ScaleLoad, String> {
         match text.trim() {
             "nothing" => Ok(ScaleLoad::Empty),
@@ -106,12 +106,12 @@ fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -
         match stream.read(&mut request) {
             Ok(0) => break,
             Ok(_) if request == [REQUEST_WEIGHT] => {
-                let answer = {
+                let response = {
                     let mut state = lock(state);
                     state.request_count += 1;
                     state.load.response()
                 };
-                stream.write_all(&answer)?;
+                stream.write_all(&response)?;
             }
             Ok(_) => {}
             Err(error)

@@ -1,4 +1,5 @@
-//! Tests card payments against the terminal simulator, covering every response and every way of losing one.
+//! Tests card payments against the terminal simulator, covering every kind of response and every way that a
+//! response can be lost.
 
 use std::time::Duration;
 
@@ -30,14 +31,14 @@ fn terminal(simulator: &Simulator) -> Terminal {
     })
 }
 
-fn always(behavior: PaymentBehavior) -> PaymentScript {
+fn constant_script(behavior: PaymentBehavior) -> PaymentScript {
     Box::new(move |_| behavior)
 }
 
 #[test]
 fn a_payment_has_one_outcome_even_if_its_response_is_lost() {
     let check = |behavior: PaymentBehavior, approved: bool, charges: usize| {
-        let simulator = Simulator::start(0, always(behavior)).expect("a free port");
+        let simulator = Simulator::start(0, constant_script(behavior)).expect("a free port");
         let outcome = terminal(&simulator).pay(&PaymentNumber::new(1), usd(1234), None, TIME);
         match outcome {
             PaymentOutcome::Approved(approval) => {
@@ -70,7 +71,8 @@ fn a_payment_has_one_outcome_even_if_its_response_is_lost() {
 
 #[test]
 fn a_payment_stays_in_doubt_while_the_terminal_is_offline() {
-    let simulator = Simulator::start(0, always(PaymentBehavior::Approve)).expect("a free port");
+    let simulator =
+        Simulator::start(0, constant_script(PaymentBehavior::Approve)).expect("a free port");
     simulator.set_offline(true);
     let mut settings = TerminalSettings {
         address: simulator.address(),
@@ -90,7 +92,7 @@ fn a_payment_stays_in_doubt_while_the_terminal_is_offline() {
     // Once the terminal is reachable, it reports that it never received the payment.
     simulator.set_offline(false);
     settings.recovery_timeout = Duration::from_secs(60);
-    let outcome = Terminal::new(settings).resolve(&number, Currency::USD);
+    let outcome = Terminal::new(settings).poll_outcome(&number, Currency::USD);
     assert!(
         matches!(outcome, PaymentOutcome::NotCharged { .. }),
         "{outcome:?}"
@@ -100,27 +102,30 @@ fn a_payment_stays_in_doubt_while_the_terminal_is_offline() {
 
 #[test]
 fn supports_login_display_abort_reversal_and_refund() {
-    let simulator = Simulator::start(0, always(PaymentBehavior::Approve)).expect("a free port");
+    let simulator =
+        Simulator::start(0, constant_script(PaymentBehavior::Approve)).expect("a free port");
     let terminal = terminal(&simulator);
     terminal
         .login(&PaymentNumber::new(1), TIME, "0.1.0")
         .expect("a login");
     terminal
-        .display(&PaymentNumber::new(2), "TOTAL 5.00")
+        .display_text(&PaymentNumber::new(2), "TOTAL 5.00")
         .expect("a display");
     assert_eq!(simulator.displayed_texts(), ["TOTAL 5.00"]);
     let outcome = terminal.pay(&PaymentNumber::new(4), usd(500), None, TIME);
     let PaymentOutcome::Approved(approval) = outcome else {
         panic!("{outcome:?}");
     };
-    terminal.abort(&PaymentNumber::new(4)).expect("an abort");
     terminal
-        .reverse(&PaymentNumber::new(5), &approval.card.transaction)
+        .abort_payment(&PaymentNumber::new(4))
+        .expect("an abort");
+    terminal
+        .reverse_payment(&PaymentNumber::new(5), &approval.card.transaction)
         .expect("a reversal");
     assert!(simulator.charges()[0].reversed);
     let mut unknown = approval.card.transaction.clone();
     unknown.id = "99".to_owned();
-    let refused = terminal.reverse(&PaymentNumber::new(6), &unknown);
+    let refused = terminal.reverse_payment(&PaymentNumber::new(6), &unknown);
     assert!(refused.is_err(), "{refused:?}");
     let outcome = terminal.refund(
         &PaymentNumber::new(7),
@@ -138,7 +143,7 @@ fn supports_login_display_abort_reversal_and_refund() {
         (refund.refund, refund.original.as_deref()),
         (true, Some("1"))
     );
-    // This terminal does not know that payment, so the refund must name the terminal that charged it.
+    // The terminal has no record of the `unknown` payment, so the refund must name the terminal that took it.
     let refund_at = |number, charged_at| {
         let number = PaymentNumber::new(number);
         terminal.refund(&number, usd(200), &unknown, charged_at, TIME)
@@ -174,8 +179,8 @@ fn card_request(number: u64, operation: CardOperation) -> CardRequest {
 
 #[test]
 fn recovering_an_outcome_does_not_execute_the_request_again() {
-    let simulator =
-        Simulator::start(0, always(PaymentBehavior::DisconnectAfterCharge)).expect("a free port");
+    let simulator = Simulator::start(0, constant_script(PaymentBehavior::DisconnectAfterCharge))
+        .expect("a free port");
     let terminal = terminal(&simulator);
     let pay = CardOperation::Pay {
         amount: usd(500),
@@ -185,7 +190,7 @@ fn recovering_an_outcome_does_not_execute_the_request_again() {
     // If the lane crashed before sending the request, recovery must not start a payment.
     let never = terminal.recover_outcome(&card_request(9, pay.operation.clone()));
     assert!(matches!(never, CardResponse::Declined { .. }), "{never:?}");
-    let answer = terminal.execute(&pay, TIME, "0.1.0");
+    let answer = terminal.execute_request(&pay, TIME, "0.1.0");
     let CardResponse::Approved { approval } = &answer else {
         panic!("{answer:?}");
     };
@@ -201,7 +206,7 @@ fn recovering_an_outcome_does_not_execute_the_request_again() {
     };
     let reversal = card_request(2, reverse(&approval.transaction));
     for answer in [
-        terminal.execute(&reversal, TIME, "0.1.0"),
+        terminal.execute_request(&reversal, TIME, "0.1.0"),
         terminal.recover_outcome(&reversal),
     ] {
         assert!(
@@ -212,7 +217,7 @@ fn recovering_an_outcome_does_not_execute_the_request_again() {
     assert!(simulator.charges()[0].reversed);
     let mut unknown = approval.transaction.clone();
     unknown.id = "99".to_owned();
-    let refused = terminal.execute(&card_request(3, reverse(&unknown)), TIME, "0.1.0");
+    let refused = terminal.execute_request(&card_request(3, reverse(&unknown)), TIME, "0.1.0");
     assert!(
         matches!(refused, CardResponse::Declined { .. }),
         "{refused:?}"
@@ -228,7 +233,7 @@ fn recovering_an_outcome_does_not_execute_the_request_again() {
         charged_at: None,
         tip: None,
     };
-    let answer = terminal.execute(&card_request(4, refund), TIME, "0.1.0");
+    let answer = terminal.execute_request(&card_request(4, refund), TIME, "0.1.0");
     assert!(
         matches!(answer, CardResponse::Approved { .. }),
         "{answer:?}"
@@ -238,11 +243,12 @@ fn recovering_an_outcome_does_not_execute_the_request_again() {
 
 #[test]
 fn an_offline_terminal_declines_payments_and_leaves_reversals_in_doubt() {
-    let simulator = Simulator::start(0, always(PaymentBehavior::Approve)).expect("a free port");
+    let simulator =
+        Simulator::start(0, constant_script(PaymentBehavior::Approve)).expect("a free port");
     let terminal = terminal(&simulator);
     simulator.set_offline(true);
     let amount = usd(500);
-    let pay = terminal.execute(
+    let pay = terminal.execute_request(
         &card_request(1, CardOperation::Pay { amount, tip: None }),
         TIME,
         "0.1.0",
@@ -257,15 +263,15 @@ fn an_offline_terminal_declines_payments_and_leaves_reversals_in_doubt() {
         tender: None,
         source: None,
     };
-    let late = terminal.execute(&card_request(2, late), TIME, "0.1.0");
+    let late = terminal.execute_request(&card_request(2, late), TIME, "0.1.0");
     assert!(matches!(late, CardResponse::Unknown { .. }), "{late:?}");
 }
 
-/// Returns a payment of 5.00 that a lane accepted while the acquirer was unreachable.
+/// Returns a payment of $5.00 that a lane accepted while the acquirer was unreachable.
 fn offline_payment(terminal: &Terminal, number: u64) -> OfflineCardPayment {
     let amount = usd(500);
     let pay = card_request(number, CardOperation::Pay { amount, tip: None });
-    let CardResponse::Approved { approval } = terminal.execute(&pay, TIME, "0.1.0") else {
+    let CardResponse::Approved { approval } = terminal.execute_request(&pay, TIME, "0.1.0") else {
         panic!("the card is read");
     };
     assert!(approval.offline && approval.charge_at.is_some());
@@ -288,15 +294,15 @@ fn offline_payment(terminal: &Terminal, number: u64) -> OfflineCardPayment {
 
 #[test]
 fn a_stored_card_is_charged_once_even_if_several_lanes_request_it() {
-    // The terminal's behavior for each payment after the first two, which only read the cards.
+    // The first two payments only read the cards. These behaviors apply to the payments after them.
     let behaviors = [
         PaymentBehavior::DisconnectBeforeCharge,
         PaymentBehavior::Unreachable,
         PaymentBehavior::DisconnectAfterCharge,
         PaymentBehavior::Decline,
     ];
-    let script = move |asked: u64| {
-        let place = usize::try_from(asked).expect("few");
+    let script = move |payment_index: u64| {
+        let place = usize::try_from(payment_index).expect("few");
         behaviors[place - 2]
     };
     let simulator = Simulator::start(0, Box::new(script)).expect("a free port");
@@ -343,8 +349,8 @@ fn a_stored_card_is_charged_once_even_if_several_lanes_request_it() {
     assert_eq!(simulator.charges().len(), 1);
 }
 
-/// Runs ten thousand payments with random failures. No customer is charged twice, no charge is reported as
-/// failed, and no outcome stays in doubt while the terminal is responding.
+/// Runs ten thousand payments with random failures. Checks that no customer is charged twice and that no
+/// successful charge is reported as failed. No outcome may stay in doubt while the terminal is responding.
 #[test]
 fn lost_responses_never_cause_a_double_charge() {
     const PAYMENTS: u64 = 10_000;
@@ -352,7 +358,7 @@ fn lost_responses_never_cause_a_double_charge() {
     println!("seed {SEED:#x}");
     let mut state = SEED;
     let script: PaymentScript = Box::new(move |_| {
-        // Constants of Knuth's MMIX.
+        // A linear congruential generator with the constants of Knuth's MMIX.
         state = state
             .wrapping_mul(6_364_136_223_846_793_005)
             .wrapping_add(1_442_695_040_888_963_407);
@@ -400,7 +406,8 @@ fn lost_responses_never_cause_a_double_charge() {
 
 #[test]
 fn the_terminal_prompts_for_a_tip_if_the_store_enables_it() {
-    let simulator = Simulator::start(0, always(PaymentBehavior::Tip(150))).expect("a free port");
+    let simulator =
+        Simulator::start(0, constant_script(PaymentBehavior::Tip(150))).expect("a free port");
     let terminal = terminal(&simulator);
     let check =
         |number: u64, prompt_for_tip: bool, typed: Option<i64>, expected: (i64, Option<i64>)| {
@@ -408,12 +415,12 @@ fn the_terminal_prompts_for_a_tip_if_the_store_enables_it() {
                 prompt_for_tip,
                 ..TerminalPreferences::default()
             };
-            let work = CardOperation::Pay {
+            let operation = CardOperation::Pay {
                 amount: usd(500),
                 tip: typed.map(usd),
             };
-            let answer = terminal.with_preferences(preferences).execute(
-                &card_request(number, work),
+            let answer = terminal.with_preferences(preferences).execute_request(
+                &card_request(number, operation),
                 TIME,
                 "0.1.0",
             );
@@ -433,12 +440,13 @@ fn the_terminal_prompts_for_a_tip_if_the_store_enables_it() {
 #[test]
 fn an_approval_includes_the_slips_and_the_signature_flag() {
     let check = |behavior: PaymentBehavior, customer: &[&str], signature: bool| {
-        let simulator = Simulator::start(0, always(behavior)).expect("a free port");
-        let work = CardOperation::Pay {
+        let simulator = Simulator::start(0, constant_script(behavior)).expect("a free port");
+        let operation = CardOperation::Pay {
             amount: usd(500),
             tip: None,
         };
-        let answer = terminal(&simulator).execute(&card_request(1, work), TIME, "0.1.0");
+        let answer =
+            terminal(&simulator).execute_request(&card_request(1, operation), TIME, "0.1.0");
         let CardResponse::Approved { approval } = answer else {
             panic!("{answer:?}");
         };

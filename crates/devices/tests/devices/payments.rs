@@ -24,7 +24,7 @@ use sale::{
     Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, handle_card_response,
     handle_offline_charge,
 };
-use testkit::totals::assert_balances;
+use testkit::totals::assert_receipt_balances;
 
 /// The number of payments per lane.
 const PAYMENTS: u64 = 1250;
@@ -34,7 +34,7 @@ const TIME: &str = "2026-11-27T09:00:00Z";
 const CARDS_TRIED_MAX: u32 = 3;
 /// The maximum number of cards that a lane accepts while the acquirer is unreachable.
 const OFFLINE_MAX: u32 = 5;
-/// The maximum number of abandoned requests that accumulate before their outcomes are queried.
+/// The maximum number of abandoned requests to accumulate before querying their outcomes.
 const ABANDONED_MAX: usize = 50;
 
 /// A seeded linear congruential generator with the constants of Knuth's MMIX.
@@ -50,7 +50,7 @@ impl Rng {
         (self.0 >> 33) % limit
     }
 
-    fn percent(&mut self, percent: u64) -> bool {
+    fn chance_percent(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
 }
@@ -192,9 +192,10 @@ impl TestLane {
         }
     }
 
-    fn record_response(&mut self, number: u64, answer: &CardResponse) {
-        let events = self
-            .with_context(|context| handle_card_response(&self.register, number, answer, context));
+    fn record_response(&mut self, number: u64, response: &CardResponse) {
+        let events = self.with_context(|context| {
+            handle_card_response(&self.register, number, response, context)
+        });
         self.append(events.expect("the request is pending or abandoned"));
     }
 
@@ -218,10 +219,10 @@ impl TestLane {
         self.crashes += 1;
     }
 
-    /// Executes a request that has never been sent. Otherwise, queries its outcome.
+    /// Executes the request if it has never been sent. If it may have been sent, queries its outcome instead.
     fn send(&mut self, request: &CardRequest) -> CardResponse {
         if self.maybe_sent.insert(request.number) {
-            self.terminal.execute(request, TIME, "0.1.0")
+            self.terminal.execute_request(request, TIME, "0.1.0")
         } else {
             self.terminal.recover_outcome(request)
         }
@@ -231,11 +232,11 @@ impl TestLane {
         self.network_down.store(false, Ordering::SeqCst);
     }
 
-    /// Advances the request that the sale is waiting for by one step.
+    /// Performs the next step of the sale's pending card request.
     fn advance_request(&mut self, open: &PendingCardRequest) {
         let number = open.request.number;
         if open.unknown_reason.is_some() {
-            if self.rng.percent(50) {
+            if self.rng.chance_percent(50) {
                 self.restore_network()
             } else {
                 let left = Command::Tender(TenderCommand::DeferCard {
@@ -249,18 +250,18 @@ impl TestLane {
                 }));
                 return;
             }
-        } else if !open.canceled && self.rng.percent(2) {
+        } else if !open.canceled && self.rng.chance_percent(2) {
             self.submit_ok(&Command::Tender(TenderCommand::CancelCard));
-        } else if self.rng.percent(1) {
+        } else if self.rng.chance_percent(1) {
             self.crash();
         }
-        let answer = self.send(&open.request);
-        if self.rng.percent(1) {
+        let response = self.send(&open.request);
+        if self.rng.chance_percent(1) {
             // Crash before the response is journaled.
             self.crash();
             return;
         }
-        self.record_response(number, &answer);
+        self.record_response(number, &response);
     }
 
     /// Queries the outcome of every abandoned request.
@@ -274,8 +275,8 @@ impl TestLane {
             .map(|o| o.request.clone())
             .collect();
         for request in left {
-            let answer = self.send(&request);
-            self.record_response(request.number, &answer);
+            let response = self.send(&request);
+            self.record_response(request.number, &response);
         }
     }
 
@@ -285,21 +286,21 @@ impl TestLane {
             self.register.cards.uncharged.values().cloned().collect();
         assert!(stored.len() <= usize::try_from(OFFLINE_MAX).expect("few"));
         for stored in stored {
-            let answer = self.terminal.charge_stored_card(&stored, TIME, "0.1.0");
-            if self.rng.percent(10) {
+            let response = self.terminal.charge_stored_card(&stored, TIME, "0.1.0");
+            if self.rng.chance_percent(10) {
                 // Crash before the response is journaled.
                 self.crash();
                 continue;
             }
             let events = self.with_context(|context| {
-                handle_offline_charge(&self.register, &stored, &answer, context)
+                handle_offline_charge(&self.register, &stored, &response, context)
             });
             self.append(events.expect("every response is accepted"));
         }
     }
 
     fn sell(&mut self) {
-        if self.rng.percent(70) {
+        if self.rng.chance_percent(70) {
             self.restore_network();
         }
         let pieces = 1 + self.rng.below(9);
@@ -314,7 +315,7 @@ impl TestLane {
                 continue;
             }
             let by_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
-            if cart.tenders.iter().any(by_card) && self.rng.percent(20) {
+            if cart.tenders.iter().any(by_card) && self.rng.chance_percent(20) {
                 self.submit_ok(&Command::Tender(TenderCommand::VoidTender { number: 1 }));
                 continue;
             }
@@ -324,7 +325,7 @@ impl TestLane {
             }
             tried += 1;
             let is_first = matches!(cart.phase, CartPhase::Selling);
-            let part = is_first && pieces > 1 && self.rng.percent(20);
+            let part = is_first && pieces > 1 && self.rng.chance_percent(20);
             self.submit_ok(&Command::Tender(TenderCommand::Tender {
                 with: PaymentMethod::Card { tip: None },
                 amount: part.then(|| "1.37".to_owned()),
@@ -332,14 +333,14 @@ impl TestLane {
         }
     }
 
-    fn payments(&self) -> u64 {
-        let asked = self.journal.iter().filter(|event| match event {
+    fn payment_count(&self) -> u64 {
+        let requests = self.journal.iter().filter(|event| match event {
             Event::Card(CardEvent::CardRequested { request }) => {
                 matches!(request.operation, CardOperation::Pay { .. })
             }
             _ => false,
         });
-        u64::try_from(asked.count()).expect("few")
+        u64::try_from(requests.count()).expect("few")
     }
 }
 
@@ -353,15 +354,15 @@ fn script(mut rng: Rng, network_down: Arc<AtomicBool>) -> PaymentScript {
             15..30 => PaymentBehavior::DisconnectAfterCharge,
             30..40 => return PaymentBehavior::Decline,
             // An acquirer outage usually lasts for more than one payment.
-            _ if std::mem::take(&mut in_outage) || rng.percent(8) => {
-                in_outage = rng.percent(60);
+            _ if std::mem::take(&mut in_outage) || rng.chance_percent(8) => {
+                in_outage = rng.chance_percent(60);
                 return PaymentBehavior::Unreachable;
             }
             40..45 => return PaymentBehavior::ApproveOffline,
             45..50 => return PaymentBehavior::Delay(Duration::from_micros(50)),
             _ => return PaymentBehavior::Approve,
         };
-        if rng.percent(30) {
+        if rng.chance_percent(30) {
             network_down.store(true, Ordering::SeqCst);
         }
         lost
@@ -385,13 +386,14 @@ struct Counts {
     resolved_late: usize,
     /// The reversals that were flagged for manual review.
     flagged: usize,
-    /// The cards accepted while the acquirer was unreachable. `unpaid` counts those that were later declined.
+    /// The number of cards accepted while the acquirer was unreachable. `unpaid` counts how many of these
+    /// cards were later declined.
     offline: usize,
     unpaid: usize,
 }
 
-/// Runs ten thousand payments. No customer is charged twice or without a sale, and no receipt is unpaid,
-/// except in cases that were flagged for review.
+/// Runs ten thousand payments. Checks that no customer is charged twice, that every charge belongs to a sale,
+/// and that every receipt is paid. Cases that were flagged for review are exempt.
 #[test]
 fn card_payments_on_receipts_match_the_terminal_charges() {
     let seed = 0x0ff1_ce0f_cafe;
@@ -431,7 +433,7 @@ fn run_lane(seed: u64) -> Counts {
     let mut losses = Rng(seed ^ 1);
     let is_network_down = network_down.clone();
     simulator.set_response_loss(Box::new(move || {
-        is_network_down.load(Ordering::SeqCst) || losses.percent(5)
+        is_network_down.load(Ordering::SeqCst) || losses.chance_percent(5)
     }));
     let file = PromotionFile::parse("schema = 1").expect("no promotions");
     let mut lane = TestLane {
@@ -461,12 +463,12 @@ fn run_lane(seed: u64) -> Counts {
         employee: "101".into(),
         pin: Pin("1111".to_owned()),
     }));
-    while lane.payments() < PAYMENTS {
+    while lane.payment_count() < PAYMENTS {
         lane.sell();
-        if lane.rng.percent(3) || lane.register.cards.deferred.len() > ABANDONED_MAX {
+        if lane.rng.chance_percent(3) || lane.register.cards.deferred.len() > ABANDONED_MAX {
             lane.recover_abandoned();
         }
-        if lane.rng.percent(20) {
+        if lane.rng.chance_percent(20) {
             lane.charge_stored();
         }
     }
@@ -480,9 +482,9 @@ fn run_lane(seed: u64) -> Counts {
     check(&lane, &simulator)
 }
 
-/// Returns the store-and-forward charge for each receipt and tender, or `None` if it was declined. Asserts
-/// that each outcome is journaled only once.
-fn charged_later(journal: &[Event]) -> BTreeMap<(&str, u32), Option<String>> {
+/// Returns the store-and-forward charges, keyed by receipt number and tender number. A declined charge is
+/// `None`. Asserts that each outcome is journaled only once.
+fn store_and_forward_charges(journal: &[Event]) -> BTreeMap<(&str, u32), Option<String>> {
     let mut later = BTreeMap::new();
     for event in journal {
         let Event::Card(CardEvent::CardCharged {
@@ -492,7 +494,7 @@ fn charged_later(journal: &[Event]) -> BTreeMap<(&str, u32), Option<String>> {
             continue;
         };
         let charge = match response {
-            CardResponse::Approved { approval } => Some(approval.transaction.terminal_id()),
+            CardResponse::Approved { approval } => Some(approval.transaction.original_id()),
             CardResponse::Declined { .. } => None,
             CardResponse::Unknown { reason } => {
                 panic!("no charge stays in doubt for a day: {reason}")
@@ -510,13 +512,13 @@ fn charged_later(journal: &[Event]) -> BTreeMap<(&str, u32), Option<String>> {
 /// Compares the register's receipts with the terminal's charges.
 fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
     let charges = simulator.charges();
-    // Collect the reversals whose outcome is unknown, which were flagged for review.
+    // Collect the reversals that were flagged for review because their outcome is unknown.
     let flagged: BTreeSet<String> = lane
         .journal
         .iter()
         .filter_map(|event| match event {
             Event::Card(CardEvent::CardDeferred { request, .. }) => match &request.operation {
-                CardOperation::Reverse { original, .. } => Some(original.terminal_id()),
+                CardOperation::Reverse { original, .. } => Some(original.original_id()),
                 _ => None,
             },
             _ => None,
@@ -530,16 +532,16 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
             _ => None,
         })
         .collect();
-    let later = charged_later(&lane.journal);
+    let later = store_and_forward_charges(&lane.journal);
     let mut paid: BTreeMap<String, &str> = BTreeMap::new();
     let mut unpaid = 0;
     for receipt in &receipts {
-        assert_balances(receipt);
+        assert_receipt_balances(receipt);
         for (number, tender) in (1..).zip(&receipt.tenders) {
             let Tender::Card { amount, card } = tender else {
                 continue;
             };
-            let mut id = card.approval.transaction.terminal_id();
+            let mut id = card.approval.transaction.original_id();
             if card.approval.charge_at.is_some() {
                 match &later[&(receipt.id.as_str(), number)] {
                     Some(charge) => id.clone_from(charge),
@@ -570,7 +572,7 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
         assert!(counts, "{charge:?} belongs to no receipt");
     }
     Counts {
-        payments: lane.payments(),
+        payments: lane.payment_count(),
         charges: charges.len(),
         reversed: charges.iter().filter(|charge| charge.reversed).count(),
         receipts: receipts.len(),

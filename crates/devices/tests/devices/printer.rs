@@ -1,5 +1,5 @@
-//! Tests printing to a simulated printer over real connections: the output, the errors reported, and that
-//! each job is printed exactly once.
+//! Tests printing to a simulated printer over real connections. Checks the output and the reported errors,
+//! and that each job is printed exactly once.
 
 use std::time::Duration;
 
@@ -49,7 +49,7 @@ fn the_printout_matches_the_layout() {
         simulator.printouts(),
         [render_text(&job), render_text(&job)]
     );
-    assert_eq!(simulator.drawer_pulses(), 0);
+    assert_eq!(simulator.drawer_pulse_count(), 0);
 }
 
 #[test]
@@ -99,7 +99,7 @@ fn a_job_resumes_after_the_paper_runs_out() {
     simulator.set_rows_left(None);
     printer.print(7, &job).unwrap();
     assert_eq!(simulator.printouts(), [render_text(&job)]);
-    assert_eq!(simulator.drawer_pulses(), 1);
+    assert_eq!(simulator.drawer_pulse_count(), 1);
 }
 
 #[test]
@@ -128,9 +128,9 @@ fn a_connection_lost_during_a_job_is_reported() {
         matches!(error, PrintError::ConnectionLost { .. }),
         "{error}"
     );
-    printer.print(1, &job.as_reprint()).unwrap();
+    printer.print(1, &job.to_reprint()).unwrap();
     // The printer centers text itself, so there are no leading spaces.
-    let expected = render_text(&job.as_reprint()).trim_start().to_owned();
+    let expected = render_text(&job.to_reprint()).trim_start().to_owned();
     assert_eq!(simulator.printouts(), [expected]);
 }
 
@@ -141,12 +141,12 @@ fn a_printer_without_status_responses_is_assumed_to_print() {
         simulator.address().to_string().parse().unwrap(),
         SHORT_TIMEOUTS,
     );
-    simulator.set_silent(true);
+    simulator.set_ignores_status_requests(true);
     printer.print(1, &document(&["one"])).unwrap();
     printer.open_drawer().unwrap();
     printer.print(2, &document(&["two"])).unwrap();
     assert_eq!(simulator.printouts(), ["one\n", "two\n"]);
-    assert_eq!(simulator.drawer_pulses(), 1);
+    assert_eq!(simulator.drawer_pulse_count(), 1);
 }
 
 #[test]
@@ -156,7 +156,7 @@ fn the_drawer_opens_while_the_printer_is_out_of_paper() {
     printer.open_drawer().unwrap();
     simulator.set_rows_left(Some(0));
     printer.open_drawer().unwrap();
-    assert_eq!(simulator.drawer_pulses(), 2);
+    assert_eq!(simulator.drawer_pulse_count(), 2);
 }
 
 #[test]
@@ -189,8 +189,8 @@ fn jobs_are_appended_to_a_file() {
         let written = std::fs::read(&path).unwrap();
         assert!(expected(&written), "{name}: {written:?}");
     };
-    check("papers.txt", |written| written == b"one\ntwo\n");
-    check("papers.bin", |written| {
+    check("printouts.txt", |written| written == b"one\ntwo\n");
+    check("printouts.bin", |written| {
         written.starts_with(b"\x1b@") && written.ends_with(b"two\n\x1dVB\0")
     });
 }

@@ -3,7 +3,7 @@
 use catalog::Language;
 use devices::{
     Document, ReportHeader, ReportKind, ReportNames, StoreReportHeader, StoreReportLane,
-    render_text, report, store_report,
+    render_text, report_document, store_report_document,
 };
 use model::{
     Breakdown, BusinessDay, DrawerCountTotals, LaneDayStatus, LocalTime, ReturnTotals, Sum, Sums,
@@ -55,7 +55,7 @@ fn a_report_shows_the_count_for_each_currency_and_tender() {
         language,
         names: ReportNames::default(),
     };
-    let document = report(&header(Language::English), &tally, Currency::USD);
+    let document = report_document(&header(Language::English), &tally, Currency::USD);
     check(
         &document,
         &[
@@ -66,7 +66,7 @@ fn a_report_shows_the_count_for_each_currency_and_tender() {
             "Check, over/short 0.00",
         ],
     );
-    let document = report(&header(Language::German), &tally, Currency::USD);
+    let document = report_document(&header(Language::German), &tally, Currency::USD);
     check(
         &document,
         &["EUR, Differenz -5,00", "Scheck, gezählt 20,00"],
@@ -82,7 +82,8 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
             .map(|(id, count, amount)| ((*id).to_owned(), sum(*count, *amount)))
             .collect()
     };
-    // Sales were 100.00 less 10.00 in discounts. Of that, 20.00 less 2.00 was returned and 30.00 was voided.
+    // Sales total 100.00 before discounts of 10.00. Returns total 20.00 before discounts of 2.00. Receipts
+    // worth 30.00 were voided.
     let tally = Tally {
         receipts: sum(9, 10_700),
         gross: sum(9, 10_000 - 2000 - 3000 + 2500 + 4000),
@@ -120,7 +121,7 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
             promotions: named("p-1", "Yogurt week"),
         },
     };
-    let document = report(&header, &tally, Currency::USD);
+    let document = report_document(&header, &tally, Currency::USD);
     check(
         &document,
         &[
@@ -170,7 +171,7 @@ fn a_store_report_shows_lane_status_and_late_receipts() {
         unreplicated_receipts: 2,
         names: &ReportNames::default(),
     };
-    let document = store_report(&header, &lanes, &Tally::default(), Currency::USD);
+    let document = store_report_document(&header, &lanes, &Tally::default(), Currency::USD);
     check(
         &document,
         &[
@@ -187,7 +188,7 @@ fn a_store_report_shows_lane_status_and_late_receipts() {
         unreplicated_receipts: 0,
         ..header
     };
-    let document = store_report(&open, &lanes[..1], &Tally::default(), Currency::USD);
+    let document = store_report_document(&open, &lanes[..1], &Tally::default(), Currency::USD);
     check(&document, &["Store X report", "Lane 1 (3) 12.00"]);
     assert!(!render_text(&document).contains("closed"));
 }

@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
-use devices::scale::{ScaleAddress, ScaleLoad, ScaleSimulator, weigh};
+use devices::scale::{ScaleAddress, ScaleLoad, ScaleSimulator, read_weight};
 
 const TIMEOUT: Duration = Duration::from_millis(300);
 
@@ -16,9 +16,9 @@ fn reports_the_weight_or_the_fault() {
     let scale = ScaleSimulator::start(0).unwrap();
     let check = |load: &str, expected: &str| {
         scale.set_load(load.parse::<ScaleLoad>().unwrap());
-        // Only an unstable load uses up the whole timeout.
+        // Only an unstable load waits for the whole timeout, so use a short timeout in that case.
         let limit = Duration::from_secs(if load == "moving" { 3 } else { 60 });
-        let result = match weigh(&scale_address(scale.address()), limit) {
+        let result = match read_weight(&scale_address(scale.address()), limit) {
             Ok(weight) => weight.to_string(),
             Err(error) => error.to_string(),
         };
@@ -42,7 +42,7 @@ fn waits_for_the_weight_to_stabilize() {
     scale.set_load(ScaleLoad::Unstable);
     std::thread::scope(|scope| {
         let weighed =
-            scope.spawn(|| weigh(&scale_address(scale.address()), Duration::from_secs(20)));
+            scope.spawn(|| read_weight(&scale_address(scale.address()), Duration::from_secs(20)));
         while scale.request_count() == 0 {
             std::thread::yield_now();
         }
@@ -55,11 +55,11 @@ fn waits_for_the_weight_to_stabilize() {
 fn an_unresponsive_scale_times_out() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let started = Instant::now();
-    let error = weigh(&scale_address(silent.local_addr().unwrap()), TIMEOUT).unwrap_err();
+    let error = read_weight(&scale_address(silent.local_addr().unwrap()), TIMEOUT).unwrap_err();
     assert!(error.to_string().contains("does not respond"), "{error}");
     assert!(started.elapsed() < TIMEOUT * 20);
     let gone = silent.local_addr().unwrap();
     drop(silent);
-    let error = weigh(&scale_address(gone), TIMEOUT).unwrap_err();
+    let error = read_weight(&scale_address(gone), TIMEOUT).unwrap_err();
     assert!(error.to_string().contains("cannot be reached"), "{error}");
 }

@@ -12,7 +12,7 @@ use hq_http::HttpHqLink;
 use ledger::{CartId, Epoch, LaneId, StoreId};
 use sync::{HqLink, HqLinkError};
 use wire::{
-    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication,
+    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication,
     HqReceiptResponse, ReturnedQuantity,
 };
 
@@ -147,8 +147,8 @@ async fn rejects_an_invalid_url_or_token_immediately() {
 #[tokio::test]
 async fn uses_tls_for_https_urls() {
     let url = serve(Router::new()).await.replace("http:", "https:");
-    let answer = tokio::time::timeout(Duration::from_secs(20), deliver_to(&url)).await;
-    let message = answer.unwrap().unwrap_err().to_string();
+    let result = tokio::time::timeout(Duration::from_secs(20), deliver_to(&url)).await;
+    let message = result.unwrap().unwrap_err().to_string();
     assert!(message.contains("corrupt message"), "{message}");
 }
 
@@ -168,19 +168,22 @@ async fn requests_the_next_publication() {
         wire::encode(&next).unwrap().into_response()
     };
     let publishes = Router::new().route("/v1/stores/{store}/publications", get(after));
-    let ask = async |routes| {
+    let fetch_next = async |routes| {
         let link = HttpHqLink::new(&serve(routes).await, "secret").unwrap();
         let next = link.next_publication(StoreId([0xab; 16]), 4).await;
         next.map(|next| next.map(|publication| publication.number))
     };
-    assert_eq!(ask(publishes).await, Ok(Some(7)));
+    assert_eq!(fetch_next(publishes).await, Ok(Some(7)));
     let refuses = Router::new().fallback(async || StatusCode::UNAUTHORIZED);
-    assert!(matches!(ask(refuses).await, Err(HqLinkError::Refused(_))));
+    assert!(matches!(
+        fetch_next(refuses).await,
+        Err(HqLinkError::Refused(_))
+    ));
 }
 
-fn hold_request() -> HoldReturn {
+fn hold_request() -> HoldReturnRequest {
     let lane = LaneId([1; 16]);
-    HoldReturn {
+    HoldReturnRequest {
         cart: CartId { lane, number: 17 },
         lane,
         after: 300,
@@ -199,18 +202,20 @@ async fn looks_up_receipts_and_holds_returns() {
         let none = HqReceiptResponse { receipt: None };
         wire::encode(&none).unwrap().into_response()
     }
-    async fn goods(headers: HeaderMap, body: Bytes) -> Response {
+    async fn hold_items(headers: HeaderMap, body: Bytes) -> Response {
         assert_eq!(headers["authorization"], "Bearer secret");
-        let asked: HoldReturn = wire::decode(&body).unwrap();
-        let kept = HoldReturnResponse { items: asked.items };
+        let request: HoldReturnRequest = wire::decode(&body).unwrap();
+        let kept = HoldReturnResponse {
+            items: request.items,
+        };
         wire::encode(&kept).unwrap().into_response()
     }
     let store = StoreId([0xab; 16]);
     let routes = Router::new()
         .route("/v1/stores/{store}/receipts/{code}", get(receipt))
-        .route("/v1/stores/{store}/returns", post(goods));
+        .route("/v1/stores/{store}/returns", post(hold_items));
     let link = HttpHqLink::new(&serve(routes).await, "secret").unwrap();
-    assert_eq!(link.receipt(store, "1-000042-K7QF").await, Ok(None));
+    assert_eq!(link.fetch_receipt(store, "1-000042-K7QF").await, Ok(None));
     let items = hold_request().items;
     assert_eq!(
         link.hold_return(store, hold_request()).await,
@@ -219,8 +224,8 @@ async fn looks_up_receipts_and_holds_returns() {
 
     let elsewhere = Router::new().fallback(async || StatusCode::NOT_FOUND);
     let link = HttpHqLink::new(&serve(elsewhere).await, "secret").unwrap();
-    let told = link.receipt(store, "1-000042-K7QF").await;
-    assert!(matches!(told, Err(HqLinkError::Refused(_))), "{told:?}");
+    let result = link.fetch_receipt(store, "1-000042-K7QF").await;
+    assert!(matches!(result, Err(HqLinkError::Refused(_))), "{result:?}");
     let kept = link.hold_return(store, hold_request()).await;
     assert!(matches!(kept, Err(HqLinkError::Refused(_))), "{kept:?}");
 }
@@ -231,5 +236,5 @@ async fn reads_the_time_from_any_response() {
     let url =
         serve(Router::new().fallback(move || async move { (StatusCode::NOT_FOUND, date) })).await;
     let link = HttpHqLink::new(&url, "secret").unwrap();
-    assert_eq!(link.time_ms().await, Some(1_795_773_600_000));
+    assert_eq!(link.fetch_time_ms().await, Some(1_795_773_600_000));
 }

@@ -20,15 +20,15 @@ use test_store::{DAY, TestStore};
 use wire::{HqAck, HqBatch, HqEntry, MESSAGE_BYTES_MAX};
 
 /// Asserts that head office holds exactly the store's journals.
-async fn assert_holds(office: &Office, shop: &TestStore, lanes: usize) {
+async fn assert_holds(office: &Office, fixture: &TestStore, lanes: usize) {
     for lane in 0..lanes {
-        let held = office.journal(shop.store, shop.lane(lane), 7).await;
-        assert_eq!(held, shop.journal(lane), "lane {lane}");
+        let held = office.journal(fixture.store, fixture.lane(lane), 7).await;
+        assert_eq!(held, fixture.journal(lane), "lane {lane}");
     }
     let stores = office.stores().await;
-    let store = stores.iter().find(|s| s.store == shop.store).unwrap();
-    assert_eq!(store.cursor, shop.committed.len() as u64);
-    assert_eq!(store.entries, shop.committed.len() as u64);
+    let store = stores.iter().find(|s| s.store == fixture.store).unwrap();
+    assert_eq!(store.cursor, fixture.committed.len() as u64);
+    assert_eq!(store.entries, fixture.committed.len() as u64);
 }
 
 fn cash(receipts: u64, total: i64) -> DayTotal {
@@ -45,7 +45,7 @@ fn cash(receipts: u64, total: i64) -> DayTotal {
 async fn ingesting_batches_is_idempotent() {
     let office = Office::open().await;
     let mut store = TestStore::new(1, 3);
-    assert_eq!(office.deliver(&store.everything()).await, 0);
+    assert_eq!(office.deliver(&store.full_batch()).await, 0);
     store.sell_some(30);
     let steps = [
         ((1, 10), 10),
@@ -86,7 +86,7 @@ async fn a_restart_keeps_the_cursor_the_token_and_the_data() {
     let token = office.running.token().to_owned();
     let mut store = TestStore::new(1, 2);
     store.sell_some(6);
-    office.deliver(&store.everything()).await;
+    office.deliver(&store.full_batch()).await;
     let totals = office.totals("").await;
 
     let office = Office::open_in(office.close().await).await;
@@ -110,7 +110,7 @@ async fn totals_match_the_receipts() {
     first.sell(1, "2026-11-28", 1);
     second.sell(0, DAY, 5);
     for store in [&first, &second] {
-        // Use two deliveries, so that stored totals are read back and updated.
+        // Deliver two batches, so that the second one has to read and update the stored totals.
         office.deliver(&store.batch(1, 2)).await;
         office.deliver(&store.batch(3, 9)).await;
     }
@@ -145,12 +145,12 @@ async fn two_stores_never_mix() {
     first.sell_some(8);
     second.sell_some(5);
     assert_eq!(office.deliver(&first.batch(1, 4)).await, 4);
-    assert_eq!(office.deliver(&second.everything()).await, 5);
+    assert_eq!(office.deliver(&second.full_batch()).await, 5);
     assert_eq!(office.deliver(&first.batch(5, 8)).await, 8);
     assert_holds(&office, &first, 2).await;
     assert_holds(&office, &second, 2).await;
-    // One store's entries are not accepted for another store.
-    let mut foreign = first.everything();
+    // A batch that claims to be from one store but contains another store's entries is not accepted.
+    let mut foreign = first.full_batch();
     foreign.store = StoreId([3; 16]);
     assert_eq!(office.deliver(&foreign).await, 8);
     let stores = office.stores().await;
@@ -164,7 +164,7 @@ async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
     let office = Office::open().await;
     let mut store = TestStore::new(1, 3);
     store.sell_some(9);
-    let mut batch = store.everything();
+    let mut batch = store.full_batch();
     // Lane 2's second entry is corrupted, and lane 3's third entry is labeled with the wrong lane.
     batch.entries[4].entry.bytes[40] ^= 1;
     batch.entries[8].entry.lane = LaneId([9; 16]);
@@ -187,8 +187,8 @@ async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
         expected,
         "a repeated entry is quarantined only once"
     );
-    // Uploading the intact entries continues each chain from its head.
-    assert_eq!(office.deliver(&store.everything()).await, 9);
+    // Once the intact entries are uploaded, each lane's hash chain continues from where it stopped.
+    assert_eq!(office.deliver(&store.full_batch()).await, 9);
     assert_holds(&office, &store, 3).await;
     let receipts: u64 = office
         .totals("")
@@ -205,8 +205,8 @@ async fn quarantines_a_different_entry_with_a_known_number() {
     let (mut store, mut forger) = (TestStore::new(1, 1), TestStore::new(1, 1));
     store.sell_some(3);
     forger.sell(0, DAY, 999_999);
-    office.deliver(&store.everything()).await;
-    office.deliver(&forger.everything()).await;
+    office.deliver(&store.full_batch()).await;
+    office.deliver(&forger.full_batch()).await;
     assert_holds(&office, &store, 1).await;
     let quarantined = office.quarantined().await;
     assert_eq!(quarantined.len(), 1);
@@ -225,21 +225,25 @@ async fn refuses_batches_from_a_stale_epoch() {
     let office = Office::open().await;
     let mut store = TestStore::new(1, 2);
     store.sell_some(10);
-    assert_eq!(office.deliver(&store.everything()).await, 10);
+    assert_eq!(office.deliver(&store.full_batch()).await, 10);
     let batch = |epoch, from, to| HqBatch {
         epoch,
         ..store.batch(from, to)
     };
     assert_eq!(office.deliver(&batch(epoch(2, 7), 9, 10)).await, 10);
-    // The lanes left out of the recovery may still form a quorum and reuse the same sequence numbers.
+    // Batches from stale epochs must be refused. The lanes left out of the recovery may still form a quorum
+    // and reuse the same sequence numbers.
     for stale in [Epoch::FIRST, epoch(2, 8), epoch(1, 9)] {
         let body = wire::encode(&batch(stale, 10, 10)).unwrap();
         let request = office.post(store.store, body);
         let response = request.bearer_auth(office.running.token()).send().await;
         let response = response.unwrap();
         assert_eq!(response.status(), StatusCode::CONFLICT, "{stale:?}");
-        let why = response.text().await.unwrap();
-        assert!(why.contains("recovered on another of its lanes"), "{why}");
+        let reason = response.text().await.unwrap();
+        assert!(
+            reason.contains("recovered on another of its lanes"),
+            "{reason}"
+        );
     }
     assert!(office.quarantined().await.is_empty());
     for newer in [epoch(2, 7), epoch(3, 1)] {
@@ -255,7 +259,7 @@ async fn an_entry_of_a_later_release_is_stored_and_reported() {
     let later = ledger::CLUSTER_VERSION + 1;
     store.commit_with_version(0, later, Fact::LaneClosed);
     store.sell(0, DAY, 100);
-    assert_eq!(office.deliver(&store.everything()).await, 2);
+    assert_eq!(office.deliver(&store.full_batch()).await, 2);
     assert_holds(&office, &store, 1).await;
     assert_eq!(office.totals("").await[0].total, cash(1, 100));
     let quarantined = office.quarantined().await;
@@ -272,7 +276,7 @@ async fn an_uncountable_receipt_is_stored_and_reported() {
     store.sell(0, DAY, 100);
     store.sell(0, DAY, i64::MAX - 50);
     store.sell(0, DAY, 100);
-    assert_eq!(office.deliver(&store.everything()).await, 3);
+    assert_eq!(office.deliver(&store.full_batch()).await, 3);
     assert_holds(&office, &store, 1).await;
     assert_eq!(office.totals("").await[0].total, cash(2, 200));
     let quarantined = office.quarantined().await;
@@ -312,7 +316,7 @@ async fn the_http_link_works_against_the_server() {
     let mut store = TestStore::new(1, 1);
     store.sell_some(3);
     let link = HttpHqLink::new(&office.url(""), office.running.token()).unwrap();
-    let ack = link.deliver(store.everything()).await;
+    let ack = link.deliver(store.full_batch()).await;
     assert_eq!(
         ack,
         Ok(HqAck {
@@ -321,7 +325,7 @@ async fn the_http_link_works_against_the_server() {
         })
     );
     let stranger = HttpHqLink::new(&office.url(""), "not-the-token").unwrap();
-    let refusal = stranger.deliver(store.everything()).await;
+    let refusal = stranger.deliver(store.full_batch()).await;
     assert!(
         matches!(&refusal, Err(LinkError::Refused(reason)) if reason.contains("hq-token")),
         "{refusal:?}"
@@ -333,7 +337,7 @@ async fn only_the_health_check_works_without_the_token() {
     let office = Office::open().await;
     let mut store = TestStore::new(1, 1);
     store.sell_some(1);
-    let body = wire::encode(&store.everything()).unwrap();
+    let body = wire::encode(&store.full_batch()).unwrap();
     let client = reqwest::Client::builder().no_proxy().build().unwrap();
     let lane = format!("/v1/lanes/{}/entries?store={}", store.lane(0), store.store);
     for path in [
@@ -343,14 +347,14 @@ async fn only_the_health_check_works_without_the_token() {
         &lane,
         "/other",
     ] {
-        let (status, message) = office.fails(client.get(office.url(path))).await;
+        let (status, message) = office.expect_failure(client.get(office.url(path))).await;
         assert_eq!(status, StatusCode::UNAUTHORIZED, "{path}");
         assert!(message.contains("hq-token"), "{message}");
     }
     let token = office.running.token();
     for wrong in ["", &token[1..], &token.to_uppercase(), "Bearer"] {
         let request = office.post(store.store, body.clone()).bearer_auth(wrong);
-        let (status, _) = office.fails(request).await;
+        let (status, _) = office.expect_failure(request).await;
         assert_eq!(status, StatusCode::UNAUTHORIZED, "{wrong:?}");
     }
     let health = client.get(office.url("/healthz")).send().await.unwrap();
@@ -372,21 +376,21 @@ async fn only_the_owner_can_read_the_token_file() {
 #[tokio::test]
 async fn invalid_requests_get_descriptive_errors() {
     let office = Office::open().await;
-    let mut shop = TestStore::new(1, 1);
-    shop.sell_some(4);
+    let mut fixture = TestStore::new(1, 1);
+    fixture.sell_some(4);
     let token = office.running.token();
     let check = async |body: Vec<u8>, status: u16, expected: &str| {
-        let request = office.post(shop.store, body).bearer_auth(token);
-        let (got, message) = office.fails(request).await;
+        let request = office.post(fixture.store, body).bearer_auth(token);
+        let (got, message) = office.expect_failure(request).await;
         assert_eq!(got.as_u16(), status, "{message}");
         assert!(message.contains(expected), "{message}");
     };
-    let good = wire::encode(&shop.everything()).unwrap();
+    let good = wire::encode(&fixture.full_batch()).unwrap();
     check(Vec::new(), 400, "it is empty").await;
     check(b"garbage".to_vec(), 400, "format 103").await;
     check(good[..good.len() / 2].to_vec(), 400, "cannot be read").await;
     check(vec![1; MESSAGE_BYTES_MAX + 1], 413, "send fewer entries").await;
-    let mut other = shop.everything();
+    let mut other = fixture.full_batch();
     other.store = StoreId([2; 16]);
     check(
         wire::encode(&other).unwrap(),
@@ -394,7 +398,7 @@ async fn invalid_requests_get_descriptive_errors() {
         "The batch belongs to store",
     )
     .await;
-    let mut hole = shop.everything();
+    let mut hole = fixture.full_batch();
     hole.entries.remove(1);
     check(
         wire::encode(&hole).unwrap(),
@@ -402,23 +406,23 @@ async fn invalid_requests_get_descriptive_errors() {
         "entry 3 directly follows entry 1",
     )
     .await;
-    let mut zero = shop.everything();
+    let mut zero = fixture.full_batch();
     zero.entries[0].global = 0;
     zero.entries.truncate(1);
     check(wire::encode(&zero).unwrap(), 400, "numbered from 1").await;
-    let mut crowd = shop.everything();
+    let mut crowd = fixture.full_batch();
     crowd.entries = (1..=2_001)
         .map(|global| HqEntry {
             global,
-            entry: shop.committed[0].clone(),
+            entry: fixture.committed[0].clone(),
         })
         .collect();
     check(wire::encode(&crowd).unwrap(), 400, "2001 entries").await;
 
     let id = "00".repeat(16);
-    let lane = format!("/v1/lanes/{}/entries", shop.lane(0));
-    let store = format!("?store={}", shop.store);
-    office.deliver(&shop.batch(1, 1)).await;
+    let lane = format!("/v1/lanes/{}/entries", fixture.lane(0));
+    let store = format!("?store={}", fixture.store);
+    office.deliver(&fixture.batch(1, 1)).await;
     for (path, status, expected) in [
         ("/v1/stores/7/batches".to_owned(), 405, ""),
         (
@@ -439,8 +443,8 @@ async fn invalid_requests_get_descriptive_errors() {
         assert!(message.contains(expected), "{path}: {message}");
     }
     // The server still works after all of these errors.
-    assert_eq!(office.deliver(&shop.everything()).await, 4);
-    assert_holds(&office, &shop, 1).await;
+    assert_eq!(office.deliver(&fixture.full_batch()).await, 4);
+    assert_holds(&office, &fixture, 1).await;
 }
 
 #[tokio::test]
@@ -449,7 +453,7 @@ async fn a_damaged_database_is_quarantined_and_refilled() {
         let office = Office::open().await;
         let mut store = TestStore::new(1, 2);
         store.sell_some(20);
-        office.deliver(&store.everything()).await;
+        office.deliver(&store.full_batch()).await;
         let dir = office.close().await;
         damage(&dir.path().join("hq.db"));
 
@@ -457,7 +461,7 @@ async fn a_damaged_database_is_quarantined_and_refilled() {
         let notice = office.running.quarantined().unwrap();
         assert!(notice.contains(expected), "{notice}");
         assert_eq!(office.deliver(&store.batch(1, 0)).await, 0);
-        assert_eq!(office.deliver(&store.everything()).await, 20);
+        assert_eq!(office.deliver(&store.full_batch()).await, 20);
         assert_holds(&office, &store, 2).await;
     };
     check(
@@ -490,7 +494,7 @@ async fn the_database_can_be_read_whether_or_not_the_server_is_running() {
     let office = Office::open().await;
     let mut store = TestStore::new(1, 2);
     store.sell_some(10);
-    office.deliver(&store.everything()).await;
+    office.deliver(&store.full_batch()).await;
     let read = |dir: &std::path::Path| {
         let database = OfflineHq::open(dir).unwrap();
         let stores = database.stores().unwrap();
@@ -509,7 +513,7 @@ async fn the_database_can_be_read_whether_or_not_the_server_is_running() {
         let totals = database.totals(&TotalsFilter::default()).unwrap();
         let receipts: u64 = totals.iter().map(|row| row.total.receipts).sum();
         assert_eq!(receipts, 10);
-        assert!(database.quarantined(None).unwrap().is_empty());
+        assert!(database.quarantined_entries(None).unwrap().is_empty());
     };
     read(office.dir.path());
     // Simulate a killed head office, which leaves its write-ahead log behind.

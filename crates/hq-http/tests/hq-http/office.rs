@@ -100,7 +100,7 @@ impl Office {
             let page: EntryPage = response.json().await.unwrap();
             assert!(page.entries.len() <= limit);
             for entry in page.entries {
-                assert_eq!(entry.hash, entry.entry(lane).hash());
+                assert_eq!(entry.hash, entry.to_entry(lane).hash());
                 journal.push((entry.seq, entry.bytes));
             }
             from = page.next;
@@ -109,7 +109,7 @@ impl Office {
     }
 
     /// Sends a request that is expected to fail, and returns the status and error message.
-    pub async fn fails(&self, request: RequestBuilder) -> (StatusCode, String) {
+    pub async fn expect_failure(&self, request: RequestBuilder) -> (StatusCode, String) {
         let response = request.send().await.unwrap();
         let status = response.status();
         let value: Value = response.json().await.unwrap();

@@ -6,7 +6,7 @@ use hq_http::HttpHqLink;
 use ledger::StoreId;
 use reqwest::{Client, StatusCode};
 use sync::HqLink;
-use wire::{HQ_PUBLICATION_RECORDS_MAX, HqPublish, HqRecord};
+use wire::{HQ_PUBLICATION_RECORDS_MAX, HqPublishRequest, HqRecord};
 
 use crate::office::Office;
 use crate::test_store::TestStore;
@@ -19,7 +19,7 @@ fn record(name: &str) -> HqRecord {
         id: "grocery".into(),
         name: name.to_owned(),
     };
-    HqRecord::of(&Record::Department(department)).unwrap()
+    HqRecord::from_record(&Record::Department(department)).unwrap()
 }
 
 /// Publishes the given number of records, and returns the publication number or the error message.
@@ -38,7 +38,7 @@ async fn send(
     author: &str,
     records: Vec<HqRecord>,
 ) -> Result<u64, String> {
-    let publish = HqPublish {
+    let publish = HqPublishRequest {
         author: author.to_owned(),
         stores,
         records,
@@ -60,7 +60,7 @@ fn link(office: &Office) -> HttpHqLink {
     HttpHqLink::new(&office.url(""), office.running.token()).unwrap()
 }
 
-/// Returns the number of a store's next publication after `after`.
+/// Returns the number of the store's first publication that is newer than `after`.
 async fn next(office: &Office, store: StoreId, after: u64) -> Option<u64> {
     let next = link(office).next_publication(store, after).await.unwrap();
     next.map(|publication| publication.number)
@@ -95,12 +95,12 @@ async fn a_store_receives_only_its_own_publications_in_order() {
 #[tokio::test]
 async fn publications_and_store_progress_survive_a_restart() {
     let office = Office::open().await;
-    let mut shop = TestStore::new(1, 1);
-    shop.sell_some(1);
-    office.deliver(&shop.everything()).await;
+    let mut fixture = TestStore::new(1, 1);
+    fixture.sell_some(1);
+    office.deliver(&fixture.full_batch()).await;
     assert_eq!(publish(&office, None, 3).await, Ok(1));
     assert_eq!(publish(&office, Some(vec![TWO]), 1).await, Ok(2));
-    next(&office, shop.store, 1).await;
+    next(&office, fixture.store, 1).await;
     next(&office, TWO, 0).await;
 
     let office = Office::open_in(office.close().await).await;
@@ -112,8 +112,8 @@ async fn publications_and_store_progress_survive_a_restart() {
     assert_eq!(rows, [(1, 3, None), (2, 1, Some(vec![TWO]))]);
     let progress = |store: &PublicationProgress| (store.store, store.last, store.applied);
     let stores: Vec<_> = listed.stores.iter().map(progress).collect();
-    assert_eq!(stores, [(shop.store, 1, 1), (TWO, 2, 0)]);
-    let ack = link(&office).deliver(shop.everything()).await.unwrap();
+    assert_eq!(stores, [(fixture.store, 1, 1), (TWO, 2, 0)]);
+    let ack = link(&office).deliver(fixture.full_batch()).await.unwrap();
     assert_eq!(
         ack.published, 1,
         "each acknowledgment reports the latest publication"
@@ -123,7 +123,8 @@ async fn publications_and_store_progress_survive_a_restart() {
 #[tokio::test]
 async fn never_reuses_a_number_that_a_store_has_applied() {
     let office = Office::open().await;
-    // Simulate a restore from a backup: a store has applied publication 5, which head office does not know.
+    // Simulate restoring head office from a backup: a store has applied publication 5, but head office has no
+    // record of it.
     assert_eq!(next(&office, ONE, 5).await, None);
     assert_eq!(publish(&office, None, 1).await, Ok(6));
     assert_eq!(next(&office, ONE, 5).await, Some(6));

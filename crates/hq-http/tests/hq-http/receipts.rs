@@ -11,7 +11,7 @@ use model::{
 };
 use money::{Currency, Money, Quantity, Rate};
 use sync::HqLink;
-use wire::{HoldReturn, ReturnedQuantity};
+use wire::{HoldReturnRequest, ReturnedQuantity};
 
 use crate::office::Office;
 use crate::test_store::{DAY, TestStore, receipt};
@@ -22,7 +22,8 @@ fn usd(minor: i64) -> Money {
     Money::from_minor(minor, Currency::USD)
 }
 
-/// Returns a line that sells `pieces` units, or returns them against the receipt `of`.
+/// Builds a line that sells `pieces` units. If `of` names a receipt, the units are returned against that
+/// receipt instead.
 fn line(pieces: i64, of: Option<&str>) -> Line {
     let returned = of.map(|receipt| {
         Box::new(ReturnOrigin {
@@ -88,7 +89,7 @@ impl Branch {
 
     /// Returns the barcode of the store's first receipt.
     fn code(&self) -> String {
-        ReceiptCode::full(NUMBER, self.store.store)
+        ReceiptCode::to_full_code(NUMBER, self.store.store)
     }
 
     /// Returns the sequence number of the lane's last entry.
@@ -96,7 +97,6 @@ impl Branch {
         self.store.committed.len() as Seq
     }
 
-    /// Returns the id of the open sale.
     fn cart(&self) -> CartId {
         CartId {
             lane: self.store.lane(0),
@@ -107,7 +107,7 @@ impl Branch {
     async fn commit(&mut self, office: &Office, event: Event) {
         let request = None;
         self.store.commit(0, Fact::Register { event, request });
-        office.deliver(&self.store.everything()).await;
+        office.deliver(&self.store.full_batch()).await;
     }
 
     /// Completes the open sale with the receipt number `id` and uploads it immediately.
@@ -128,7 +128,6 @@ impl Branch {
             .await;
     }
 
-    /// Voids the open sale.
     async fn void_sale(&mut self, office: &Office) {
         let event = Event::Sale(SaleEvent::CartVoided {
             cart: self.cart(),
@@ -141,18 +140,23 @@ impl Branch {
         self.commit(office, event).await;
     }
 
-    /// Looks up a receipt, and returns its entry bytes and the quantity returned and amount refunded in other
-    /// stores.
+    /// Looks up a receipt. Returns the bytes of its journal entry, the quantity returned in other stores, and
+    /// the amount refunded in other stores.
     async fn look_up(&self, code: &str) -> Option<(Vec<u8>, i64, i64)> {
-        let found = self.link.receipt(self.store.store, code).await.unwrap()?;
+        let found = self
+            .link
+            .fetch_receipt(self.store.store, code)
+            .await
+            .unwrap()?;
         let first = |sums: &BTreeMap<u32, i64>| sums.get(&1).copied().unwrap_or(0);
         let (back, given) = (first(&found.returned_milli), first(&found.refunded_minor));
         Some((found.entry.bytes, back, given))
     }
 
-    /// Requests a hold for a sale as of the journal position `after`, and returns the number of units held.
+    /// Requests a hold for `cart`, as if the lane's journal ended at `after`. Returns the number of units
+    /// held.
     async fn hold_for(&self, code: &str, pieces: i64, cart: CartId, after: Seq) -> Option<i64> {
-        let request = HoldReturn {
+        let request = HoldReturnRequest {
             cart,
             lane: self.store.lane(0),
             after,
@@ -191,9 +195,9 @@ async fn a_lookup_includes_returns_made_in_other_stores() {
         .await;
     b.complete_sale(&office, "1-000002", line(1, Some(&a.code())))
         .await;
-    for (asks, back, given) in [(&a, 1000, 100), (&b, 1000, 100), (&c, 2000, 200)] {
+    for (requester, back, given) in [(&a, 1000, 100), (&b, 1000, 100), (&c, 2000, 200)] {
         let expected = Some((sold.clone(), back, given));
-        assert_eq!(asks.look_up(&a.code()).await, expected);
+        assert_eq!(requester.look_up(&a.code()).await, expected);
     }
     let other = b.store.committed[0].bytes.clone();
     assert_eq!(c.look_up(&b.code()).await, Some((other, 0, 0)));
@@ -208,13 +212,13 @@ async fn items_are_held_for_one_sale_until_it_ends() {
     let office = Office::open().await;
     let [mut a, mut b, mut c] = [1, 2, 3].map(|id| Branch::new(&office, id));
     let code = a.code();
-    // The selling store may hold a receipt that it has not uploaded yet, but other stores may not.
+    // Before a receipt is uploaded, only the selling store can place a hold on its items.
     assert_eq!((a.hold(&code, 1).await, b.hold(&code, 1).await), (1, 0));
     a.complete_sale(&office, NUMBER, line(3, None)).await;
 
     assert_eq!(b.hold(&code, 2).await, 2);
     assert_eq!(c.hold(&code, 2).await, 1);
-    // Retrying is harmless, and a request for less does not reduce the hold.
+    // Retrying is harmless, and requesting a smaller quantity does not reduce the hold.
     assert_eq!((b.hold(&code, 2).await, b.hold(&code, 1).await), (2, 2));
     assert_eq!(a.hold(&code, i64::MAX).await, 0);
 
@@ -222,7 +226,7 @@ async fn items_are_held_for_one_sale_until_it_ends() {
     b.complete_sale(&office, "1-000002", line(2, Some(&code)))
         .await;
     assert_eq!(b.hold(&code, 3).await, 0);
-    // The request arrives after its sale has ended.
+    // This hold request arrives after the sale that it was made for has ended.
     assert_eq!(b.hold_for(&code, 2, sale, before).await, None);
     assert_eq!(a.hold(&code, 3).await, 0);
     c.void_sale(&office).await;

@@ -8,7 +8,7 @@ use wire::{HqBatch, HqEntry, HqLane};
 
 pub const DAY: &str = "2026-11-27";
 
-/// A store's lanes and its committed entries in global order.
+/// A test store, with its lanes and its committed entries in global order.
 pub struct TestStore {
     pub store: StoreId,
     lanes: Vec<(HqLane, Head)>,
@@ -88,7 +88,7 @@ impl TestStore {
     /// Like [`TestStore::commit`], but with the cluster version `v`.
     pub fn commit_with_version(&mut self, lane: usize, v: u16, fact: Fact) {
         let (lane, head) = &mut self.lanes[lane];
-        let entry = Entry::seal(&EntryBody {
+        let entry = Entry::from_body(&EntryBody {
             v,
             store: self.store,
             lane: lane.lane,
@@ -117,7 +117,7 @@ impl TestStore {
         );
     }
 
-    /// Commits `count` sales of 1.00, 1.01 and so on, rotating through the lanes.
+    /// Commits `count` sales, rotating through the lanes. The amounts are $1.00, $1.01 and so on.
     pub fn sell_some(&mut self, count: usize) {
         for n in 0..count {
             self.sell(n % self.lanes.len(), DAY, 100 + n as i64);
@@ -142,7 +142,7 @@ impl TestStore {
         }
     }
 
-    pub fn everything(&self) -> HqBatch {
+    pub fn full_batch(&self) -> HqBatch {
         self.batch(1, u64::MAX)
     }
 

@@ -7,15 +7,15 @@ use model::{BusinessDay, Event, Receipt, SaleEvent};
 use rusqlite::{Connection, OptionalExtension, params};
 use wire::{HQ_BATCH_ENTRIES_MAX, HqBatch, HqEntry};
 
-use super::read::{day_total, lane_hash};
+use super::read::{day_total, hash_column};
 use super::{receipts, reservations};
 use crate::HqError;
 
 /// The largest integer that SQLite can store.
-pub const NUMBER_MAX: u64 = i64::MAX as u64;
+pub const SQLITE_INT_MAX: u64 = i64::MAX as u64;
 
 /// Checks that a batch is within the size limit and that its entries are numbered consecutively.
-pub fn check(batch: &HqBatch) -> Result<(), HqError> {
+pub fn validate_batch(batch: &HqBatch) -> Result<(), HqError> {
     let bad = |reason: String| Err(HqError::BadBatch(reason));
     if batch.entries.len() > HQ_BATCH_ENTRIES_MAX {
         return bad(format!(
@@ -33,7 +33,7 @@ pub fn check(batch: &HqBatch) -> Result<(), HqError> {
     }
     match (batch.entries.first(), batch.entries.last()) {
         (Some(first), _) if first.global == 0 => bad("entries are numbered from 1".to_owned()),
-        (_, Some(last)) if last.global > NUMBER_MAX => {
+        (_, Some(last)) if last.global > SQLITE_INT_MAX => {
             bad(format!("the entry number {} is too large", last.global))
         }
         _ => Ok(()),
@@ -41,7 +41,7 @@ pub fn check(batch: &HqBatch) -> Result<(), HqError> {
 }
 
 /// Returns the latest epoch seen for a store, or `None` if the store is unknown.
-pub fn epoch(connection: &Connection, store: StoreId) -> rusqlite::Result<Option<Epoch>> {
+pub fn latest_epoch(connection: &Connection, store: StoreId) -> rusqlite::Result<Option<Epoch>> {
     connection
         .prepare_cached("SELECT epoch, epoch_mark FROM store WHERE store = ?1")?
         .query_row(params![store.0], |row| {
@@ -53,9 +53,10 @@ pub fn epoch(connection: &Connection, store: StoreId) -> rusqlite::Result<Option
         .optional()
 }
 
-/// Returns whether the sender's `epoch` is stale compared with the `known` one. Different epochs number their
-/// entries independently. If two recoveries produced the same epoch number, the first one that head office
-/// saw wins.
+/// Returns whether the sender's `epoch` is stale compared with the `known` one. If two recoveries produced
+/// the same epoch number, the one that head office saw first wins.
+///
+/// Stale batches must be refused, because each epoch numbers its entries independently.
 pub fn is_stale_epoch(epoch: Epoch, known: Epoch) -> bool {
     epoch.number < known.number || (epoch.number == known.number && epoch.mark != known.mark)
 }
@@ -88,7 +89,7 @@ pub fn ingest(connection: &Connection, batch: &HqBatch, now_ms: u64) -> rusqlite
     Ok(cursor)
 }
 
-/// Records contact from a store, and returns its row id and cursor.
+/// Records that a store has contacted head office, and returns the store's row id and cursor.
 fn upsert_store(
     connection: &Connection,
     batch: &HqBatch,
@@ -106,7 +107,7 @@ fn upsert_store(
             params![
                 batch.store.0,
                 batch.store_name,
-                now_ms.min(NUMBER_MAX),
+                now_ms.min(SQLITE_INT_MAX),
                 batch.epoch.number,
                 batch.epoch.mark
             ],
@@ -114,7 +115,7 @@ fn upsert_store(
         )
 }
 
-/// A lane's row id and its chain head at the current point in the batch.
+/// A lane's row id, and the head of its hash chain after the entries processed so far.
 struct Lane {
     row: i64,
     head: Head,
@@ -172,7 +173,7 @@ impl Ingestion<'_> {
                     row: row.get(0)?,
                     head: Head {
                         next_seq: row.get(1)?,
-                        hash: lane_hash(row, 2)?,
+                        hash: hash_column(row, 2)?,
                     },
                 })
             })
@@ -194,7 +195,7 @@ impl Ingestion<'_> {
                 if !failpoints::every(60, "hq-forgets-an-entry") {
                     self.insert_entry(row, sent, head.hash)?;
                 }
-                self.count(row, sent)
+                self.apply_entry(row, sent)
             }
         }
     }
@@ -207,7 +208,7 @@ impl Ingestion<'_> {
             .optional()?;
         if stored == Some(sent.entry.hash().0) {
             if failpoints::is("hq-counts-twice") {
-                return self.count(lane, sent);
+                return self.apply_entry(lane, sent);
             }
             return Ok(());
         }
@@ -230,22 +231,22 @@ impl Ingestion<'_> {
         Ok(())
     }
 
-    fn count(&mut self, lane: i64, sent: &HqEntry) -> rusqlite::Result<()> {
-        let event = match event(&sent.entry) {
+    fn apply_entry(&mut self, lane: i64, sent: &HqEntry) -> rusqlite::Result<()> {
+        let event = match decode_event(&sent.entry) {
             Ok(Some(event)) => event,
             Ok(None) => return Ok(()),
             Err(reason) => return self.quarantine(lane, sent, &reason, true),
         };
-        if let Some(cart) = receipts::ended_by(&event) {
+        if let Some(cart) = receipts::ended_cart(&event) {
             receipts::release_holds(self.connection, self.store_id, cart)?;
         }
         let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
             return Ok(());
         };
         let from = (self.store, self.store_id);
-        receipts::record(self.connection, from, (lane, sent.entry.seq), &receipt)?;
-        let returned = receipts::over_returned(self.connection, self.store_id, &receipt)?;
-        let coupon = reservations::record(self.connection, self.store_id, &receipt)?;
+        receipts::index_receipt(self.connection, from, (lane, sent.entry.seq), &receipt)?;
+        let returned = receipts::detect_over_return(self.connection, self.store_id, &receipt)?;
+        let coupon = reservations::record_receipt(self.connection, self.store_id, &receipt)?;
         let reasons = Vec::from_iter(returned.into_iter().chain(coupon));
         if !reasons.is_empty() {
             self.quarantine(lane, sent, &reasons.join("; "), true)?;
@@ -287,7 +288,7 @@ impl Ingestion<'_> {
             )?
             .execute(params![
                 lane,
-                sent.entry.seq.min(NUMBER_MAX),
+                sent.entry.seq.min(SQLITE_INT_MAX),
                 sent.global,
                 sent.entry.hash().0,
                 reason,
@@ -318,15 +319,15 @@ impl Ingestion<'_> {
 }
 
 /// Returns the receipt in an entry, if any. Fails with a reason if the entry cannot be read.
-pub fn receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, String> {
-    Ok(match event(entry)? {
+pub fn decode_receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, String> {
+    Ok(match decode_event(entry)? {
         Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(receipt),
         _ => None,
     })
 }
 
 /// Returns the register event in an entry, if any.
-pub fn event(entry: &Entry) -> Result<Option<Event>, String> {
+pub fn decode_event(entry: &Entry) -> Result<Option<Event>, String> {
     let body = entry.body().map_err(|error| error.to_string())?;
     Ok(match body.fact {
         Fact::Register { event, .. } => Some(event),

@@ -1,27 +1,27 @@
 //! The numbered list of publications, and each store's progress through it.
 //!
-//! Invariant: numbers increase in order of publication and are never reused. This holds even after a restore
-//! from a backup, once the stores have reported their progress.
+//! Invariant: numbers increase in order of publication and are never reused. If head office is restored from
+//! a backup, this holds again as soon as the stores have reported their progress.
 
 use ledger::StoreId;
 use rusqlite::types::Type;
 use rusqlite::{Connection, OptionalExtension, params};
 use wire::{
     HQ_AUTHOR_CHARS_MAX, HQ_PUBLICATION_BYTES_MAX, HQ_PUBLICATION_RECORDS_MAX,
-    HQ_TARGET_STORES_MAX, HqPublication, HqPublish,
+    HQ_TARGET_STORES_MAX, HqPublication, HqPublishRequest,
 };
 
-use super::ingest::NUMBER_MAX;
+use super::ingest::SQLITE_INT_MAX;
 use crate::{
     HqError, PUBLICATIONS_LISTED_MAX, PublicationProgress, PublicationSummary, Publications,
 };
 
-/// An SQL condition that matches the publications for the store `?1`.
+/// An SQL condition that matches the publications targeting the store in parameter `?1`.
 const FOR_STORE: &str = "(NOT is_targeted OR EXISTS (SELECT 1 FROM publication_store
     WHERE publication_store.number = publication.number AND publication_store.store = ?1))";
 
 /// Checks that a publication is not empty, is within the size limits, and can be decoded by this release.
-pub fn check(publish: &HqPublish) -> Result<(), HqError> {
+pub fn validate_publication(publish: &HqPublishRequest) -> Result<(), HqError> {
     let bad = |reason: String| Err(HqError::BadPublication(reason));
     let records = &publish.records;
     let bytes: usize = records.iter().map(|record| record.0.len()).sum();
@@ -57,7 +57,7 @@ pub fn check(publish: &HqPublish) -> Result<(), HqError> {
         _ => {}
     }
     for (record, number) in records.iter().zip(1..) {
-        if let Err(error) = record.record() {
+        if let Err(error) = record.to_record() {
             return bad(format!(
                 "record {number} cannot be read ({error}): if it was made by a newer release, \
                  upgrade head office"
@@ -68,7 +68,11 @@ pub fn check(publish: &HqPublish) -> Result<(), HqError> {
 }
 
 /// Stores a publication and returns its number. Must be called in a transaction.
-pub fn publish(connection: &Connection, publish: HqPublish, now_ms: u64) -> rusqlite::Result<u64> {
+pub fn publish(
+    connection: &Connection,
+    publish: HqPublishRequest,
+    now_ms: u64,
+) -> rusqlite::Result<u64> {
     let last: u64 = connection.query_row(
         "SELECT max(coalesce((SELECT max(number) FROM publication), 0),
                     coalesce((SELECT max(number) FROM publication_progress), 0))",
@@ -91,7 +95,7 @@ pub fn publish(connection: &Connection, publish: HqPublish, now_ms: u64) -> rusq
         params![
             number,
             body.author,
-            now_ms.min(NUMBER_MAX),
+            now_ms.min(SQLITE_INT_MAX),
             records,
             publish.stores.is_some(),
             bytes
@@ -118,12 +122,12 @@ pub fn record_progress(
             "INSERT INTO publication_progress (store, number, requested_ms) VALUES (?1, ?2, ?3)
              ON CONFLICT (store) DO UPDATE SET number = ?2, requested_ms = ?3",
         )?
-        .execute(params![store.0, after, now_ms.min(NUMBER_MAX)])?;
+        .execute(params![store.0, after, now_ms.min(SQLITE_INT_MAX)])?;
     Ok(())
 }
 
-/// Returns the first publication for a store after number `after`.
-pub fn next(
+/// Returns the store's first publication with a number greater than `after`.
+pub fn next_publication(
     connection: &Connection,
     store: StoreId,
     after: u64,
@@ -146,7 +150,7 @@ pub fn next(
 }
 
 /// Returns the number of the latest publication for a store, or 0 if there is none.
-pub fn last_for(connection: &Connection, store: StoreId) -> rusqlite::Result<u64> {
+pub fn latest_number(connection: &Connection, store: StoreId) -> rusqlite::Result<u64> {
     let sql =
         format!("SELECT number FROM publication WHERE {FOR_STORE} ORDER BY number DESC LIMIT 1");
     let last = connection
@@ -157,7 +161,7 @@ pub fn last_for(connection: &Connection, store: StoreId) -> rusqlite::Result<u64
 }
 
 /// Returns the most recent publications, oldest first, and each store's progress.
-pub fn list(connection: &Connection) -> rusqlite::Result<Publications> {
+pub fn list_publications(connection: &Connection) -> rusqlite::Result<Publications> {
     let mut statement = connection.prepare_cached(
         "SELECT number, author, published_ms, records, is_targeted FROM publication
          ORDER BY number DESC LIMIT ?1",
@@ -214,7 +218,7 @@ fn stores(connection: &Connection) -> rusqlite::Result<Vec<PublicationProgress>>
     })?;
     let mut stores: Vec<PublicationProgress> = rows.collect::<rusqlite::Result<_>>()?;
     for store in &mut stores {
-        store.last = last_for(connection, store.store)?;
+        store.last = latest_number(connection, store.store)?;
     }
     Ok(stores)
 }

@@ -7,14 +7,14 @@ use rusqlite::{Connection, OptionalExtension, Row, params};
 use storage::StorageError;
 use wire::HqReceipt;
 
-use super::publish::list;
+use super::publish::list_publications;
 use super::receipts;
 use crate::{
-    ENTRIES_PAGE_MAX, EntryPage, HqError, LaneSummary, Publications, QuarantinedEntry,
+    EntryPage, HqError, LaneSummary, PAGE_ENTRIES_MAX, Publications, QuarantinedEntry,
     StoreSummary, StoredEntry, TotalRow, TotalsFilter,
 };
 
-/// The maximum size of a page of entries in bytes. A page with a single entry may exceed it.
+/// The maximum total size of the entries in a page, in bytes. A page with a single entry may exceed it.
 const PAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// The maximum number of quarantined entries in one listing.
@@ -27,16 +27,16 @@ pub struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    fn checked<T>(&self, result: rusqlite::Result<T>) -> Result<T, HqError> {
+    fn map_error<T>(&self, result: rusqlite::Result<T>) -> Result<T, HqError> {
         result.map_err(|error| HqError::Storage((self.error)(&error)))
     }
 
     pub fn stores(&self) -> Result<Vec<StoreSummary>, HqError> {
-        self.checked(stores(self.connection))
+        self.map_error(stores(self.connection))
     }
 
     pub fn totals(&self, filter: &TotalsFilter) -> Result<Vec<TotalRow>, HqError> {
-        self.checked(totals(self.connection, filter))
+        self.map_error(totals(self.connection, filter))
     }
 
     pub fn lane_entries(
@@ -46,24 +46,27 @@ impl Reader<'_> {
         from: Seq,
         limit: usize,
     ) -> Result<EntryPage, HqError> {
-        let row = self.checked(store_row(self.connection, store))?;
+        let row = self.map_error(store_row(self.connection, store))?;
         let row = row.ok_or(HqError::UnknownStore(store))?;
-        let row = self.checked(lane_row(self.connection, row, lane))?;
+        let row = self.map_error(lane_row(self.connection, row, lane))?;
         let row = row.ok_or(HqError::UnknownLane { store, lane })?;
-        let limit = limit.clamp(1, ENTRIES_PAGE_MAX);
-        self.checked(lane_entries(self.connection, row, from, limit))
+        let limit = limit.clamp(1, PAGE_ENTRIES_MAX);
+        self.map_error(lane_entries(self.connection, row, from, limit))
     }
 
     pub fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError> {
-        self.checked(receipts::find(self.connection, store, code))
+        self.map_error(receipts::find_receipt(self.connection, store, code))
     }
 
     pub fn publications(&self) -> Result<Publications, HqError> {
-        self.checked(list(self.connection))
+        self.map_error(list_publications(self.connection))
     }
 
-    pub fn quarantined(&self, store: Option<StoreId>) -> Result<Vec<QuarantinedEntry>, HqError> {
-        self.checked(quarantined(self.connection, store))
+    pub fn quarantined_entries(
+        &self,
+        store: Option<StoreId>,
+    ) -> Result<Vec<QuarantinedEntry>, HqError> {
+        self.map_error(quarantined(self.connection, store))
     }
 }
 
@@ -107,7 +110,7 @@ fn lanes(connection: &Connection, store: i64) -> rusqlite::Result<Vec<LaneSummar
                 number: row.get(1)?,
                 name: row.get(2)?,
                 entries: row.get(3)?,
-                hash: lane_hash(row, 4)?,
+                hash: hash_column(row, 4)?,
             })
         })?
         .collect()
@@ -138,7 +141,7 @@ fn totals(connection: &Connection, filter: &TotalsFilter) -> rusqlite::Result<Ve
                     })?,
                 lane: LaneId(row.get(2)?),
                 lane_number: row.get(3)?,
-                total: decoded(row, 4)?,
+                total: decode_day_total(row, 4)?,
             })
         })?
         .collect()
@@ -180,7 +183,7 @@ fn lane_entries(
         let entry = StoredEntry {
             seq: row.get(0)?,
             global: row.get(1)?,
-            hash: lane_hash(row, 2)?,
+            hash: hash_column(row, 2)?,
             bytes: row.get(3)?,
         };
         bytes += entry.bytes.len();
@@ -234,15 +237,17 @@ pub fn day_total(
 ) -> rusqlite::Result<Option<DayTotal>> {
     connection
         .prepare_cached("SELECT total FROM total WHERE lane = ?1 AND day = ?2")?
-        .query_row(params![lane, day.to_string()], |row| decoded(row, 0))
+        .query_row(params![lane, day.to_string()], |row| {
+            decode_day_total(row, 0)
+        })
         .optional()
 }
 
-pub fn lane_hash(row: &Row<'_>, column: usize) -> rusqlite::Result<EntryHash> {
+pub fn hash_column(row: &Row<'_>, column: usize) -> rusqlite::Result<EntryHash> {
     Ok(EntryHash(row.get(column)?))
 }
 
-fn decoded(row: &Row<'_>, column: usize) -> rusqlite::Result<DayTotal> {
+fn decode_day_total(row: &Row<'_>, column: usize) -> rusqlite::Result<DayTotal> {
     let bytes: Vec<u8> = row.get(column)?;
     cbor4ii::serde::from_slice(&bytes).map_err(|error| {
         rusqlite::Error::FromSqlConversionFailure(column, Type::Blob, Box::new(error))

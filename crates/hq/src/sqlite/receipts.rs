@@ -1,33 +1,34 @@
-//! Cross-store returns: a receipt index, the quantities returned in each store, and holds for returns in
-//! progress. Together they let one store refund another store's sale without anything being refunded twice.
+//! Cross-store returns, which let one store refund another store's sale without anything being refunded
+//! twice.
 //!
-//! The index and the returned quantities are derived from journal entries. A hold is released by the entry
-//! that ends its sale.
+//! Head office keeps an index of receipts and the quantities returned in each store, both derived from
+//! journal entries. It also keeps holds, which reserve items for a return in progress. A hold is released
+//! when the journal entry that ends the sale arrives.
 
 use std::collections::BTreeMap;
 
 use ledger::{CartId, Entry, LaneId, Seq, StoreId};
-use model::{Event, LINES_MAX, Receipt, ReceiptCode, SaleEvent};
+use model::{CART_LINES_MAX, Event, Receipt, ReceiptCode, SaleEvent};
 use rusqlite::{Connection, OptionalExtension, params};
-use wire::{HoldReturn, HoldReturnResponse, HqReceipt, ReturnedQuantity};
+use wire::{HoldReturnRequest, HoldReturnResponse, HqReceipt, ReturnedQuantity};
 
-use super::ingest::{self, NUMBER_MAX};
+use super::ingest::{self, SQLITE_INT_MAX};
 
-/// How long a hold lasts, by head office's clock, if its sale is never reported as ended. This can happen if
-/// the lane is lost.
+/// How long a hold lasts if the end of its sale is never reported, for example because the lane was lost.
+/// This is measured by head office's clock.
 const HOLD_TTL_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
-/// The maximum number of entries after a hold request that are searched for the end of its sale. A request
-/// followed by more entries than this has long since timed out.
+/// The maximum number of journal entries to search for the end of a sale when a hold request arrives. If the
+/// lane has written more entries than this since sending the request, the request timed out long ago.
 const LATER_ENTRIES_MAX: usize = 1_000;
 
-/// The cap on a stored amount. A damaged receipt may contain any amount, and an overflow must not block other
-/// receipts.
+/// The largest amount that is stored. A corrupt receipt may contain any amount, and capping it prevents an
+/// overflow from blocking other receipts.
 const AMOUNT_MAX: i64 = 1 << 53;
 
 /// Indexes a receipt and records its returns and refunds. The store is identified by both its row id and its
 /// store id.
-pub fn record(
+pub fn index_receipt(
     connection: &Connection,
     (row, store): (i64, StoreId),
     (lane, seq): (i64, Seq),
@@ -54,7 +55,7 @@ pub fn record(
     let items = items.map(|part| (false, part));
     let money = receipt.refunds().map(|part| (true, part));
     for (is_tender, (of, number, amount)) in items.chain(money) {
-        let code = ReceiptCode::full(of, store);
+        let code = ReceiptCode::to_full_code(of, store);
         let amount = amount.clamp(-AMOUNT_MAX, AMOUNT_MAX);
         add.execute(params![
             code, store.0, is_tender, number, amount, AMOUNT_MAX
@@ -70,23 +71,26 @@ struct SoldReceiptEntry {
 }
 
 impl SoldReceiptEntry {
-    /// Returns whether this receipt's code refers to this receipt when `store` uses it. Another store with
-    /// the same mark would mean its own receipt.
-    fn is_meant_by(&self, store: StoreId) -> bool {
+    /// Returns whether this receipt's code refers to this receipt when it is used in `store`.
+    ///
+    /// A code contains only a short form of the store id. If another store has the same short form, it treats
+    /// the code as one of its own receipts.
+    fn is_resolved_by(&self, store: StoreId) -> bool {
         store == self.by || store.mark() != self.by.mark()
     }
 
     /// Returns the quantity sold on one line, in thousandths.
     fn sold_milli(&self, line: u32) -> i64 {
-        let receipt = ingest::receipt(&self.entry).ok().flatten();
+        let receipt = ingest::decode_receipt(&self.entry).ok().flatten();
         let mut lines = receipt.iter().flat_map(|receipt| &receipt.lines);
         let sold = lines.find(|sold| sold.number == line && sold.detail.returned.is_none());
         sold.map_or(0, |sold| sold.quantity.milli())
     }
 }
 
-/// Resolves a receipt code on behalf of the store `requester`. Returns `None` if the receipt is unknown, or
-/// if the code is ambiguous because two other stores share its mark and number.
+/// Resolves a receipt code on behalf of the store `requester`. Returns `None` if the receipt is unknown or
+/// the code is ambiguous. A code is ambiguous if two other stores have the same short store id and receipt
+/// number.
 fn sold(
     connection: &Connection,
     code: &str,
@@ -138,14 +142,15 @@ fn receipt_entry(connection: &Connection, store: i64, id: &str) -> rusqlite::Res
         .optional()
 }
 
-/// The returns against a receipt: thousandths per line and minor units per tender.
+/// What has been returned against a receipt: the quantity for each line in thousandths, and the amount for
+/// each tender in minor units.
 #[derive(Default)]
 struct Returned {
     lines: BTreeMap<u32, i64>,
     tenders: BTreeMap<u32, i64>,
 }
 
-/// Sums the returns against a receipt code in the stores that `counts` accepts.
+/// Sums the returns against a receipt code. The `counts` predicate selects the stores to include.
 fn returned(
     connection: &Connection,
     code: &str,
@@ -174,16 +179,16 @@ fn returned(
 }
 
 /// Looks up a receipt by its code on behalf of `store`.
-pub fn find(
+pub fn find_receipt(
     connection: &Connection,
     store: StoreId,
     code: &str,
 ) -> rusqlite::Result<Option<HqReceipt>> {
-    let code = ReceiptCode::full(code, store);
+    let code = ReceiptCode::to_full_code(code, store);
     let Some(sold) = sold(connection, &code, store)? else {
         return Ok(None);
     };
-    let elsewhere = |by: StoreId| by != store && sold.is_meant_by(by);
+    let elsewhere = |by: StoreId| by != store && sold.is_resolved_by(by);
     let Returned { lines, tenders } = returned(connection, &code, elsewhere)?;
     Ok(Some(HqReceipt {
         entry: sold.entry,
@@ -192,15 +197,15 @@ pub fn find(
     }))
 }
 
-/// Holds the requested quantities for a return, limited to what is still returnable. Returns the quantities
-/// held.
+/// Holds the requested quantities for a return, or as much of them as is still returnable. Returns the
+/// quantities held.
 pub fn hold_return(
     connection: &Connection,
     store: StoreId,
-    request: &HoldReturn,
+    request: &HoldReturnRequest,
     now_ms: u64,
 ) -> rusqlite::Result<HoldReturnResponse> {
-    let now_ms = now_ms.min(NUMBER_MAX);
+    let now_ms = now_ms.min(SQLITE_INT_MAX);
     connection
         .prepare_cached("DELETE FROM return_hold WHERE held_ms < ?1")?
         .execute([now_ms.saturating_sub(HOLD_TTL_MS)])?;
@@ -209,8 +214,8 @@ pub fn hold_return(
         return Ok(held);
     }
     let cart = cart_key(request.cart);
-    for items in request.items.iter().take(LINES_MAX) {
-        let code = ReceiptCode::full(&items.receipt, store);
+    for items in request.items.iter().take(CART_LINES_MAX) {
+        let code = ReceiptCode::to_full_code(&items.receipt, store);
         let left = returnable_milli(connection, (store, cart.as_slice()), &code, items.line)?;
         // A request never reduces a hold, so the order in which requests arrive does not matter.
         let milli = connection
@@ -250,7 +255,7 @@ fn cart_key(cart: CartId) -> Vec<u8> {
 fn has_ended(
     connection: &Connection,
     store: StoreId,
-    request: &HoldReturn,
+    request: &HoldReturnRequest,
 ) -> rusqlite::Result<bool> {
     let mut statement = connection.prepare_cached(
         "SELECT entry.seq, entry.bytes
@@ -258,7 +263,7 @@ fn has_ended(
          WHERE store.store = ?1 AND lane.lane = ?2 AND entry.seq > ?3
          ORDER BY entry.seq",
     )?;
-    let after = request.after.min(NUMBER_MAX);
+    let after = request.after.min(SQLITE_INT_MAX);
     let mut rows = statement.query(params![store.0, request.lane.0, after])?;
     for _ in 0..LATER_ENTRIES_MAX {
         let Some(row) = rows.next()? else {
@@ -269,15 +274,15 @@ fn has_ended(
             seq: row.get(0)?,
             bytes: row.get(1)?,
         };
-        let event = ingest::event(&entry).ok().flatten();
-        if event.as_ref().and_then(ended_by) == Some(request.cart) {
+        let event = ingest::decode_event(&entry).ok().flatten();
+        if event.as_ref().and_then(ended_cart) == Some(request.cart) {
             return Ok(true);
         }
     }
     Ok(true)
 }
 
-/// Returns the quantity of a receipt line that the given sale may still return, in thousandths.
+/// Returns how much of a receipt line the given sale may still return, in thousandths of a unit.
 fn returnable_milli(
     connection: &Connection,
     (store, cart): (StoreId, &[u8]),
@@ -285,11 +290,12 @@ fn returnable_milli(
     line: u32,
 ) -> rusqlite::Result<i64> {
     let Some(sold) = sold(connection, code, store)? else {
-        // The store's own receipt may not be uploaded yet, in which case no other store can know about it.
-        let is_own = ReceiptCode::name(code, store) != code;
+        // Head office does not have this receipt. If it belongs to the requesting store, it has not been
+        // uploaded yet, so no other store can refund it. In that case, allow any quantity.
+        let is_own = ReceiptCode::to_local_id(code, store) != code;
         return Ok(if is_own { i64::MAX } else { 0 });
     };
-    let returned = returned(connection, code, |by| sold.is_meant_by(by))?;
+    let returned = returned(connection, code, |by| sold.is_resolved_by(by))?;
     let returned = returned.lines.get(&line).copied().unwrap_or(0);
     let mut statement = connection.prepare_cached(
         "SELECT store, cart, milli FROM return_hold WHERE receipt = ?1 AND line = ?2",
@@ -299,10 +305,11 @@ fn returnable_milli(
     while let Some(row) = rows.next()? {
         let (by, of): (StoreId, Vec<u8>) = (StoreId(row.get(0)?), row.get(1)?);
         let is_other_sale = if by == store {
-            // Lanes of the selling store coordinate their returns among themselves.
+            // If the requester is the selling store, ignore its own holds. Its ledger already coordinates
+            // returns between its lanes.
             store != sold.by && of != cart
         } else {
-            sold.is_meant_by(by)
+            sold.is_resolved_by(by)
         };
         if is_other_sale {
             left = left.saturating_sub(row.get(2)?);
@@ -312,7 +319,7 @@ fn returnable_milli(
 }
 
 /// Returns the sale that `event` ends, if any.
-pub fn ended_by(event: &Event) -> Option<CartId> {
+pub fn ended_cart(event: &Event) -> Option<CartId> {
     match event {
         Event::Sale(SaleEvent::Completed { cart, .. })
         | Event::Sale(SaleEvent::CartVoided { cart, .. }) => Some(*cart),
@@ -320,7 +327,6 @@ pub fn ended_by(event: &Event) -> Option<CartId> {
     }
 }
 
-/// Releases a sale's holds.
 pub fn release_holds(
     connection: &Connection,
     store: StoreId,
@@ -332,22 +338,22 @@ pub fn release_holds(
     Ok(())
 }
 
-/// Returns a message if this receipt causes more to be returned than was sold. Cases that involve only the
-/// selling store are skipped, because its own ledger detects them.
-pub fn over_returned(
+/// Returns a message if this receipt brings the returned quantity above the quantity sold. Cases that involve
+/// only the selling store are skipped, because its own ledger detects them.
+pub fn detect_over_return(
     connection: &Connection,
     store: StoreId,
     receipt: &Receipt,
 ) -> rusqlite::Result<Option<String>> {
     let lines = receipt.lines.iter();
     for (of, line, _) in lines.filter_map(|line| line.receipted_return()) {
-        let code = ReceiptCode::full(of, store);
+        let code = ReceiptCode::to_full_code(of, store);
         let Some(sold) = sold(connection, &code, store)? else {
             continue;
         };
-        let elsewhere = |by: StoreId| by != sold.by && sold.is_meant_by(by);
+        let elsewhere = |by: StoreId| by != sold.by && sold.is_resolved_by(by);
         let elsewhere = returned(connection, &code, elsewhere)?;
-        let all = returned(connection, &code, |by| sold.is_meant_by(by))?;
+        let all = returned(connection, &code, |by| sold.is_resolved_by(by))?;
         let is_over = all.lines.get(&line) > Some(&sold.sold_milli(line));
         if is_over && elsewhere.lines.contains_key(&line) {
             return Ok(Some(format!(

@@ -5,22 +5,22 @@
 //! totals from the stores' own counters.
 
 use ledger::{StoreId, Transfer, credited_balances};
-use model::{Receipt, voucher_of};
+use model::{Receipt, parse_voucher_key};
 use rusqlite::{Connection, OptionalExtension, Params, params};
 use wire::{HQ_TRANSFERS_MAX, HqReservationRequest, HqReservationResponse};
 
-use super::ingest::NUMBER_MAX;
+use super::ingest::SQLITE_INT_MAX;
 
 /// How long a store has to transfer a requested balance. After that the customer has probably left, so the
 /// balance stays where it is.
 const TRANSFER_REQUEST_TTL_MS: u64 = 60_000;
-/// How long a coupon stays reserved for a store that has not uploaded the receipt.
+/// How long a coupon stays reserved for a store if the store does not upload a receipt that uses it.
 const COUPON_RESERVATION_TTL_MS: u64 = 15 * 60_000;
 
 const INSERT_HOLDER: &str =
     "INSERT INTO holder (balance, store) VALUES (?1, ?2) ON CONFLICT DO NOTHING";
 
-fn run(connection: &Connection, sql: &str, with: impl Params) -> rusqlite::Result<()> {
+fn execute(connection: &Connection, sql: &str, with: impl Params) -> rusqlite::Result<()> {
     connection.prepare_cached(sql)?.execute(with).map(drop)
 }
 
@@ -28,20 +28,20 @@ fn exists(connection: &Connection, sql: &str, with: impl Params) -> rusqlite::Re
     connection.prepare_cached(sql)?.exists(with)
 }
 
-/// Records the balances and coupons of a receipt. Returns a message if another store also accepted one of its
-/// coupons.
-pub fn record(
+/// Records which balances a receipt credits and which single-use coupons it uses. Returns a message if
+/// another store also accepted one of the coupons.
+pub fn record_receipt(
     connection: &Connection,
     store: StoreId,
     receipt: &Receipt,
 ) -> rusqlite::Result<Option<String>> {
     for balance in credited_balances(receipt) {
-        run(connection, INSERT_HOLDER, params![balance, store.0])?;
+        execute(connection, INSERT_HOLDER, params![balance, store.0])?;
     }
     let mut twice = None;
     for code in receipt
         .single_use_ids()
-        .filter(|key| voucher_of(key).is_none())
+        .filter(|key| parse_voucher_key(key).is_none())
     {
         let first: Option<(String, String)> = connection
             .prepare_cached(
@@ -59,7 +59,7 @@ pub fn record(
         }));
         let used =
             "INSERT OR REPLACE INTO coupon (code, store, receipt, held_ms) VALUES (?1, ?2, ?3, 0)";
-        run(
+        execute(
             connection,
             used,
             params![code, store.0, receipt.id.as_str()],
@@ -68,7 +68,7 @@ pub fn record(
     if let Some(voids) = &receipt.detail.voids {
         for code in &voids.released {
             let freed = "DELETE FROM coupon WHERE code = ?1 AND store = ?2 AND receipt = ?3";
-            run(
+            execute(
                 connection,
                 freed,
                 params![code, store.0, voids.receipt.as_str()],
@@ -85,7 +85,7 @@ pub fn handle_request(
     request: &HqReservationRequest,
     now_ms: u64,
 ) -> rusqlite::Result<(HqReservationResponse, Vec<StoreId>)> {
-    let now_ms = now_ms.clamp(1, NUMBER_MAX);
+    let now_ms = now_ms.clamp(1, SQLITE_INT_MAX);
     let mut response = HqReservationResponse {
         has_other_stores: exists(
             connection,
@@ -112,9 +112,9 @@ pub fn handle_request(
             affected.extend(sent.iter().map(|one| one.store));
             let since_ms = now_ms.saturating_sub(TRANSFER_REQUEST_TTL_MS);
             let give = "SELECT balance, receiver, total FROM transfer WHERE sender = ?1 AND requested_ms > 0 AND requested_ms > ?2";
-            response.outgoing = list(connection, give, params![store.0, since_ms])?;
+            response.outgoing = query_transfers(connection, give, params![store.0, since_ms])?;
             let take = "SELECT balance, sender, total FROM transfer WHERE receiver = ?1 AND total > received";
-            response.incoming = list(connection, take, [store.0])?;
+            response.incoming = query_transfers(connection, take, [store.0])?;
         }
     }
     Ok((response, affected))
@@ -157,18 +157,18 @@ fn record_transfers(
     for one in sent.iter().take(HQ_TRANSFERS_MAX) {
         let sql = "INSERT INTO transfer (balance, receiver, sender, requested_ms, total, received) VALUES (?1, ?2, ?3, 0, ?4, 0)
                    ON CONFLICT DO UPDATE SET requested_ms = 0, total = max(total, ?4)";
-        run(
+        execute(
             connection,
             sql,
             params![one.balance, one.store.0, store.0, one.total],
         )?;
         if one.total > 0 {
-            run(connection, INSERT_HOLDER, params![one.balance, one.store.0])?;
+            execute(connection, INSERT_HOLDER, params![one.balance, one.store.0])?;
         }
     }
     for one in received.iter().take(HQ_TRANSFERS_MAX) {
         let sql = "UPDATE transfer SET received = max(received, ?4) WHERE balance = ?1 AND receiver = ?2 AND sender = ?3";
-        run(
+        execute(
             connection,
             sql,
             params![one.balance, store.0, one.store.0, one.total],
@@ -177,7 +177,11 @@ fn record_transfers(
     Ok(())
 }
 
-fn list(connection: &Connection, sql: &str, with: impl Params) -> rusqlite::Result<Vec<Transfer>> {
+fn query_transfers(
+    connection: &Connection,
+    sql: &str,
+    with: impl Params,
+) -> rusqlite::Result<Vec<Transfer>> {
     let mut statement = connection.prepare_cached(sql)?;
     let rows = statement.query_map(with, |row| {
         Ok(Transfer {
@@ -209,5 +213,5 @@ fn reserve_coupon(
         return Ok(false);
     }
     let upsert = "INSERT INTO coupon (code, store, held_ms) VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET held_ms = ?3";
-    run(connection, upsert, params![code, store.0, now_ms]).map(|()| true)
+    execute(connection, upsert, params![code, store.0, now_ms]).map(|()| true)
 }

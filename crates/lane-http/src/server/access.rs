@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::description::{DescribeRequest, Operation};
-use super::{ApiError, Route, ServerState, Shared, failure};
+use super::{ApiError, Route, ServerState, Shared, to_api_error};
 use crate::client::{MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER};
 
 const NAME_BYTES_MAX: usize = 40;
@@ -43,7 +43,7 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// The manager or program that a request's headers authenticate.
+/// The manager or program that sent a request, as authenticated by the request's headers.
 pub(super) struct Author(pub String);
 
 impl FromRequestParts<Arc<ServerState>> for Author {
@@ -69,7 +69,7 @@ impl FromRequestParts<Arc<ServerState>> for Author {
             Err(problem @ LaneProblem::Refused { .. }) => {
                 Err(ApiError(StatusCode::FORBIDDEN, problem))
             }
-            Err(problem) => Err(failure(problem)),
+            Err(problem) => Err(to_api_error(problem)),
         }
     }
 }
@@ -85,7 +85,7 @@ impl DescribeRequest for Author {
             (PIN_HEADER, "That manager's PIN or badge."),
             (TOKEN_HEADER, "A program's token, instead of a manager."),
         ] {
-            operation.parameter(
+            operation.add_parameter(
                 "header",
                 name,
                 false,
@@ -123,7 +123,7 @@ async fn badge(
     Path(number): Path<EmployeeId>,
     Json(request): Json<CredentialRequest>,
 ) -> Result<Json<IssuedCredential>, ApiError> {
-    set(&local, CredentialHolder::Employee(number), request).await
+    update_credential(&local, CredentialHolder::Employee(number), request).await
 }
 
 async fn token(
@@ -139,26 +139,26 @@ async fn token(
             LaneProblem::Unavailable { message },
         ));
     }
-    set(&local, CredentialHolder::Program(name), request).await
+    update_credential(&local, CredentialHolder::Program(name), request).await
 }
 
-async fn set(
+async fn update_credential(
     local: &ServerState,
     holder: CredentialHolder,
     request: CredentialRequest,
 ) -> Result<Json<IssuedCredential>, ApiError> {
     let lane = &local.lane;
     let manager = lane.authenticate(&request.manager, &request.pin, Role::Manager);
-    let manager = manager.await.map_err(failure)?.id;
+    let manager = manager.await.map_err(to_api_error)?.id;
     if !request.revoke {
         let secret = lane.issue_credential(manager, holder, request.scopes).await;
-        let secret = Some(secret.map_err(failure)?);
+        let secret = Some(secret.map_err(to_api_error)?);
         return Ok(Json(IssuedCredential { secret }));
     }
     if lane
         .revoke_credential(manager, holder)
         .await
-        .map_err(failure)?
+        .map_err(to_api_error)?
     {
         return Ok(Json(IssuedCredential { secret: None }));
     }

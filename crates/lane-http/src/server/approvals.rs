@@ -8,7 +8,7 @@ use model::{ApprovalRequest, Command, Pin};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Route, Shared, failure, to_response};
+use super::{ApiError, Route, Shared, to_api_error, to_response};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -39,7 +39,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[serde(deny_unknown_fields)]
 struct RequestApprovalBody {
     command: Command,
-    /// The reason, if the command has none of its own.
+    /// The reason for the request. Only used if the command does not include a reason.
     #[serde(default)]
     reason: String,
 }
@@ -53,7 +53,7 @@ struct ApproveBody {
 }
 
 async fn approvals(State(local): Shared) -> Json<Vec<ApprovalRequest>> {
-    Json(local.lane.approvals())
+    Json(local.lane.approval_requests())
 }
 
 async fn request_approval(
@@ -61,7 +61,7 @@ async fn request_approval(
     Json(body): Json<RequestApprovalBody>,
 ) -> Result<Json<ApprovalRequest>, ApiError> {
     let asked = local.lane.request_approval(&body.command, &body.reason);
-    asked.map(Json).map_err(failure)
+    asked.map(Json).map_err(to_api_error)
 }
 
 async fn approve(

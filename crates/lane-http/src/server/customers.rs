@@ -7,7 +7,7 @@ use catalog::CustomerId;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Route, Shared, failure};
+use super::{ApiError, Route, Shared, to_api_error};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -32,8 +32,8 @@ pub(super) fn routes() -> Vec<Route> {
 
 #[derive(Deserialize, JsonSchema)]
 struct CustomerQuery {
-    /// A customer number, at least the last four digits of a phone number, an email address, or words from a
-    /// name.
+    /// The text to search for. It can be a customer number, an email address, words from a name, or the last
+    /// four or more digits of a phone number.
     search: String,
 }
 
@@ -46,7 +46,7 @@ async fn search(
         .find_customers(&query.search)
         .await
         .map(Json)
-        .map_err(failure)
+        .map_err(to_api_error)
 }
 
 async fn customer(
@@ -58,7 +58,7 @@ async fn customer(
 
 #[derive(Deserialize, JsonSchema)]
 struct ReceiptsQuery {
-    /// The receipt after which the page begins.
+    /// If set, the page starts after this receipt.
     after: Option<String>,
     /// The page size. The default and maximum is 100.
     limit: Option<usize>,
@@ -71,6 +71,6 @@ async fn receipts(
 ) -> Result<Json<Vec<PurchaseSummary>>, ApiError> {
     let page = local
         .lane
-        .purchases(&number, query.after.as_deref(), query.limit);
+        .customer_purchases(&number, query.after.as_deref(), query.limit);
     Ok(Json(page.await?))
 }

@@ -11,7 +11,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, Route, ServerState, Shared, failure, not_found, store_day, unavailable};
+use super::{
+    ApiError, Route, ServerState, Shared, not_found, store_day, to_api_error, unavailable,
+};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -45,7 +47,7 @@ pub(super) struct Report {
 }
 
 impl Report {
-    pub(super) fn of(totals: impl Into<Arc<Tally>>) -> Report {
+    pub(super) fn from_totals(totals: impl Into<Arc<Tally>>) -> Report {
         let totals = totals.into();
         Report {
             sales: totals.sales(),
@@ -79,9 +81,9 @@ async fn report_x(
     State(local): Shared,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportX>, ApiError> {
-    let x = local.lane.report_x().map_err(failure)?;
+    let x = local.lane.x_report().map_err(to_api_error)?;
     let json = || {
-        let report = Report::of(x.totals.clone());
+        let report = Report::from_totals(x.totals.clone());
         if x.is_training {
             ReportX::Training {
                 training: true,
@@ -91,7 +93,7 @@ async fn report_x(
             ReportX::Totals(report)
         }
     };
-    render(&local, &query, &x.title(), json, || x.printout())
+    render(&local, &query, &x.title(), json, || x.lay_out_for_print())
 }
 
 async fn report_z(
@@ -106,7 +108,7 @@ async fn report_z(
         &z_title(&stored, number),
         || ReportZ {
             number,
-            report: Report::of(stored.report.clone()),
+            report: Report::from_totals(stored.report.clone()),
             by: stored.by.clone(),
             at: stored.at,
         },
@@ -148,8 +150,8 @@ fn load_z_report(local: &ServerState, number: u64) -> Result<StoredZReport, ApiE
     let settings = local
         .lane
         .require_permission(Permission::ReportZ)
-        .map_err(failure)?;
-    let found = local.lane.report_z(number);
+        .map_err(to_api_error)?;
+    let found = local.lane.find_z_report(number);
     match found.map_err(unavailable)? {
         Some(Event::Drawer(DrawerEvent::ReportedZ { report, by, at, .. })) => Ok(StoredZReport {
             report,

@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 use super::{ApiError, DESCRIPTION_PATH, Route, TokenProblem};
 
 /// The location of the schemas within the description.
-const SCHEMAS: &str = "/components/schemas";
+const SCHEMAS_PATH: &str = "/components/schemas";
 
 const ABOUT: &str = "The local API of one lane, served on loopback. It accepts the same commands and reports \
  the same events as the lane's window. Every request, except the one for this description, \
@@ -33,7 +33,7 @@ struct Schemas {
 impl Schemas {
     fn new() -> Schemas {
         let settings = SchemaSettings::draft2020_12();
-        let settings = settings.with(|settings| settings.definitions_path = SCHEMAS.into());
+        let settings = settings.with(|settings| settings.definitions_path = SCHEMAS_PATH.into());
         Schemas {
             requests: settings.clone().for_deserialize().into_generator(),
             responses: settings.for_serialize().into_generator(),
@@ -56,7 +56,7 @@ impl Operation<'_> {
         self.schemas.responses.subschema_for::<T>().to_value()
     }
 
-    /// Describes the success response, keyed by media type.
+    /// Sets the description of the success response. `content` is keyed by media type.
     pub(super) fn set_response(&mut self, content: Value) {
         let answer = json!({ "description": "Success.", "content": content });
         self.responses.insert("200".to_owned(), answer);
@@ -66,7 +66,7 @@ impl Operation<'_> {
         self.body = Some(json!({ "required": true, "content": content }));
     }
 
-    pub(super) fn parameter(
+    pub(super) fn add_parameter(
         &mut self,
         place: &str,
         name: &str,
@@ -119,7 +119,7 @@ impl<T: JsonSchema> DescribeRequest for Path<T> {
         let schema = operation.schemas.requests.subschema_for::<T>();
         let path = operation.path;
         let name = path.split(['{', '}']).nth(1).unwrap_or_default();
-        operation.parameter("path", name, true, schema.to_value());
+        operation.add_parameter("path", name, true, schema.to_value());
     }
 }
 
@@ -133,7 +133,7 @@ impl<T: JsonSchema> DescribeRequest for Query<T> {
         for (name, field) in fields {
             let mut required = required.as_array().into_iter().flatten();
             let is_required = required.any(|required| *required == name);
-            operation.parameter("query", &name, is_required, field);
+            operation.add_parameter("query", &name, is_required, field);
         }
     }
 }

@@ -8,7 +8,7 @@ use model::Pin;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Route, Shared, failure};
+use super::{ApiError, Route, Shared, to_api_error};
 use crate::employees;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -33,7 +33,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[serde(deny_unknown_fields)]
 struct NewPin {
     pin: Pin,
-    /// 4 to 8 digits.
+    /// The new PIN, which must have 4 to 8 digits.
     new_pin: Pin,
 }
 
@@ -43,7 +43,7 @@ async fn change_pin(
     Json(NewPin { pin, new_pin }): Json<NewPin>,
 ) -> Result<NoContent, ApiError> {
     let changed = employees::change_pin(&local.lane, &number, &pin, &new_pin).await;
-    changed.map_err(failure)?;
+    changed.map_err(to_api_error)?;
     Ok(NoContent)
 }
 
@@ -61,7 +61,7 @@ async fn leave(
     Path(number): Path<EmployeeId>,
     Json(LeaveRequest { manager, pin }): Json<LeaveRequest>,
 ) -> Result<NoContent, ApiError> {
-    let left = employees::deactivate(&local.lane, &number, &manager, &pin).await;
-    left.map_err(failure)?;
+    let left = employees::deactivate_employee(&local.lane, &number, &manager, &pin).await;
+    left.map_err(to_api_error)?;
     Ok(NoContent)
 }

@@ -7,7 +7,7 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{ApiError, Route, Shared, failure};
+use super::{ApiError, Route, Shared, to_api_error};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -36,13 +36,20 @@ async fn price(
     State(local): Shared,
     Path(code): Path<String>,
 ) -> Result<Json<PriceCheck>, ApiError> {
-    local.lane.price_check(&code).map(Json).map_err(failure)
+    local
+        .lane
+        .check_price(&code)
+        .map(Json)
+        .map_err(to_api_error)
 }
 
 async fn why(State(local): Shared) -> Result<Json<Vec<ExplainedVerdict>>, ApiError> {
-    let verdicts = local.lane.explain_promotions().map_err(failure)?;
+    let verdicts = local.lane.explain_promotions().map_err(to_api_error)?;
     Ok(Json(
-        verdicts.into_iter().map(ExplainedVerdict::of).collect(),
+        verdicts
+            .into_iter()
+            .map(ExplainedVerdict::from_verdict)
+            .collect(),
     ))
 }
 
@@ -55,7 +62,7 @@ struct ExplainedVerdict {
 }
 
 impl ExplainedVerdict {
-    fn of(verdict: PromotionVerdict) -> ExplainedVerdict {
+    fn from_verdict(verdict: PromotionVerdict) -> ExplainedVerdict {
         let explanation = verdict.why.to_string();
         ExplainedVerdict {
             verdict,

@@ -55,9 +55,9 @@ enum Printable {
     Receipt(String),
     /// A receipt from any lane, without prices.
     GiftReceipt(String),
-    /// The card payments on a receipt from any lane.
+    /// The card slip for a receipt from any lane.
     CardSlip(String),
-    /// A reprint of the store credit issued by a receipt from any lane.
+    /// A reprint of the store credit voucher for a receipt from any lane.
     StoreCredit(String),
     /// The ticket for a suspended sale.
     Ticket(String),
@@ -93,7 +93,7 @@ struct PrinterView {
 }
 
 async fn printer(State(local): Shared) -> Json<PrinterView> {
-    let print = local.lane.print();
+    let print = local.lane.print_queue();
     let jobs = print.jobs();
     let jobs = jobs.iter().map(|job| QueuedJob {
         number: job.number,
@@ -107,7 +107,7 @@ async fn printer(State(local): Shared) -> Json<PrinterView> {
     })
 }
 
-/// Responds once the job is queued.
+/// Queues a document for printing and responds with the job number, without waiting for the printer.
 async fn print(
     State(local): Shared,
     Json(request): Json<Printable>,
@@ -137,15 +137,18 @@ async fn print(
                     .await,
             );
         }
-        Printable::Ticket(slip) => tickets::ticket_document(&local, &slip)?,
+        Printable::Ticket(ticket) => tickets::ticket_document(&local, &ticket)?,
         Printable::ReportX => {
-            let report = lane.report_x().map_err(super::failure)?;
-            (report.title(), report.printout())
+            let report = lane.x_report().map_err(super::to_api_error)?;
+            (report.title(), report.lay_out_for_print())
         }
         Printable::ReportZ(number) => day::report_z_document(&local, number)?,
     };
     let (title, document) = titled;
-    job_response(&local, local.lane.print().print(title, document).await)
+    job_response(
+        &local,
+        local.lane.print_queue().print(title, document).await,
+    )
 }
 
 fn job_response(
@@ -172,7 +175,7 @@ pub(super) fn print_error(local: &ServerState, error: &PrintRequestError) -> Api
     ApiError(status, LaneProblem::Unavailable { message })
 }
 
-/// The destination of a redirect.
+/// A request to redirect the queued print jobs to another lane.
 #[derive(Deserialize, JsonSchema)]
 struct RedirectRequest {
     /// The lane's number. If omitted, the first lane that can print is used.
@@ -202,7 +205,7 @@ async fn cancel(
     State(local): Shared,
     Path(number): Path<u64>,
 ) -> Result<Json<JobNumber>, ApiError> {
-    match local.lane.print().cancel(number).await {
+    match local.lane.print_queue().cancel_job(number).await {
         Some(true) => Ok(Json(JobNumber { number })),
         Some(false) => Err(not_found(&local, missing::PRINT_JOB)),
         None => Err(print_error(&local, &PrintRequestError::Closing)),
@@ -214,7 +217,7 @@ async fn cancel(
 struct EmailRequest {
     /// The receipt number.
     receipt: String,
-    /// The recipient's address. The default is the address of the receipt's customer.
+    /// The recipient's email address. Defaults to the address of the customer on the receipt.
     #[serde(default)]
     to: String,
 }
@@ -237,11 +240,12 @@ async fn email(
         .map_err(|problem| ApiError(StatusCode::CONFLICT, problem))
 }
 
-/// A copy can be spent like the original, so a supervisor must be signed in.
+/// Checks that a supervisor is signed in. This is required because a reprinted store credit voucher can be
+/// spent like the original.
 pub(super) fn check_store_credit_reprint(local: &ServerState) -> Result<(), ApiError> {
     local
         .lane
         .require_role(catalog::Role::Supervisor)
         .map(drop)
-        .map_err(super::failure)
+        .map_err(super::to_api_error)
 }

@@ -1,4 +1,4 @@
-//! The local API's receipt endpoint, which also returns a receipt's returns and attachments.
+//! The local API's receipt endpoint. It also serves a receipt's attachments and the returns made against it.
 
 use api::ReceiptLookup;
 use axum::extract::{Path, Query, State};
@@ -51,7 +51,7 @@ async fn receipt(
         let found = local.lane.look_up_receipt(&id).await;
         return found.map(Rendered::Json).map_err(failed);
     };
-    let (sold, settings) = local.lane.receipt(&id).await.map_err(failed)?;
+    let (sold, settings) = local.lane.find_receipt(&id).await.map_err(failed)?;
     let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.language);
     render_document(&local, format, &title, || {
         receipt_document(&sold.receipt, settings, PrintKind::Reprint)

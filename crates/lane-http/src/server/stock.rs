@@ -47,7 +47,7 @@ struct StockRow {
 }
 
 impl StockRow {
-    fn of(item: Option<Item>, id: ItemId, stock_milli: Option<i64>) -> StockRow {
+    fn new(item: Option<Item>, id: ItemId, stock_milli: Option<i64>) -> StockRow {
         StockRow {
             item: id,
             unit: item.as_ref().map(|item| item.sold_by),
@@ -67,7 +67,7 @@ async fn stock_of(
     let known = local.lane.query(|queries| {
         let store = &queries.store;
         Ok((
-            store.stock_known(&item.id)?,
+            store.tracked_stock_milli(&item.id)?,
             store.lots(&item.id, ROWS_MAX)?,
         ))
     });
@@ -75,13 +75,13 @@ async fn stock_of(
     let id = item.id.clone();
     Ok(Json(StockRow {
         lots,
-        ..StockRow::of(Some(item), id, stock)
+        ..StockRow::new(Some(item), id, stock)
     }))
 }
 
 #[derive(Deserialize, JsonSchema)]
 struct StockQuery {
-    /// The item after which the page begins.
+    /// If set, the page starts after this item.
     after: Option<ItemId>,
     /// The page size. The default and maximum is 1000.
     limit: Option<usize>,
@@ -97,7 +97,7 @@ async fn stock(
         let page = store.stock_after(query.after.as_ref(), limit)?;
         let rows = page.into_iter().map(|(id, milli)| {
             let item = store.item(&id);
-            StockRow::of(item, id, Some(milli))
+            StockRow::new(item, id, Some(milli))
         });
         Ok(rows.collect::<Vec<StockRow>>())
     });

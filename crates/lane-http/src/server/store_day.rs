@@ -15,11 +15,11 @@ use serde::{Deserialize, Serialize};
 
 use super::day::Report;
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, ServerState, Shared, failure, not_found, unavailable};
+use super::{ApiError, ServerState, Shared, not_found, to_api_error, unavailable};
 
 #[derive(Deserialize, JsonSchema)]
 pub(super) struct DayQuery {
-    /// The business day. The default is this lane's current one.
+    /// The business day. Defaults to this lane's current business day.
     day: Option<String>,
 }
 
@@ -30,7 +30,7 @@ pub(super) struct DayReport {
     /// Null while the day is open.
     closed: Option<ClosedDay>,
     lanes: Vec<LaneReport>,
-    /// The number of the day's receipts that the store has not applied yet.
+    /// The number of receipts from this day that the store has not applied yet.
     unreplicated_receipts: u64,
     sum: Report,
 }
@@ -59,12 +59,12 @@ struct LaneReport {
     late: Option<Sum>,
 }
 
-/// A business day of the store, as far as this lane knows.
+/// The store's data for one business day, as far as this lane knows.
 #[derive(Default)]
 struct StoreDay {
     closed: Option<StoreDayRecord>,
     lanes: Vec<LaneDayData>,
-    /// The number of the day's receipts that the store has not committed yet.
+    /// The number of receipts from this day that the store has not committed yet.
     unreplicated_receipts: u64,
 }
 
@@ -78,8 +78,8 @@ struct LaneDayData {
 impl StoreDay {
     fn read(local: &ServerState, day: &BusinessDay) -> Result<StoreDay, ApiError> {
         let found = local.lane.query(|queries| {
-            let statuses = queries.lanes(day);
-            let unreplicated_receipts = queries.unreplicated_on(day)?;
+            let statuses = queries.lane_day_statuses(day);
+            let unreplicated_receipts = queries.count_unreplicated(day)?;
             let store = &queries.store;
             let tallies = store.tallies(day)?;
             let mut lanes = Vec::new();
@@ -120,7 +120,7 @@ impl StoreDay {
             lane_name: lane.record.name.clone(),
             closed: lane.has_closed,
             status: lane.status,
-            report: lane.report.clone().map(Report::of),
+            report: lane.report.clone().map(Report::from_totals),
             late: self.late(lane),
         });
         let closed = self.closed.as_ref().map(|closed| ClosedDay {
@@ -134,7 +134,7 @@ impl StoreDay {
             closed,
             lanes: lanes.collect(),
             unreplicated_receipts: self.unreplicated_receipts,
-            sum: Report::of(self.sum()),
+            sum: Report::from_totals(self.sum()),
         }
     }
 
@@ -160,7 +160,7 @@ impl StoreDay {
             unreplicated_receipts: self.unreplicated_receipts,
             names: &local.lane.report_names(&sum),
         };
-        devices::store_report(&head, &lanes.collect::<Vec<_>>(), &sum, settings.currency)
+        devices::store_report_document(&head, &lanes.collect::<Vec<_>>(), &sum, settings.currency)
     }
 
     /// Returns a lane's status when the day was closed, or its current status if the day is still open.
@@ -186,7 +186,7 @@ pub(super) async fn report_day(
     let settings = local
         .lane
         .require_permission(Permission::ReportX)
-        .map_err(failure)?;
+        .map_err(to_api_error)?;
     let day = match query.day {
         Some(day) => day.parse().map_err(|_| not_found(&local, missing::DAY))?,
         None => today(&local, &settings),
@@ -197,7 +197,7 @@ pub(super) async fn report_day(
             local
                 .lane
                 .require_permission(Permission::ReportZ)
-                .map_err(failure)?;
+                .map_err(to_api_error)?;
             DocumentTitle::StoreReportZ(&day)
         }
         None => DocumentTitle::StoreReportX(&day),
@@ -215,5 +215,5 @@ pub(super) async fn report_day(
 fn today(local: &ServerState, settings: &Settings) -> BusinessDay {
     let now = local.lane.view().borrow().now;
     let open = local.lane.working_register().day;
-    open.unwrap_or_else(|| now.business_day_from(settings.day_starts_at_hour))
+    open.unwrap_or_else(|| now.business_day_starting_at(settings.day_starts_at_hour))
 }

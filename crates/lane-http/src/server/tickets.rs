@@ -50,7 +50,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 #[derive(Deserialize, JsonSchema)]
 struct TicketsQuery {
-    /// The ticket after which the page begins.
+    /// If set, the page starts after this ticket.
     after: Option<String>,
     /// The page size. The default and maximum is 1000.
     limit: Option<usize>,
@@ -74,7 +74,7 @@ async fn ticket(
     render(
         &local,
         &query,
-        &title_of(&local, &number),
+        &ticket_title(&local, &number),
         || open.clone(),
         || render_ticket(&local, &number, &open),
     )
@@ -86,22 +86,27 @@ pub(super) fn ticket_document(
     number: &str,
 ) -> Result<(String, Document), ApiError> {
     let open = find_suspended(local, number)?;
-    Ok((title_of(local, number), render_ticket(local, number, &open)))
+    Ok((
+        ticket_title(local, number),
+        render_ticket(local, number, &open),
+    ))
 }
 
-fn title_of(local: &ServerState, number: &str) -> String {
+fn ticket_title(local: &ServerState, number: &str) -> String {
     DocumentTitle::SuspendTicket(number).localize(local.lane.view().borrow().language)
 }
 
 fn find_suspended(local: &ServerState, number: &str) -> Result<Cart, ApiError> {
-    let found = local.lane.query(|queries| Ok(queries.suspended(number)));
+    let found = local
+        .lane
+        .query(|queries| Ok(queries.suspended_sale(number)));
     let missing = || not_found(local, missing::TICKET);
     found.map_err(unavailable)?.ok_or_else(missing)
 }
 
 fn render_ticket(local: &ServerState, number: &str, open: &Cart) -> Document {
     let view = local.lane.view().borrow().clone();
-    devices::suspend_ticket(number, open, &view.store_name, view.now, view.language)
+    devices::suspend_ticket_document(number, open, &view.store_name, view.now, view.language)
 }
 
 async fn open_sales(State(local): Shared) -> Result<Json<Vec<SuspendedSaleSummary>>, ApiError> {
@@ -112,7 +117,8 @@ async fn open_sales(State(local): Shared) -> Result<Json<Vec<SuspendedSaleSummar
 #[derive(Serialize, JsonSchema)]
 struct ReservationsReport {
     kinds: BTreeMap<ResourceKind, ReservationTotals>,
-    /// The number of times a command at this lane has had to ask the store since the lane started.
+    /// The number of reservation requests that commands on this lane have sent to the store since the lane
+    /// started.
     round_trips: u64,
     /// The total time that commands spent waiting for those round trips, in microseconds.
     waited_us: u64,
@@ -121,8 +127,8 @@ struct ReservationsReport {
 async fn reservations(State(local): Shared) -> Result<Json<ReservationsReport>, ApiError> {
     let kinds = local
         .lane
-        .read(|tables| StoreView::new(tables).reservation_totals());
-    let (round_trips, waited) = local.lane.round_trips();
+        .read_committed(|tables| StoreView::new(tables).reservation_totals());
+    let (round_trips, waited) = local.lane.reservation_wait_stats();
     Ok(Json(ReservationsReport {
         kinds: kinds.map_err(unavailable)?,
         round_trips,

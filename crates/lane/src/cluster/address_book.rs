@@ -20,13 +20,14 @@ pub struct AddressBook {
     network: SharedNetwork,
     known: Mutex<BTreeMap<PeerId, Vec<String>>>,
     members: Mutex<BTreeSet<PeerId>>,
-    /// The peer ids of lanes that have left the store, even if another lane still lists them as members.
+    /// The peer ids of lanes that have left the store. This takes precedence if another lane still lists them
+    /// as members.
     left: Mutex<BTreeSet<PeerId>>,
 }
 
 impl AddressBook {
-    /// Saves the contacts that a joining lane received, for use at its first start.
-    pub fn save_initial(disk: &SharedDisk, members: &[LaneContact]) {
+    /// Saves the contacts that a lane received while joining, so that it can use them when it first starts.
+    pub fn save_initial_contacts(disk: &SharedDisk, members: &[LaneContact]) {
         write(disk, members);
     }
 
@@ -103,7 +104,7 @@ impl AddressBook {
     }
 
     /// Replaces the set of peers that have left the store.
-    pub fn set_left(&self, peers: BTreeSet<PeerId>) {
+    pub fn set_former_members(&self, peers: BTreeSet<PeerId>) {
         let mut left = lock(&self.left);
         lock(&self.members).retain(|peer| !peers.contains(peer));
         *left = peers;
@@ -114,15 +115,15 @@ impl AddressBook {
         lock(&self.left).contains(peer)
     }
 
-    /// Returns the peers that may connect: all members, plus former members so that they can be told they
-    /// have left.
-    pub fn known_lanes(&self) -> BTreeSet<PeerId> {
+    /// Returns the peers that may connect: all members and former members. Former members may connect so that
+    /// they can be told that they have left the store.
+    pub fn allowed_peers(&self) -> BTreeSet<PeerId> {
         let left = lock(&self.left);
         lock(&self.members).union(&left).cloned().collect()
     }
 
     /// Returns every member with its known addresses, this lane first.
-    pub fn all(&self) -> Vec<LaneContact> {
+    pub fn contacts(&self) -> Vec<LaneContact> {
         let own = LaneContact {
             peer: self.network.local_peer().0,
             addresses: self.network.local_addresses(),
@@ -142,7 +143,7 @@ impl AddressBook {
     }
 
     pub fn save(&self) {
-        write(&self.disk, &self.all()[1..]);
+        write(&self.disk, &self.contacts()[1..]);
     }
 }
 

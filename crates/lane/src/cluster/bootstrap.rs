@@ -8,7 +8,7 @@ use providers::SharedNetwork;
 use crate::cluster::propose::Proposer;
 use crate::{Identity, LaneError, MANAGER_TIMEOUT, PendingRecovery};
 
-/// Writes the first entries of a new store's log. This runs again if it was interrupted.
+/// Writes the first entries of a new store's log. If this is interrupted, it runs again at the next start.
 pub async fn create_store(
     identity: &Identity,
     supports: u16,
@@ -16,9 +16,9 @@ pub async fn create_store(
     consensus: &Consensus,
     proposer: &Proposer,
 ) -> Result<(), LaneError> {
-    let me = member(identity, network);
+    let me = local_member(identity, network);
     let peer = me.peer.clone();
-    consensus.create(me).await?;
+    consensus.create_group(me).await?;
     let command = Proposal::CreateStore {
         store: identity.store,
         name: identity.store_name.clone(),
@@ -33,7 +33,7 @@ pub async fn create_store(
 }
 
 /// Returns this lane's Raft membership record.
-pub fn member(identity: &Identity, network: &SharedNetwork) -> Member {
+pub fn local_member(identity: &Identity, network: &SharedNetwork) -> Member {
     Member {
         lane: identity.lane,
         peer: network.local_peer().0,
@@ -41,7 +41,8 @@ pub fn member(identity: &Identity, network: &SharedNetwork) -> Member {
     }
 }
 
-/// Commits the start of the epoch that this lane was recovered into. This runs again if it was interrupted.
+/// Commits the start of the new epoch after a recovery on this lane. If this is interrupted, it runs again at
+/// the next start.
 pub async fn begin_epoch(
     identity: &Identity,
     recovering: PendingRecovery,

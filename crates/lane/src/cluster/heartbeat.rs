@@ -2,8 +2,9 @@
 //! whether two processes are running from the same lane's disk.
 //!
 //! Every lane sends a hello to every peer once a second, and more often until all responding peers have
-//! accepted it. [`crate::cluster::incarnations`] describes how peers handle a hello. A single entry in the
-//! Raft log decides which of two cloned processes continues, so different peers can never fence one each.
+//! accepted the lane. [`crate::cluster::incarnations`] describes how peers handle a hello. A single entry in
+//! the Raft log decides which of two cloned processes continues, so peers cannot disagree and end up fencing
+//! both.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use i18n::{Language, membership};
 use ledger::{Epoch, Head, LaneId};
 use providers::{PeerId, StreamClass, timeout};
 use tokio::sync::{mpsc, watch};
-use wire::{Hello, HelloResponse, LaneRequest, LaneResponse, SeenIncarnation, Verdict};
+use wire::{Hello, HelloResponse, LaneRequest, LaneResponse, MembershipVerdict, SeenIncarnation};
 
 use crate::Core;
 use crate::clock::Witness;
@@ -22,30 +23,34 @@ use crate::cluster::incarnations::FencingCheck;
 use crate::replication::journal_mirror::JournalMirror;
 
 const HELLO_INTERVAL: Duration = Duration::from_secs(1);
-/// The hello interval until every responding peer has accepted this process.
+/// The interval between hellos. It applies until every responding peer has accepted this process.
 const HELLO_RETRY_INTERVAL: Duration = Duration::from_millis(250);
 const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a voter may take to report which incarnation of a lane it accepts.
 const FENCING_QUERY_TIMEOUT: Duration = Duration::from_millis(200);
-/// How long a newly started process waits for all voters to connect and respond before it relies on those
-/// that have. Without this wait, a process that met a clone first could not ask anyone whether the original
-/// is alive, and could use the clone's vote to win an election against the lanes that accept the original.
+/// How long a newly started process waits for all voters to connect and respond. After that, it relies on the
+/// voters that have responded.
+///
+/// Without this wait, the process might first connect to a clone of another lane, with no voter to ask
+/// whether the original is still running. The process could then use the clone's vote to win an election,
+/// even though the other lanes accept the original.
 const VOTER_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a newly started process waits for the original itself when there is no other voter to ask. This
-/// is longer than the original takes to redial after a failed dial.
+/// How long a newly started process waits before accepting a lane when there is no other voter to ask. If
+/// that lane is a clone, this gives the original time to connect. It is longer than the delay before a failed
+/// dial is retried.
 const ORIGINAL_CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const VOTER_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Lanes that have left are contacted once in this many rounds, because one of them may also have been
-/// recovered.
+/// The number of heartbeat rounds between attempts to contact former members. They are contacted in case the
+/// store was also recovered on one of them.
 const FORMER_MEMBER_ROUNDS: u64 = 10;
-/// How long a store's only voter looks for its peers before assuming it is alone. A peer that responded
-/// earlier must also be silent for this long.
-const ALONE_AFTER: Duration = Duration::from_secs(2);
+/// How long a store's only voter waits for any peer to respond before assuming that it is alone. The timer
+/// restarts when peers stop responding.
+const PEER_SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A membership problem that prevents this lane from operating normally.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MembershipFault {
-    /// The lane has left the store, for a reason that a peer gave in the store's language.
+    /// The lane has left the store. Holds the reason that a peer gave, in the store's language.
     Left(String),
     /// The store was recovered without this lane.
     Superseded(Epoch),
@@ -53,7 +58,8 @@ pub enum MembershipFault {
     TwoRecoveries(Epoch),
     /// Another process is running from a clone of this lane's disk.
     Cloned,
-    /// The store's entries for this lane differ from the local journal, because a clone of its disk was used.
+    /// The store's entries for this lane differ from the local journal, because a clone of the lane's disk
+    /// was used.
     Forked,
 }
 
@@ -79,7 +85,7 @@ impl MembershipFault {
         self.stops_selling()
     }
 
-    /// Whether this process must also stop selling, because another machine holds the same reservations.
+    /// Whether this process must stop selling, because another machine holds the same reservations.
     pub fn stops_selling(&self) -> bool {
         matches!(self, MembershipFault::Cloned | MembershipFault::Forked)
     }
@@ -121,7 +127,7 @@ impl Heartbeat {
         let mut tickets: BTreeMap<PeerId, u64> = BTreeMap::new();
         for round in 0_u64.. {
             let mut peers = match round % FORMER_MEMBER_ROUNDS {
-                0 => self.core.address_book.known_lanes(),
+                0 => self.core.address_book.allowed_peers(),
                 _ => self.core.address_book.members(),
             };
             peers.remove(&self.core.network.local_peer());
@@ -137,13 +143,15 @@ impl Heartbeat {
                 .flatten()
                 .map(|answer| (Witness::Peer(answer.lane), answer.time));
             self.core.time.record_reports(times);
-            for (peer, standing) in peers.iter().zip(answers) {
-                let Some(standing) = standing else { continue };
-                tickets.insert(peer.clone(), standing.nonce);
+            for (peer, hello_response) in peers.iter().zip(answers) {
+                let Some(hello_response) = hello_response else {
+                    continue;
+                };
+                tickets.insert(peer.clone(), hello_response.nonce);
                 received.0 += 1;
-                received.1 += usize::from(standing.active);
-                if let Some(fault) = detect_fault(self.core.identity.epoch, &standing) {
-                    report(&self.fault, fault);
+                received.1 += usize::from(hello_response.active);
+                if let Some(fault) = detect_fault(self.core.identity.epoch, &hello_response) {
+                    publish_fault(&self.fault, fault);
                 }
             }
             if self
@@ -175,7 +183,7 @@ impl Heartbeat {
             epoch: self.core.identity.epoch,
             incarnation: self.core.incarnation,
             nonce,
-            timestamp: self.core.hybrid_clock.newest(),
+            timestamp: self.core.hybrid_clock.latest_timestamp(),
             started: Some(self.started),
         };
         let request = LaneRequest::Hello(hello);
@@ -184,16 +192,16 @@ impl Heartbeat {
             .rpc
             .call(peer, StreamClass::Control, request, HELLO_TIMEOUT);
         match asked.await {
-            Ok(LaneResponse::Hello(standing)) => {
-                // Record the response now instead of after the whole round, when another process may be
-                // answering for that lane.
-                self.core.hybrid_clock.observe(standing.timestamp);
+            Ok(LaneResponse::Hello(hello_response)) => {
+                // Record the response now, because by the end of the round a different process may be
+                // responding for that lane.
+                self.core.hybrid_clock.observe(hello_response.timestamp);
                 self.core.incarnations.record_response(
-                    standing.lane,
-                    standing.incarnation,
-                    standing.started,
+                    hello_response.lane,
+                    hello_response.incarnation,
+                    hello_response.started,
                 );
-                Some(standing)
+                Some(hello_response)
             }
             // The lane is unreachable.
             _ => None,
@@ -201,7 +209,7 @@ impl Heartbeat {
     }
 }
 
-/// Asks the voters which incarnation of a lane they accept whenever a new incarnation appears.
+/// The task that checks each new incarnation of a lane by asking the voters which incarnation they accept.
 pub struct FencingPoll {
     pub core: Core,
     /// When this process started, on the monotonic clock.
@@ -222,7 +230,10 @@ impl FencingPoll {
             let answers = self.query_voters(&voters, fencing_check.lane).await;
             if has_enough_responses(answers.len(), voters.len(), self.age()) {
                 let seen: Vec<SeenIncarnation> = answers.into_iter().flatten().collect();
-                return self.core.incarnations.decide(fencing_check, &seen);
+                return self
+                    .core
+                    .incarnations
+                    .complete_fencing_check(fencing_check, &seen);
             }
             self.core.clock.sleep(VOTER_POLL_INTERVAL).await;
         }
@@ -247,7 +258,7 @@ impl FencingPoll {
 
     /// Returns how long this process has been running.
     fn age(&self) -> Duration {
-        self.core.clock.monotonic().saturating_sub(self.since)
+        self.core.clock.monotonic_time().saturating_sub(self.since)
     }
 
     /// Returns the other voters that are connected. A newly started process first waits briefly for all of
@@ -255,7 +266,7 @@ impl FencingPoll {
     async fn wait_for_voters(&self, lane: LaneId) -> Vec<PeerId> {
         loop {
             let voters = self.voters_except(lane);
-            let connected = self.core.network.connected();
+            let connected = self.core.network.connected_peers();
             let reachable: Vec<PeerId> = voters
                 .iter()
                 .filter(|peer| connected.contains(peer))
@@ -275,7 +286,7 @@ impl FencingPoll {
 
     /// Returns all voters except this lane and `lane`.
     fn voters_except(&self, lane: LaneId) -> Vec<PeerId> {
-        let status = self.core.consensus.status().borrow().clone();
+        let status = self.core.consensus.watch_status().borrow().clone();
         let voters = status.voters.iter().filter(|node| **node != status.me);
         let voters = voters.filter_map(|node| status.members.get(node));
         voters
@@ -285,15 +296,18 @@ impl FencingPoll {
     }
 }
 
-/// Whether enough voters have responded to make a decision. A voter that did not respond may have accepted
-/// another incarnation. A newly started process therefore asks again, because it cannot dial anyone in its
-/// first moments.
+/// Whether enough voters have responded to decide which incarnation to accept.
+///
+/// A voter that did not respond may have accepted another incarnation. A newly started process often cannot
+/// reach its peers at first, so it requires all responses until `VOTER_CONNECT_TIMEOUT` has passed.
 fn has_enough_responses(answers: usize, asked: usize, age: Duration) -> bool {
     answers == asked || age >= VOTER_CONNECT_TIMEOUT
 }
 
-/// Lets a store's only voter start elections once a peer accepts this process or no peer is reachable.
-/// Otherwise a process running from a clone of the voter's disk could commit entries on its own.
+/// Enables elections on a store's only voter, once a peer has accepted this process or no peer turns out to
+/// be reachable.
+///
+/// Without this wait, a process running from a clone of the voter's disk could commit entries on its own.
 pub async fn enable_elections_when_accepted(
     core: Core,
     mut acceptance: watch::Receiver<PeerAcceptance>,
@@ -303,7 +317,12 @@ pub async fn enable_elections_when_accepted(
         if seen == PeerAcceptance::Accepted {
             break;
         }
-        let changed = timeout(core.clock.as_ref(), ALONE_AFTER, acceptance.changed()).await;
+        let changed = timeout(
+            core.clock.as_ref(),
+            PEER_SEARCH_TIMEOUT,
+            acceptance.changed(),
+        )
+        .await;
         match changed {
             None if seen == PeerAcceptance::NoResponse => break,
             Some(Err(_)) => return,
@@ -313,8 +332,8 @@ pub async fn enable_elections_when_accepted(
     core.consensus.enable_elections();
 }
 
-/// Shuts down the Raft node if this lane is a clone or belongs to an earlier epoch, because its messages must
-/// not count. A clone also stops all other communication.
+/// Shuts down the Raft node if this lane is a clone or belongs to an earlier epoch, so that it cannot affect
+/// elections or commits. A clone also stops all other communication.
 pub async fn withdraw_on_fault(
     core: Core,
     mirror: Arc<JournalMirror>,
@@ -341,7 +360,7 @@ pub async fn withdraw_on_fault(
 }
 
 /// Publishes `fault` unless a more severe one is already published.
-pub fn report(shown: &watch::Sender<Option<MembershipFault>>, fault: MembershipFault) {
+pub fn publish_fault(shown: &watch::Sender<Option<MembershipFault>>, fault: MembershipFault) {
     shown.send_if_modified(|shown| {
         if shown
             .as_ref()
@@ -355,21 +374,21 @@ pub fn report(shown: &watch::Sender<Option<MembershipFault>>, fault: MembershipF
     });
 }
 
-fn detect_fault(epoch: Epoch, standing: &HelloResponse) -> Option<MembershipFault> {
-    if standing.epoch.number > epoch.number {
+fn detect_fault(epoch: Epoch, hello_response: &HelloResponse) -> Option<MembershipFault> {
+    if hello_response.epoch.number > epoch.number {
         let is_unnoticed = failpoints::is("recovery-not-noticed");
-        return (!is_unnoticed).then_some(MembershipFault::Superseded(standing.epoch));
+        return (!is_unnoticed).then_some(MembershipFault::Superseded(hello_response.epoch));
     }
-    if standing.epoch.number == epoch.number && standing.epoch != epoch {
+    if hello_response.epoch.number == epoch.number && hello_response.epoch != epoch {
         return Some(MembershipFault::TwoRecoveries(epoch));
     }
     // Ignore the verdict of a lane from an earlier epoch.
-    match &standing.verdict {
-        _ if standing.epoch.number < epoch.number => None,
-        Verdict::Member => None,
-        Verdict::Left { reason } => Some(MembershipFault::Left(reason.clone())),
-        Verdict::Cloned => Some(MembershipFault::Cloned),
-        Verdict::Forked => Some(MembershipFault::Forked),
+    match &hello_response.verdict {
+        _ if hello_response.epoch.number < epoch.number => None,
+        MembershipVerdict::Member => None,
+        MembershipVerdict::Left { reason } => Some(MembershipFault::Left(reason.clone())),
+        MembershipVerdict::Cloned => Some(MembershipFault::Cloned),
+        MembershipVerdict::Forked => Some(MembershipFault::Forked),
     }
 }
 
@@ -384,32 +403,41 @@ mod tests {
     #[test]
     fn only_a_peer_in_the_same_epoch_can_report_that_a_lane_has_left() {
         let epoch = |number, mark| Epoch { number, mark };
-        let check = |theirs: Epoch, verdict: Verdict, expected: Option<MembershipFault>| {
-            let standing = HelloResponse {
-                lane: LANE,
-                epoch: theirs,
-                verdict,
-                nonce: 1,
-                applied: 0,
-                time: None,
-                timestamp: Hlc::default(),
-                incarnation: Incarnation(1),
-                active: true,
-                started: Head::default(),
+        let check =
+            |theirs: Epoch, verdict: MembershipVerdict, expected: Option<MembershipFault>| {
+                let hello_response = HelloResponse {
+                    lane: LANE,
+                    epoch: theirs,
+                    verdict,
+                    nonce: 1,
+                    applied: 0,
+                    time: None,
+                    timestamp: Hlc::default(),
+                    incarnation: Incarnation(1),
+                    active: true,
+                    started: Head::default(),
+                };
+                assert_eq!(detect_fault(epoch(2, 7), &hello_response), expected);
             };
-            assert_eq!(detect_fault(epoch(2, 7), &standing), expected);
-        };
-        let left = || Verdict::Left {
+        let left = || MembershipVerdict::Left {
             reason: "x".to_owned(),
         };
-        check(epoch(2, 7), Verdict::Member, None);
+        check(epoch(2, 7), MembershipVerdict::Member, None);
         check(
             epoch(2, 7),
             left(),
             Some(MembershipFault::Left("x".to_owned())),
         );
-        check(epoch(2, 7), Verdict::Cloned, Some(MembershipFault::Cloned));
-        check(epoch(2, 7), Verdict::Forked, Some(MembershipFault::Forked));
+        check(
+            epoch(2, 7),
+            MembershipVerdict::Cloned,
+            Some(MembershipFault::Cloned),
+        );
+        check(
+            epoch(2, 7),
+            MembershipVerdict::Forked,
+            Some(MembershipFault::Forked),
+        );
         check(epoch(1, 0), left(), None);
         check(
             epoch(3, 1),
@@ -426,9 +454,9 @@ mod tests {
     #[test]
     fn the_most_severe_fault_stays_published() {
         let (shown, _) = watch::channel(None);
-        report(&shown, MembershipFault::Left("x".to_owned()));
-        report(&shown, MembershipFault::Cloned);
-        report(&shown, MembershipFault::Superseded(Epoch::FIRST));
+        publish_fault(&shown, MembershipFault::Left("x".to_owned()));
+        publish_fault(&shown, MembershipFault::Cloned);
+        publish_fault(&shown, MembershipFault::Superseded(Epoch::FIRST));
         assert_eq!(*shown.borrow(), Some(MembershipFault::Cloned));
     }
 
@@ -446,7 +474,7 @@ mod tests {
         check(1, 2, young, false);
         check(2, 2, Duration::ZERO, true);
         check(0, 0, Duration::ZERO, true);
-        // A voter that has not responded by then may be gone.
+        // After the timeout, the process stops waiting for voters that have not responded.
         check(0, 1, VOTER_CONNECT_TIMEOUT, true);
     }
 }

@@ -1,34 +1,40 @@
-//! Tracks which incarnation (process instance) of each lane this lane accepts messages from. At most one
-//! incarnation per lane is accepted at a time.
+//! Tracks which incarnation (process instance) of each lane this lane accepts. It accepts messages from at
+//! most one incarnation per lane at a time.
 //!
 //! Cloning a disk creates a second process with the same key, lane id and Raft node id. If both were
 //! accepted, both would vote, and the store could commit conflicting entries. Every stream between members
-//! therefore starts with both ends identifying their incarnations, and nothing else is sent until each end
+//! therefore starts with both ends identifying their incarnations. Nothing else is sent until each end
 //! considers the other *active*.
 //!
-//! An incarnation becomes active when it introduces itself and no other incarnation of its lane is alive.
-//! That requires two things. First, this lane has not heard from another one within [`EXPIRE_AFTER`], or all
-//! of the other one's streams have ended, as happens when a process dies. Second, no reachable voter accepts
-//! another incarnation. If two incarnations appear at different lanes simultaneously, the one with the lower
-//! id wins. If both appear at this lane, the one that started earlier in the journal wins, because a clone
-//! always starts after the process whose disk was cloned.
+//! An incarnation becomes active when it introduces itself and no other incarnation of its lane is alive. Two
+//! conditions must hold:
 //!
-//! A second incarnation is a contender and is ignored while the first is alive. Tickets prove that both are
-//! alive, so this does not depend on message order. The contender presents a ticket that was issued after the
-//! first became active, which shows that its hello is not a delayed message from a dead process. The first
-//! then presents an even later ticket. An entry in the Raft log then fences one of them permanently.
+//! - Every other incarnation has been silent for [`LIVENESS_TIMEOUT`] or has closed all of its streams.
+//! - No reachable voter accepts another incarnation.
 //!
-//! Limitation: if the original and the clone are on opposite sides of a network partition, no lane hears
-//! both, and each side accepts the one it can reach. If each side has a majority only with the cloned lane's
-//! vote (two of three, or three of five), both can commit, and their states diverge at the same index.
-//! Nothing here repairs that. In any other partition at most one side can commit, and the second incarnation
-//! is detected as described above once the network heals. Each process keeps its own sales on its own disk.
+//! If two incarnations contact different lanes at the same time, the one with the lower id wins. If both
+//! contact this lane, the one that started at the earlier journal position wins, because a clone always
+//! starts after the original.
 //!
-//! A disk image that is started after its lane has stopped is not a concurrent incarnation. However, if
-//! another machine continued the lane in the meantime, the store's entries differ from the image's. Each
-//! incarnation therefore reports its journal head at startup, and is rejected if the store has a different
-//! entry at that position ([`crate::replication::fork_rescue`]). A lane that has not yet applied that entry
-//! cannot detect the fork.
+//! A second incarnation is a *contender* and is ignored while the first is alive. Messages can be delayed or
+//! reordered, so this lane uses *tickets* to prove that both are alive at the same time. A ticket is an
+//! increasing number that a peer receives in a response and presents in its next hello. The contender must
+//! present a ticket that was issued after the first incarnation became active. This shows that its hello is
+//! not a delayed message from a dead process. The first incarnation must then present an even later ticket.
+//! After that, an entry in the Raft log permanently fences one of the two.
+//!
+//! Limitation: if the original and the clone are on opposite sides of a network partition, no lane hears from
+//! both, and each side accepts the incarnation it can reach. Both sides may then have a majority that
+//! includes the cloned lane's vote (two of three voters, or three of five). In that case both sides can
+//! commit and their states diverge. This module does not repair the divergence. In any other partition, at
+//! most one side can commit, and the second incarnation is detected once the network heals. Each process
+//! keeps its own sales on its own disk.
+//!
+//! A disk image that is started after its lane has stopped is not a concurrent incarnation. However, if the
+//! lane ran on another machine in the meantime, the store's entries differ from the image's. Each incarnation
+//! therefore reports its journal head at startup, and is rejected if the store has a different entry at that
+//! position ([`crate::replication::fork_rescue`]). A lane that has not yet applied that entry cannot detect
+//! the fork.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -39,20 +45,20 @@ use providers::{SharedClock, timeout};
 use tokio::sync::{mpsc, watch};
 use wire::{Hello, SeenIncarnation};
 
-/// An incarnation that has been silent for this long is considered dead, and the next one may replace it.
-const EXPIRE_AFTER: Duration = Duration::from_secs(5);
+/// An incarnation that has been silent for this long is considered dead, and a new incarnation may replace
+/// it.
+const LIVENESS_TIMEOUT: Duration = Duration::from_secs(5);
 /// The time allowed for deciding whether to accept an incarnation.
 pub const DECISION_TIMEOUT: Duration = Duration::from_millis(300);
-/// Two incarnations that both send a hello within this window are both alive. An incarnation that has not
-/// been accepted sends hellos more often than this.
+/// If two incarnations each send a hello within this window, both are considered alive. The window is longer
+/// than the time between hellos from an incarnation that is waiting to be accepted.
 const CONCURRENCY_WINDOW: Duration = Duration::from_secs(1);
 /// The maximum number of waiting incarnations tracked per lane.
 const WAITING_MAX: usize = 8;
 /// The maximum number of queued fencing checks. A check that does not fit is retried on the next hello.
 const FENCING_CHECKS_MAX: usize = 1024;
 
-/// A request to ask the voters whether they accept an incarnation of this lane other than the one that just
-/// appeared.
+/// A request to ask the voters whether they already accept a different incarnation of `lane`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FencingCheck {
     pub lane: LaneId,
@@ -69,7 +75,8 @@ pub struct IncarnationConflict {
 /// The result of processing a hello.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct IntroductionResult {
-    /// The ticket to include in the response.
+    /// The ticket to include in the response. The peer presents it in its next hello to prove that it is
+    /// still alive.
     pub ticket: u64,
     pub conflict: Option<IncarnationConflict>,
     /// Whether this lane currently accepts the incarnation.
@@ -86,11 +93,11 @@ struct ActiveIncarnation {
     after_ticket: u64,
 }
 
-/// An incarnation that appeared while another one was active.
+/// An incarnation that appeared while another incarnation of the same lane was active.
 struct Contender {
     incarnation: Incarnation,
-    /// The ticket issued to the contender when it first proved that it is alive, by presenting a ticket
-    /// issued after the other incarnation became active.
+    /// The ticket issued to the contender when it first proved that it was alive. The contender proves this
+    /// by presenting a ticket newer than the active incarnation's `after_ticket`.
     alive_ticket: Option<u64>,
 }
 
@@ -98,12 +105,13 @@ struct Contender {
 #[derive(Default)]
 struct LaneIncarnations {
     active: Option<ActiveIncarnation>,
-    /// The incarnation that becomes active unless a voter objects, and the time its fencing check started.
+    /// The incarnation that will become active unless a voter objects, paired with the start time of its
+    /// fencing check.
     candidate: Option<(Incarnation, Duration)>,
     contender: Option<Contender>,
     fenced: BTreeSet<Incarnation>,
-    /// Incarnations that have been heard from but are not active, each with its starting journal position and
-    /// the time it was last heard from.
+    /// Incarnations that have been heard from but are not active. The value is the incarnation's starting
+    /// journal position and the time of its last message.
     waiting: BTreeMap<Incarnation, (Seq, Duration)>,
     /// The incarnation whose journal has forked from the store's.
     forked: Option<Incarnation>,
@@ -114,7 +122,7 @@ struct LaneIncarnations {
 impl LaneIncarnations {
     fn has_live_active(&self, now: Duration) -> bool {
         self.active.as_ref().is_some_and(|active| {
-            let silent = now.saturating_sub(active.last_heard) >= EXPIRE_AFTER;
+            let silent = now.saturating_sub(active.last_heard) >= LIVENESS_TIMEOUT;
             let gone = active.had_streams && !self.streams.contains_key(&active.incarnation);
             !silent && !gone
         })
@@ -162,7 +170,7 @@ impl LaneIncarnations {
         self.waiting.clear();
     }
 
-    fn wait(&mut self, incarnation: Incarnation, started: Head, now: Duration) {
+    fn record_waiting(&mut self, incarnation: Incarnation, started: Head, now: Duration) {
         self.waiting
             .retain(|_, (_, heard)| now.saturating_sub(*heard) < CONCURRENCY_WINDOW);
         if self.waiting.len() < WAITING_MAX || self.waiting.contains_key(&incarnation) {
@@ -170,7 +178,8 @@ impl LaneIncarnations {
         }
     }
 
-    /// Whether a live, waiting incarnation started earlier in the journal than `incarnation`.
+    /// Returns whether another live, waiting incarnation started at an earlier journal position than
+    /// `incarnation`.
     fn has_earlier_starter(&self, incarnation: Incarnation, now: Duration) -> bool {
         let start = self.waiting.get(&incarnation).map(|(start, _)| *start);
         self.waiting.iter().any(|(other, (seq, heard))| {
@@ -188,12 +197,12 @@ pub struct IncarnationRegistry {
     clock: SharedClock,
     fork_check: ForkCheck,
     lanes: Mutex<BTreeMap<LaneId, LaneIncarnations>>,
-    /// The last ticket issued. Each process starts counting at a different value, so that it never mistakes
-    /// an earlier process's ticket for its own.
+    /// The last ticket issued. Each process starts counting at a different value, so that it never mistakes a
+    /// ticket from an earlier process for its own.
     tickets: Mutex<u64>,
     first_ticket: u64,
     fencing_checks: mpsc::Sender<FencingCheck>,
-    /// Incremented after every decision.
+    /// Incremented whenever a fencing check completes.
     decisions: watch::Sender<u64>,
 }
 
@@ -243,21 +252,21 @@ impl IncarnationRegistry {
         self.observe(lane, incarnation, 0);
     }
 
-    /// Checks whether an incarnation's journal has forked from the store's. An active incarnation has already
-    /// been checked.
+    /// Checks whether an incarnation's journal has forked from the store's. An active incarnation is skipped,
+    /// because it has already passed this check.
     fn check_for_fork(&self, lane: LaneId, incarnation: Incarnation, started: Option<Head>) {
         let is_known = self.accepts(lane, incarnation) || self.is_forked(lane, incarnation);
         let Some(started) = started.filter(|_| !is_known) else {
             return;
         };
         let has_forked = (self.fork_check)(lane, started);
-        let now = self.clock.monotonic();
+        let now = self.clock.monotonic_time();
         let mut lanes = lock(&self.lanes);
         let known = lanes.entry(lane).or_default();
         if has_forked {
             known.forked = Some(incarnation)
         } else {
-            known.wait(incarnation, started, now)
+            known.record_waiting(incarnation, started, now)
         }
     }
 
@@ -275,7 +284,7 @@ impl IncarnationRegistry {
         incarnation: Incarnation,
         presented: u64,
     ) -> IntroductionResult {
-        let (now, ticket) = (self.clock.monotonic(), self.issue_ticket());
+        let (now, ticket) = (self.clock.monotonic_time(), self.issue_ticket());
         // Ignore tickets issued by an earlier process of this lane.
         let is_ours = (self.first_ticket + 1..ticket).contains(&presented);
         let presented = if is_ours { presented } else { 0 };
@@ -329,11 +338,11 @@ impl IncarnationRegistry {
         heard(None, false)
     }
 
-    /// Activates the candidate unless a voter accepts another incarnation. `seen` holds the voters'
-    /// responses.
-    pub fn decide(&self, fencing_check: FencingCheck, seen: &[SeenIncarnation]) {
+    /// Completes a fencing check. The candidate incarnation becomes active unless a voter accepts a different
+    /// incarnation. `seen` holds the voters' responses.
+    pub fn complete_fencing_check(&self, fencing_check: FencingCheck, seen: &[SeenIncarnation]) {
         let FencingCheck { lane, incarnation } = fencing_check;
-        let (now, given) = (self.clock.monotonic(), *lock(&self.tickets));
+        let (now, given) = (self.clock.monotonic_time(), *lock(&self.tickets));
         {
             let mut lanes = lock(&self.lanes);
             let known = lanes.entry(lane).or_default();
@@ -358,8 +367,8 @@ impl IncarnationRegistry {
     }
 
     /// Returns the live incarnation of `lane`, based only on this lane's own observations.
-    pub fn seen(&self, lane: LaneId) -> Option<SeenIncarnation> {
-        let now = self.clock.monotonic();
+    pub fn live_incarnation(&self, lane: LaneId) -> Option<SeenIncarnation> {
+        let now = self.clock.monotonic_time();
         let lanes = lock(&self.lanes);
         let known = lanes.get(&lane)?;
         if let Some(active) = known.active.as_ref().filter(|_| known.has_live_active(now)) {
@@ -376,7 +385,7 @@ impl IncarnationRegistry {
         })
     }
 
-    /// Updates the set of a lane's incarnations that the store has fenced.
+    /// Records which incarnations of `lane` the store has fenced.
     pub fn set_fenced(&self, lane: LaneId, fenced: &[Incarnation]) {
         let mut lanes = lock(&self.lanes);
         if fenced.is_empty() && !lanes.contains_key(&lane) {
@@ -406,7 +415,7 @@ impl IncarnationRegistry {
 
     /// Whether a fencing check for the incarnation is in progress.
     pub fn is_pending(&self, lane: LaneId, incarnation: Incarnation) -> bool {
-        let now = self.clock.monotonic();
+        let now = self.clock.monotonic_time();
         let lanes = lock(&self.lanes);
         lanes
             .get(&lane)
@@ -423,13 +432,13 @@ impl IncarnationRegistry {
         self.accepts(lane, incarnation)
     }
 
-    /// Returns a channel that changes after every decision.
+    /// Returns a channel that changes whenever a fencing check completes.
     pub fn decisions(&self) -> watch::Receiver<u64> {
         self.decisions.subscribe()
     }
 }
 
-/// Counts as one open stream from an incarnation to this lane until it is dropped.
+/// A guard that marks a stream from an incarnation as open until the guard is dropped.
 pub struct StreamGuard {
     registry: Arc<IncarnationRegistry>,
     pub lane: LaneId,
@@ -496,7 +505,7 @@ mod tests {
             0
         }
 
-        fn monotonic(&self) -> Duration {
+        fn monotonic_time(&self) -> Duration {
             Duration::from_secs(self.0.load(Ordering::Relaxed))
         }
 
@@ -553,7 +562,7 @@ mod tests {
                 started: Some(start(incarnation)),
             });
             if let Ok(fencing_check) = self.fencing_checks.try_recv() {
-                self.registry.decide(fencing_check, seen);
+                self.registry.complete_fencing_check(fencing_check, seen);
             }
             heard
         }
@@ -576,16 +585,16 @@ mod tests {
     fn check(hellos: &[HelloCase]) {
         let mut fixture = Fixture::new();
         let mut tickets = Vec::new();
-        for (at, incarnation, shows, expected, seated) in hellos {
-            let presented = shows.map_or(0, |answer| tickets[answer]);
+        for (at, incarnation, ticket_index, expected, expected_active) in hellos {
+            let presented = ticket_index.map_or(0, |answer| tickets[answer]);
             let heard = fixture.hello(*at, *incarnation, presented, &[]);
             tickets.push(heard.ticket);
-            let expected = expected.map(|(keeps, bars)| IncarnationConflict {
-                keep: Incarnation(keeps),
-                fence: Incarnation(bars),
+            let expected = expected.map(|(keep, fence)| IncarnationConflict {
+                keep: Incarnation(keep),
+                fence: Incarnation(fence),
             });
             assert_eq!(heard.conflict, expected, "{hellos:?} at {at}");
-            assert_eq!(fixture.active(), *seated, "{hellos:?} at {at}");
+            assert_eq!(fixture.active(), *expected_active, "{hellos:?} at {at}");
         }
     }
 
@@ -608,8 +617,8 @@ mod tests {
         check(&[
             (0, 1, None, None, Some(1)),
             (1, 2, None, None, Some(1)),
-            // This ticket predates the second incarnation, so the hello may also have been sent before it
-            // appeared.
+            // This ticket predates the second incarnation, so the hello does not prove that both were alive
+            // at the same time.
             (1, 1, Some(0), None, Some(1)),
             // The second incarnation's hello may have been sent before the first one started.
             (2, 1, Some(2), None, Some(1)),
@@ -679,7 +688,7 @@ mod tests {
             "one of its streams is still open"
         );
         drop(second);
-        assert_eq!(fixture.registry.seen(LANE), None);
+        assert_eq!(fixture.registry.live_incarnation(LANE), None);
         fixture.hello(1, 2, 0, &[]);
         assert_eq!(fixture.active(), Some(2));
     }
@@ -729,14 +738,14 @@ mod tests {
                 .fencing_checks
                 .try_recv()
                 .expect("a fencing check is queued");
-            fixture.registry.decide(fencing_check, &[]);
+            fixture.registry.complete_fencing_check(fencing_check, &[]);
             assert_eq!(fixture.active(), expected, "{hellos:?}");
         };
         check(&[(0, 2)], Some(2));
         check(&[(0, 2), (0, 5)], Some(2));
-        // The clone is heard first. The original will send another hello soon.
+        // The clone is heard first, so no incarnation is activated until the original's next hello.
         check(&[(0, 5), (0, 2)], None);
-        // An incarnation that has been silent for this long is dead.
+        // An incarnation that has been silent for 5 seconds is considered dead.
         let mut fixture = Fixture::new();
         fixture
             .registry
@@ -753,13 +762,13 @@ mod tests {
             .fencing_checks
             .try_recv()
             .expect("a fencing check is queued");
-        fixture.registry.decide(first, &[]);
+        fixture.registry.complete_fencing_check(first, &[]);
         assert_eq!(
             fixture.active(),
             None,
             "another incarnation is the candidate by now"
         );
-        fixture.registry.decide(second, &[]);
+        fixture.registry.complete_fencing_check(second, &[]);
         assert_eq!(fixture.active(), Some(5));
     }
 

@@ -1,8 +1,8 @@
-//! Invitation codes, and the proofs with which both sides show that they know a code.
+//! Invitation codes, and the proofs that both sides of a join use to show that they know the code.
 //!
 //! A code has 80 random bits, written in Crockford's base 32, such as `K7QF-2M9X-PD4T-8WZ1`. The store
-//! replicates only a key derived from the code. A proof is a keyed hash of the two peer ids, which the
-//! encrypted stream has already authenticated, so it is useless to anyone who intercepts or relays it.
+//! replicates only a key derived from the code. A proof is a keyed hash of the two peer ids. The encrypted
+//! stream has already authenticated those ids, so a proof is useless to anyone who intercepts or relays it.
 
 use model::LaneId;
 use providers::{PeerId, Random};
@@ -39,7 +39,8 @@ impl InvitationCode {
         InvitationCode(bytes)
     }
 
-    /// Parses a typed code. Case and dashes are ignored, O is read as 0, and I and L are read as 1.
+    /// Parses a code typed by the user. Case and dashes are ignored. `O` is read as `0`, and both `I` and `L`
+    /// are read as `1`.
     pub fn parse(text: &str) -> Result<InvitationCode, InvalidInvitationCode> {
         let bad = || InvalidInvitationCode(text.to_owned());
         let mut bits: u128 = 0;
@@ -67,8 +68,8 @@ impl InvitationCode {
         Ok(InvitationCode(code))
     }
 
-    /// Formats the code for display.
-    pub fn text(&self) -> String {
+    /// Formats the code for display, such as `K7QF-2M9X-PD4T-8WZ1`.
+    pub fn to_text(&self) -> String {
         let bits = self.0.iter().fold(0_u128, |n, b| (n << 8) | u128::from(*b));
         let mut text = String::with_capacity(CODE_CHARS + 3);
         for i in 0..CODE_CHARS {
@@ -87,14 +88,14 @@ impl InvitationCode {
         u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]])
     }
 
-    /// Returns the derived key that the store replicates.
-    pub fn key(&self) -> [u8; 32] {
+    /// Derives the key that the store replicates in place of the code.
+    pub fn derive_key(&self) -> [u8; 32] {
         blake3::derive_key("lanemesh invitation key v1", &self.0)
     }
 }
 
 /// Computes one side's proof that it knows the code from which `key` was derived.
-pub fn proof(
+pub fn compute_proof(
     key: &[u8; 32],
     side: Side,
     joining: &PeerId,
@@ -113,7 +114,7 @@ pub fn proof(
     *hasher.finalize().as_bytes()
 }
 
-/// Compares in constant time.
+/// Compares two proofs in constant time.
 pub fn proof_matches(a: &[u8; 32], b: &[u8; 32]) -> bool {
     blake3::Hash::from_bytes(*a) == blake3::Hash::from_bytes(*b)
 }
@@ -125,7 +126,7 @@ mod tests {
     #[test]
     fn parses_a_code_despite_typing_variations() {
         let code = InvitationCode([0xff, 0, 1, 2, 3, 4, 5, 6, 7, 0x80]);
-        let text = code.text();
+        let text = code.to_text();
         assert_eq!(text.len(), 19);
         for typed in [
             text.clone(),
@@ -142,19 +143,19 @@ mod tests {
 
     #[test]
     fn a_proof_is_for_one_pair_of_peers_and_one_side() {
-        let key = InvitationCode([7; CODE_BYTES]).key();
+        let key = InvitationCode([7; CODE_BYTES]).derive_key();
         let (a, b) = (PeerId("a".to_owned()), PeerId("b".to_owned()));
         let lane = LaneId([1; 16]);
-        let good = proof(&key, Side::Joining, &a, &b, lane);
+        let good = compute_proof(&key, Side::Joining, &a, &b, lane);
         assert!(proof_matches(
             &good,
-            &proof(&key, Side::Joining, &a, &b, lane)
+            &compute_proof(&key, Side::Joining, &a, &b, lane)
         ));
         let others = [
-            proof(&key, Side::Store, &a, &b, lane),
-            proof(&key, Side::Joining, &b, &a, lane),
-            proof(&key, Side::Joining, &a, &b, LaneId([2; 16])),
-            proof(&[0; 32], Side::Joining, &a, &b, lane),
+            compute_proof(&key, Side::Store, &a, &b, lane),
+            compute_proof(&key, Side::Joining, &b, &a, lane),
+            compute_proof(&key, Side::Joining, &a, &b, LaneId([2; 16])),
+            compute_proof(&[0; 32], Side::Joining, &a, &b, lane),
         ];
         for other in others {
             assert!(!proof_matches(&good, &other));

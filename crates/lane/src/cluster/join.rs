@@ -9,17 +9,17 @@ use futures::future::BoxFuture;
 use ledger::CLUSTER_VERSION;
 use model::LaneId;
 use providers::{Discovery, DiskError, PeerId, Providers, SharedDisk, StreamClass, timeout};
-use wire::{JoinRequest, LaneContact, LaneRequest, LaneResponse, Welcome};
+use wire::{JoinRequest, JoinWelcome, LaneContact, LaneRequest, LaneResponse};
 
 use crate::cluster::address_book::AddressBook;
-use crate::cluster::invitation::{InvitationCode, Side, proof, proof_matches};
+use crate::cluster::invitation::{InvitationCode, Side, compute_proof, proof_matches};
 use crate::cluster::rpc_client::RpcClient;
 use crate::{Identity, IdentityError, LANE_FILE};
 
-/// The file that holds the lane id of a join in progress.
+/// The file that holds the new lane's id while a join is in progress.
 const JOINING_FILE: &str = "joining.json";
-/// The files that are moved aside when a lane rejoins. The journal stays: it becomes a replica of the old
-/// lane's journal, and the new lane replicates it.
+/// The files that are quarantined when a lane rejoins. The journal is kept, so that the new lane can
+/// replicate the old lane's entries.
 const FILES_TO_ARCHIVE: [&str; 9] = [
     "lane.key",
     "raft.db",
@@ -31,18 +31,18 @@ const FILES_TO_ARCHIVE: [&str; 9] = [
     "snapshot-2.db",
     "snapshot-3.db",
 ];
-/// Marker files that are deleted when a lane rejoins. Otherwise the new lane would report the moved files as
-/// missing.
+/// Marker files that are deleted when a lane rejoins. Otherwise the new lane would report the quarantined
+/// files as missing.
 const FILES_TO_DELETE: [&str; 4] = [
     "raft.db.status",
     "store.db.status",
     "raft.lost",
     JOINING_FILE,
 ];
-/// How long one lane may take to answer.
+/// How long to wait for a lane's response to a join request.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(12);
 /// How long to listen for discovery results between rounds of join requests.
-const LISTEN_FOR: Duration = Duration::from_millis(500);
+const LISTEN_INTERVAL: Duration = Duration::from_millis(500);
 /// The number of join attempts per lane. A lane may refuse at first because its replica lags behind the lane
 /// that issued the code.
 const TRIES_PER_LANE: u32 = 3;
@@ -54,7 +54,7 @@ pub struct JoinDeps {
     pub lane_name: String,
     /// Lanes to contact in addition to those that discovery finds.
     pub known_lanes: Vec<LaneContact>,
-    /// How long to look for a lane of the store.
+    /// How long to search for a lane that belongs to the store.
     pub limit: Duration,
 }
 
@@ -88,8 +88,8 @@ pub enum JoinError {
     Identity(#[from] IdentityError),
 }
 
-/// Finds a lane of the store that issued the code, and joins that store. The identity file is written last,
-/// so the data directory does not count as a lane until the join is complete.
+/// Joins the store that issued the code, by finding one of its lanes. The identity file is written last, so
+/// the data directory does not count as a lane until the join is complete.
 pub fn join(parts: JoinDeps) -> BoxFuture<'static, Result<Joined, JoinError>> {
     Box::pin(find_and_join(parts))
 }
@@ -98,7 +98,7 @@ async fn find_and_join(parts: JoinDeps) -> Result<Joined, JoinError> {
     let clock = parts.providers.clock.clone();
     let rpc = RpcClient::new(parts.providers.network.clone(), clock.clone());
     let lane = joining_lane_id(&parts.providers)?;
-    let deadline = clock.monotonic() + parts.limit;
+    let deadline = clock.monotonic_time() + parts.limit;
     let mut candidates: BTreeMap<PeerId, u32> = BTreeMap::new();
     for contact in &parts.known_lanes {
         add_candidate(&parts, &mut candidates, contact);
@@ -106,7 +106,7 @@ async fn find_and_join(parts: JoinDeps) -> Result<Joined, JoinError> {
     let mut last = None;
     loop {
         while let Some(Some(found)) =
-            timeout(clock.as_ref(), LISTEN_FOR, parts.discovery.next()).await
+            timeout(clock.as_ref(), LISTEN_INTERVAL, parts.discovery.next_lane()).await
         {
             let contact = LaneContact {
                 peer: found.peer.0,
@@ -117,14 +117,14 @@ async fn find_and_join(parts: JoinDeps) -> Result<Joined, JoinError> {
         for (peer, tries) in candidates.iter_mut().filter(|(_, t)| **t < TRIES_PER_LANE) {
             *tries += 1;
             match request_join(&parts, &rpc, peer, lane).await {
-                Ok(welcome) => return finish(&parts, lane, welcome),
+                Ok(welcome) => return finish_join(&parts, lane, welcome),
                 Err(error) => last = Some(error),
             }
         }
         let all_tried = !candidates.is_empty() && candidates.values().all(|t| *t >= TRIES_PER_LANE);
-        let out_of_time = clock.monotonic() >= deadline;
-        // A refusal is final once all attempts on every lane are used up. An unreachable lane may still come
-        // back.
+        let out_of_time = clock.monotonic_time() >= deadline;
+        // A refusal is final once every lane has been tried the maximum number of times. Unreachable lanes
+        // are retried until the deadline, because they may come online.
         match last {
             Some(JoinError::Refused(_) | JoinError::Impostor) if all_tried => {}
             _ if out_of_time => {}
@@ -132,7 +132,7 @@ async fn find_and_join(parts: JoinDeps) -> Result<Joined, JoinError> {
                 if all_tried {
                     candidates.values_mut().for_each(|tries| *tries = 0);
                 }
-                clock.sleep(LISTEN_FOR).await;
+                clock.sleep(LISTEN_INTERVAL).await;
                 continue;
             }
         }
@@ -159,12 +159,12 @@ async fn request_join(
     rpc: &RpcClient,
     peer: &PeerId,
     lane: LaneId,
-) -> Result<Welcome, JoinError> {
-    let key = parts.code.key();
+) -> Result<JoinWelcome, JoinError> {
+    let key = parts.code.derive_key();
     let me = parts.providers.network.local_peer();
     let request = JoinRequest {
         invitation: parts.code.id(),
-        proof: proof(&key, Side::Joining, &me, peer, lane),
+        proof: compute_proof(&key, Side::Joining, &me, peer, lane),
         lane,
         lane_name: parts.lane_name.clone(),
         supports: CLUSTER_VERSION,
@@ -177,7 +177,7 @@ async fn request_join(
     );
     match response.await {
         Ok(LaneResponse::Welcome(welcome)) => {
-            let expected = proof(&key, Side::Store, &me, peer, lane);
+            let expected = compute_proof(&key, Side::Store, &me, peer, lane);
             if proof_matches(&expected, &welcome.proof) {
                 Ok(welcome)
             } else {
@@ -192,7 +192,7 @@ async fn request_join(
     }
 }
 
-fn finish(parts: &JoinDeps, lane: LaneId, welcome: Welcome) -> Result<Joined, JoinError> {
+fn finish_join(parts: &JoinDeps, lane: LaneId, welcome: JoinWelcome) -> Result<Joined, JoinError> {
     let (hq_url, hq_token) = welcome.hq.unzip();
     let identity = Identity {
         format: 1,
@@ -207,7 +207,7 @@ fn finish(parts: &JoinDeps, lane: LaneId, welcome: Welcome) -> Result<Joined, Jo
         epoch: welcome.epoch,
         recovering: None,
     };
-    AddressBook::save_initial(&parts.providers.disk, &welcome.members);
+    AddressBook::save_initial_contacts(&parts.providers.disk, &welcome.members);
     identity.write(&parts.providers.disk)?;
     if let Err(error) = parts.providers.disk.remove(JOINING_FILE) {
         tracing::warn!(%error, "failed to remove the join marker file");
@@ -215,7 +215,7 @@ fn finish(parts: &JoinDeps, lane: LaneId, welcome: Welcome) -> Result<Joined, Jo
     Ok(Joined { identity, hq_token })
 }
 
-/// Moves a lane's old identity and state aside, so that its data directory can join as a new lane. The lane
+/// Quarantines a lane's old identity and state, so that its data directory can join as a new lane. The lane
 /// must not be running.
 pub fn reset_for_rejoin(disk: &SharedDisk) -> Result<(), DiskError> {
     let archive = |file: &str| match disk.quarantine(file) {
@@ -235,15 +235,15 @@ pub fn reset_for_rejoin(disk: &SharedDisk) -> Result<(), DiskError> {
     archive(LANE_FILE)
 }
 
-/// Returns the lane id to join with. If an earlier attempt's response was lost, its id is reused, so that the
-/// lane gets any slot that was already assigned to it.
+/// Returns the lane id to use for the join. If there was an earlier attempt, its id is reused, because the
+/// store may have admitted that id even though the response was lost.
 fn joining_lane_id(providers: &Providers) -> Result<LaneId, JoinError> {
     let disk = &providers.disk;
     let saved = disk.read(JOINING_FILE).map_err(IdentityError::from)?;
     if let Some(lane) = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
         return Ok(lane);
     }
-    let lane = LaneId(providers.random.id());
+    let lane = LaneId(providers.random.next_id());
     let bytes = serde_json::to_vec(&lane).unwrap_or_default();
     disk.write(JOINING_FILE, &bytes)
         .map_err(IdentityError::from)?;
@@ -281,8 +281,8 @@ mod tests {
     }
 
     impl Disk for FailingDisk {
-        fn sqlite(&self, file: &str) -> SqliteLocation {
-            self.disk.sqlite(file)
+        fn sqlite_location(&self, file: &str) -> SqliteLocation {
+            self.disk.sqlite_location(file)
         }
 
         fn read(&self, file: &str) -> Result<Option<Vec<u8>>, DiskError> {

@@ -11,8 +11,8 @@ use providers::{Announcement, Discovery, PeerId, StreamClass};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::cluster::heartbeat::{MembershipFault, report};
-use crate::replication::fork_rescue::is_foreign;
+use crate::cluster::heartbeat::{MembershipFault, publish_fault};
+use crate::replication::fork_rescue::has_foreign_entries;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::{Core, Identity};
 
@@ -21,12 +21,12 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often peers exchange addresses.
 const GOSSIP_INTERVAL: Duration = Duration::from_secs(20);
 const GOSSIP_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long an admitted lane has to start before it is retired.
+/// An admitted lane is retired if it does not start within this time.
 const FIRST_START_MS_MAX: u64 = 7 * 24 * 60 * 60 * 1000;
-/// How long the retirement of such a lane may wait to be committed.
+/// How long to wait for a commit when retiring a lane that never started.
 const RETIRE_TIMEOUT: Duration = Duration::from_secs(2);
-/// The author that the ledger records for such a retirement.
-const RETIRE_RULE: &str = "not started within seven days";
+/// The author that the ledger records when a lane is retired because it never started.
+const RETIRE_AUTHOR: &str = "not started within seven days";
 
 pub struct MembershipTracker {
     pub core: Core,
@@ -34,7 +34,8 @@ pub struct MembershipTracker {
     pub fault: watch::Sender<Option<MembershipFault>>,
 }
 
-/// Each lane and whether it is still a member. The network and the journal mirror follow this list.
+/// The id of every lane, paired with whether it is still a member. The network and the journal mirror are
+/// updated when this list changes.
 type Memberships = Vec<(LaneId, bool)>;
 
 fn memberships(lanes: &[LaneRecord]) -> Memberships {
@@ -46,14 +47,14 @@ fn memberships(lanes: &[LaneRecord]) -> Memberships {
 
 /// The list of lanes as last read from the state.
 struct LaneList {
-    /// The log had been applied at least up to this index when the list was read.
+    /// A lower bound on the applied log index at the time the list was read.
     applied: u64,
     lanes: Arc<Vec<LaneRecord>>,
     joining: bool,
 }
 
 /// Returns the store's short id for discovery. It is long enough to tell stores apart and is not secret.
-pub fn announced_store(identity: &Identity) -> String {
+pub fn announced_store_id(identity: &Identity) -> String {
     identity.store.short()
 }
 
@@ -63,13 +64,13 @@ impl MembershipTracker {
         let mut known: Memberships = Memberships::new();
         let mut listed = None;
         let mut admitted = BTreeSet::new();
-        let mut gossip_at = self.core.clock.monotonic() + POLL_INTERVAL;
+        let mut gossip_at = self.core.clock.monotonic_time() + POLL_INTERVAL;
         loop {
             match self.refresh(&mut listed, &mut known, &mut admitted) {
                 Ok(lanes) => self.reconcile_group(&lanes).await,
                 Err(error) => tracing::error!(error, "failed to read the store's lanes"),
             }
-            if self.core.clock.monotonic() >= gossip_at {
+            if self.core.clock.monotonic_time() >= gossip_at {
                 self.gossip().await;
                 // A lane that does not have the store's list yet depends on gossip to learn about the
                 // members.
@@ -78,18 +79,20 @@ impl MembershipTracker {
                 } else {
                     GOSSIP_INTERVAL
                 };
-                gossip_at = self.core.clock.monotonic() + next;
+                gossip_at = self.core.clock.monotonic_time() + next;
             }
             self.core.clock.sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Returns the list of lanes and whether it was reread. The list changes only with the log, so an idle
-    /// lane does not reread it. The exception is while an invitation is open, because invitations expire with
-    /// time. An expired invitation does not reopen if the clock is set back.
+    /// Returns the list of lanes and whether it was reread.
+    ///
+    /// The list is reread when a new log entry has been applied. It is also reread while an invitation is
+    /// open, because invitations expire with time. An expired invitation does not reopen if the clock is set
+    /// back.
     fn read_lanes(&self, before: Option<LaneList>) -> Result<(LaneList, bool), String> {
         // Read the index before the state, so that entries applied in between trigger another read next time.
-        let applied = self.core.consensus.status().borrow().applied;
+        let applied = self.core.consensus.watch_status().borrow().applied;
         if let Some(listed) = before.filter(|l| l.applied == applied && !l.joining) {
             return Ok((listed, false));
         }
@@ -125,7 +128,7 @@ impl MembershipTracker {
         if is_new {
             self.apply_lane_list(&lanes, joining);
         }
-        let known_lanes = self.core.address_book.known_lanes();
+        let known_lanes = self.core.address_book.allowed_peers();
         if known_lanes != *admitted {
             self.core.network.set_members(known_lanes.clone());
             *admitted = known_lanes;
@@ -140,9 +143,10 @@ impl MembershipTracker {
 
     /// Propagates the list of lanes to the other parts of this lane.
     fn apply_lane_list(&self, lanes: &[LaneRecord], joining: bool) {
-        self.core.network.set_joining(joining);
-        // A lane that has just joined, or was offline while others joined, has an outdated list. Peers named
-        // by a member stay allowed, so that they can deliver the missing entries.
+        self.core.network.set_joining_allowed(joining);
+        // This lane's list may be outdated if it has just joined or was offline while other lanes joined.
+        // Keep allowing the peers that another member told us about, so that they can deliver the missing log
+        // entries.
         let peers = |member: bool| {
             let lanes = lanes.iter().filter(move |lane| lane.is_member() == member);
             lanes.map(|lane| PeerId(lane.peer.clone()))
@@ -150,7 +154,7 @@ impl MembershipTracker {
         let listed: BTreeSet<PeerId> = peers(true).collect();
         self.core
             .address_book
-            .set_left(peers(false).filter(|peer| !listed.contains(peer)).collect());
+            .set_former_members(peers(false).filter(|peer| !listed.contains(peer)).collect());
         self.core.address_book.add_members(listed);
         for record in lanes {
             self.core
@@ -161,18 +165,18 @@ impl MembershipTracker {
             .iter()
             .find(|lane| lane.lane == self.core.identity.lane);
         if own.is_some_and(|own| own.fenced.contains(&self.core.incarnation)) {
-            report(&self.fault, MembershipFault::Cloned);
+            publish_fault(&self.fault, MembershipFault::Cloned);
         }
         if let Some(own) = own {
             self.compare_journals(own.head);
         }
     }
 
-    /// Reports a fork if the store has applied entries from a clone of this lane's disk instead of from this
-    /// journal.
+    /// Reports a fork if the entries that the store applied for this lane came from a clone of its disk
+    /// rather than from its own journal.
     fn compare_journals(&self, applied: Head) {
-        match is_foreign(&self.core.journal, self.core.identity.lane, applied) {
-            Ok(true) => report(&self.fault, MembershipFault::Forked),
+        match has_foreign_entries(&self.core.journal, self.core.identity.lane, applied) {
+            Ok(true) => publish_fault(&self.fault, MembershipFault::Forked),
             Ok(false) => {}
             Err(error) => {
                 tracing::error!(%error, "failed to compare this lane's journal with the store")
@@ -185,7 +189,7 @@ impl MembershipTracker {
         let nodes = lanes.iter().filter(|lane| lane.closed);
         self.core
             .consensus
-            .set_closed(nodes.map(|lane| lane.node).collect());
+            .set_closed_lanes(nodes.map(|lane| lane.node).collect());
         self.admit_to_group(lanes).await;
         self.remove_from_group(lanes).await;
         self.retire_unstarted_lanes(lanes).await;
@@ -194,7 +198,7 @@ impl MembershipTracker {
     /// Removes lanes that have left the store from the Raft group.
     async fn remove_from_group(&self, lanes: &[LaneRecord]) {
         for lane in lanes.iter().filter(|lane| !lane.is_member()) {
-            let status = self.core.consensus.status().borrow().clone();
+            let status = self.core.consensus.watch_status().borrow().clone();
             if !status.is_leader || !status.members.contains_key(&lane.node) {
                 continue;
             }
@@ -217,10 +221,10 @@ impl MembershipTracker {
                 && lane.admitted_ms > 0
                 && now_ms.saturating_sub(lane.admitted_ms) > FIRST_START_MS_MAX
         };
-        if !self.core.consensus.status().borrow().is_leader {
+        if !self.core.consensus.watch_status().borrow().is_leader {
             return;
         }
-        let connected = self.core.network.connected();
+        let connected = self.core.network.connected_peers();
         for lane in lanes.iter().filter(|lane| never_started(lane)) {
             if connected.contains(&PeerId(lane.peer.clone())) {
                 continue;
@@ -228,7 +232,7 @@ impl MembershipTracker {
             let command = Proposal::Retire {
                 lane: lane.lane,
                 reason: DepartureReason::NeverStarted,
-                by: RETIRE_RULE.to_owned(),
+                by: RETIRE_AUTHOR.to_owned(),
                 now_ms,
             };
             match self.core.proposer.propose(&command, RETIRE_TIMEOUT).await {
@@ -242,7 +246,7 @@ impl MembershipTracker {
 
     /// Adds every admitted lane to the Raft group, if this lane is the leader.
     async fn admit_to_group(&self, lanes: &[LaneRecord]) {
-        let status = self.core.consensus.status().borrow().clone();
+        let status = self.core.consensus.watch_status().borrow().clone();
         if !status.is_leader {
             return;
         }
@@ -261,15 +265,15 @@ impl MembershipTracker {
         }
     }
 
-    /// Exchanges addresses with every reachable lane. On networks that block multicast, this is how the other
-    /// lanes learn about a new one.
+    /// Exchanges addresses with every reachable lane. On networks that block multicast, this is how lanes
+    /// learn about a new lane.
     async fn gossip(&self) {
         let mut peers = self.core.address_book.members();
-        peers.extend(self.core.network.connected());
+        peers.extend(self.core.network.connected_peers());
         peers.retain(|peer| !self.core.address_book.has_left(peer));
         peers.remove(&self.core.network.local_peer());
         let requests = peers.iter().map(|peer| async move {
-            let known = self.core.address_book.all();
+            let known = self.core.address_book.contacts();
             let request = LaneRequest::Contacts { known };
             let response = self
                 .core
@@ -285,7 +289,7 @@ impl MembershipTracker {
 
 /// Announces this lane at startup and whenever its addresses change. If a router assigns new addresses,
 /// announcements are the only way for lanes to find each other again.
-pub async fn announce(core: Core, discovery: Arc<dyn Discovery>) {
+pub async fn announce_lane(core: Core, discovery: Arc<dyn Discovery>) {
     let Core {
         identity,
         network,
@@ -297,7 +301,7 @@ pub async fn announce(core: Core, discovery: Arc<dyn Discovery>) {
         let addresses = network.local_addresses();
         if announced.as_ref() != Some(&addresses) {
             discovery.announce(Announcement {
-                store: announced_store(&identity),
+                store: announced_store_id(&identity),
                 peer: network.local_peer(),
                 lane_name: identity.lane_name.clone(),
                 addresses: addresses.clone(),
@@ -309,9 +313,9 @@ pub async fn announce(core: Core, discovery: Arc<dyn Discovery>) {
 }
 
 /// Adds discovered lanes of this store to the address book.
-pub async fn listen(core: Core, discovery: Arc<dyn Discovery>) {
-    let (store, contacts) = (announced_store(&core.identity), core.address_book);
-    while let Some(found) = discovery.next().await {
+pub async fn discover_peers(core: Core, discovery: Arc<dyn Discovery>) {
+    let (store, contacts) = (announced_store_id(&core.identity), core.address_book);
+    while let Some(found) = discovery.next_lane().await {
         if found.store == store && contacts.add_addresses(&found.peer, &found.addresses) {
             tracing::info!(peer = %found.peer, name = found.lane_name, "discovered a peer");
             contacts.save();

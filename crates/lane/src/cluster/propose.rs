@@ -44,14 +44,14 @@ impl Proposer {
         }
     }
 
-    /// Retries `command` until it is committed or `limit` has elapsed. If a response is lost, the command may
-    /// be committed twice, so every ledger command is idempotent.
+    /// Retries `command` until it is committed or `limit` has elapsed. A lost response can cause the command
+    /// to be committed twice, which is safe because every ledger command is idempotent.
     pub async fn propose(
         &self,
         command: &Proposal,
         limit: Duration,
     ) -> Result<Outcome, ProposeFailure> {
-        let deadline = self.clock.monotonic() + limit;
+        let deadline = self.clock.monotonic_time() + limit;
         let payload = command.encode();
         loop {
             match self.attempt(&payload).await {
@@ -63,7 +63,7 @@ impl Proposer {
                 Ok(None) => {}
                 Err(failure) => return Err(failure),
             }
-            if self.clock.monotonic() >= deadline {
+            if self.clock.monotonic_time() >= deadline {
                 return Err(ProposeFailure::NoQuorum);
             }
             self.clock.sleep(RETRY_DELAY).await;
@@ -108,7 +108,7 @@ impl Proposer {
 impl Proposer {
     /// Completes once a lane other than `peer` is known to be the leader.
     async fn wait_for_other_leader(&self, peer: &PeerId) {
-        let mut status = self.consensus.status();
+        let mut status = self.consensus.watch_status();
         let led = status.wait_for(|status| {
             status
                 .leader

@@ -1,8 +1,8 @@
-//! Recovers a store on one lane after a majority of its voters has been permanently lost.
+//! Recovers a store from a single lane after a majority of the store's voters have been permanently lost.
 //!
-//! A survey reports which lanes are missing and what recovery would mean. Confirming it updates the lane's
-//! identity file in one atomic step. The lane begins the new epoch at its next start, and retries if that is
-//! interrupted. This module does not modify the journal, the log or the state.
+//! A survey reports which lanes are missing and what the effects of a recovery would be. Confirming the
+//! recovery updates the lane's identity file in one atomic step. The lane begins the new epoch at its next
+//! start, and retries if that is interrupted. This module does not modify the journal, the log or the state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -23,7 +23,8 @@ use crate::register::PinCheck;
 use crate::register::authority::{Authority, AuthorityError};
 use crate::{Identity, IdentityError, PendingRecovery, new_incarnation};
 
-/// The file that counts wrong PINs during recovery, when no register is running to count them.
+/// The file that counts wrong PINs during recovery. The register normally counts them, but it is not running
+/// then.
 const WRONG_PINS_FILE: &str = "recovery-attempts.json";
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 const PROBE_INTERVAL: Duration = Duration::from_millis(300);
@@ -69,12 +70,14 @@ pub struct SurveyedLane {
     pub lane: LaneId,
     pub number: u32,
     pub name: String,
-    /// Whether the lane responded. A lane that did not is considered missing.
+    /// Whether the lane responded. A lane that did not respond is considered missing.
     pub reachable: bool,
     pub voter: bool,
-    /// The lane's last entry that this lane holds or has applied. Any later sales exist only on that lane.
+    /// The highest sequence number from the surveyed lane's journal that the local lane holds or has applied.
+    /// Any later sales exist only on the surveyed lane.
     pub known_up_to: u64,
-    /// Whether the lane has applied more of the log than this one. If so, recover the store there instead.
+    /// Whether the surveyed lane has applied more of the log than the local lane. If so, recover the store on
+    /// the surveyed lane instead.
     pub knows_more: bool,
 }
 
@@ -88,12 +91,12 @@ pub struct RecoverySurvey {
     pub epoch: Epoch,
     /// Every other lane that belongs to the store.
     pub others: Vec<SurveyedLane>,
-    /// Whether a manager's PIN is required. It is not if the store has no manager.
+    /// Whether a manager's PIN is required. This is false if the store has no manager.
     pub needs_manager: bool,
 }
 
 /// Inspects the data directory of a stopped lane and searches for the other lanes for up to `limit`.
-pub fn survey(
+pub fn survey_recovery(
     providers: &Providers,
     limit: Duration,
 ) -> BoxFuture<'_, Result<RecoverySurvey, RecoverError>> {
@@ -124,18 +127,10 @@ async fn inspect_and_probe(
     })??;
     let store = store.ok_or_else(|| RecoverError::IncompleteState("it is empty".to_owned()))?;
     let applied = state.reader().applied_index()?;
-    let voters = consensus::voters(&state)?;
+    let voters = consensus::read_voters(&state)?;
     let members: Vec<LaneRecord> = lanes.into_iter().filter(LaneRecord::is_member).collect();
     let found = probe_lanes(providers, &identity, &members, limit).await;
-    for (lane, standing) in &found {
-        if standing.epoch.number > identity.epoch.number {
-            let record = members.iter().find(|record| record.lane == *lane);
-            return Err(RecoverError::RecoveredElsewhere {
-                lane: record.map_or_else(|| lane.short(), |record| record.name.clone()),
-                epoch: standing.epoch,
-            });
-        }
-    }
+    check_no_newer_epoch(&identity, &members, &found)?;
     let here =
         |record: &LaneRecord| record.lane == identity.lane || found.contains_key(&record.lane);
     let voters_here = members
@@ -170,6 +165,24 @@ async fn inspect_and_probe(
         others: others.map(surveyed).collect(),
         needs_manager,
     })
+}
+
+/// Fails if one of the lanes that responded has already been through a later recovery.
+fn check_no_newer_epoch(
+    identity: &Identity,
+    members: &[LaneRecord],
+    found: &BTreeMap<LaneId, HelloResponse>,
+) -> Result<(), RecoverError> {
+    for (lane, standing) in found {
+        if standing.epoch.number > identity.epoch.number {
+            let record = members.iter().find(|record| record.lane == *lane);
+            return Err(RecoverError::RecoveredElsewhere {
+                lane: record.map_or_else(|| lane.short(), |record| record.name.clone()),
+                epoch: standing.epoch,
+            });
+        }
+    }
+    Ok(())
 }
 
 fn last_seq(head: Head) -> u64 {
@@ -212,9 +225,9 @@ async fn probe_lanes(
                 async move { (peer.clone(), response.await) }
             });
             for (peer, answer) in join_all(requests).await {
-                if let Ok(LaneResponse::Hello(standing)) = answer {
+                if let Ok(LaneResponse::Hello(hello_response)) = answer {
                     missing.remove(&peer);
-                    found.insert(standing.lane, standing);
+                    found.insert(hello_response.lane, hello_response);
                 }
             }
             clock.sleep(PROBE_INTERVAL).await;
@@ -224,7 +237,7 @@ async fn probe_lanes(
     found
 }
 
-/// Records that this lane will continue the store on its own. `by` is a manager's number and PIN, which are
+/// Records that this lane will run the store on its own. `by` is a manager's number and PIN, which are
 /// required if the store has a manager.
 pub fn confirm_recovery(
     providers: &Providers,
@@ -259,7 +272,7 @@ pub fn confirm_recovery(
 }
 
 /// Counts an attempt as wrong before its PIN is checked, so that killing the process cannot bypass the limit.
-/// All employee numbers share one lockout.
+/// All employee numbers share a single lockout.
 fn count_attempt(providers: &Providers) -> Result<(), RecoverError> {
     let bytes = providers.disk.read(WRONG_PINS_FILE)?.unwrap_or_default();
     let mut wrong: WrongPins = serde_json::from_slice(&bytes).unwrap_or_default();
@@ -268,10 +281,10 @@ fn count_attempt(providers: &Providers) -> Result<(), RecoverError> {
         offset_minutes: 0,
     };
     let anyone = "anyone".into();
-    if let seconds @ 1.. = wrong.wait_s(&anyone, now) {
+    if let seconds @ 1.. = wrong.remaining_wait_s(&anyone, now) {
         return Err(RecoverError::TooManyWrongPins { seconds });
     }
-    wrong.add(&anyone, now);
+    wrong.record_failure(&anyone, now);
     let bytes = serde_json::to_vec(&wrong).expect("plain data always encodes");
     Ok(providers.disk.write(WRONG_PINS_FILE, &bytes)?)
 }

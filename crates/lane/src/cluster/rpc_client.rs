@@ -4,9 +4,9 @@
 //! requests can be in flight at once. If a stream breaks, its requests fail and the next request opens a new
 //! stream. This layer never retries.
 //!
-//! A running lane introduces itself on every stream. A request that only members may receive is held until
-//! the remote process has identified itself and [`crate::cluster::incarnations`] has decided whether to
-//! accept it. The request fails if the process is not accepted.
+//! A running lane introduces itself on every stream. Most requests may be sent only to members. Such a
+//! request is held until the remote process has identified itself and [`crate::cluster::incarnations`] has
+//! decided whether to accept that process. If the process is not accepted, the request fails.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -26,7 +26,8 @@ use crate::cluster::incarnations::IncarnationRegistry;
 const PENDING_MAX: usize = 1024;
 /// After a failed dial, requests to that lane fail immediately for this long.
 const REDIAL_DELAY: Duration = Duration::from_millis(200);
-/// How often a held request checks whether the remote process has been accepted.
+/// How often to check whether the remote process has been accepted, while requests are waiting for that
+/// decision.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Clone, thiserror::Error)]
@@ -53,7 +54,8 @@ struct Call {
 /// The data that a running lane needs to introduce itself and to decide which processes it accepts.
 pub struct Introduction {
     pub hello: Hello,
-    /// The journal head right after this incarnation journaled its start. Nothing is sent until it is set.
+    /// The journal head just after this incarnation recorded its startup in the journal. Nothing is sent
+    /// until this is set.
     pub started: watch::Receiver<Option<Head>>,
     pub incarnations: Arc<IncarnationRegistry>,
 }
@@ -163,15 +165,17 @@ enum RemoteIdentity {
 }
 
 impl RemoteIdentity {
-    /// Waits for the response to the introduction. Pends forever if none is outstanding.
+    /// Waits for the remote process to identify itself. Never completes unless the state is `Requested`.
     async fn resolve(&mut self) -> RemoteIdentity {
         let RemoteIdentity::Requested(answer) = self else {
             return std::future::pending().await;
         };
         match answer.await {
-            Ok(Ok(LaneResponse::Hello(standing))) => {
-                RemoteIdentity::Known(standing.lane, standing.incarnation, standing.started)
-            }
+            Ok(Ok(LaneResponse::Hello(hello_response))) => RemoteIdentity::Known(
+                hello_response.lane,
+                hello_response.incarnation,
+                hello_response.started,
+            ),
             _ => RemoteIdentity::Unknown,
         }
     }
@@ -244,13 +248,11 @@ impl Link {
         let (ended, mut end) = oneshot::channel();
         providers::spawn(read_responses(source, in_flight.clone(), ended));
         let mut remote = RemoteIdentity::Unchecked;
-        let mut held = VecDeque::new();
-        let mut next = Some(first);
+        let (mut next, mut held) = (Some(first), VecDeque::new());
         if let Some(introduction) = self.introduction.clone() {
             let mut started = introduction.started.clone();
-            let started = match started.wait_for(Option::is_some).await {
-                Ok(started) => *started,
-                Err(_) => return CloseReason::Lost,
+            let Ok(started) = started.wait_for(Option::is_some).await.map(|head| *head) else {
+                return CloseReason::Lost;
             };
             let (reply, answered) = oneshot::channel();
             let request = LaneRequest::Hello(Hello {
@@ -280,52 +282,63 @@ impl Link {
                     },
                 },
             };
-            let sent = match call {
-                Some(call) if is_open_to_all(&call.request) => {
-                    self.send(call, sink.as_mut(), &in_flight).await
-                }
-                call => {
-                    held.extend(call);
-                    self.send_held(&mut held, &remote, sink.as_mut(), &in_flight)
-                        .await
-                }
-            };
-            if let Err(error) = sent {
+            let sink = sink.as_mut();
+            let sent = self.send_or_hold(call, &mut held, &remote, sink, &in_flight);
+            if let Err(error) = sent.await {
                 break error;
             }
             if self.is_wrong_incarnation(&remote) {
-                break NetworkError::Closed(
-                    "it is connected to another process of that lane".to_owned(),
-                );
+                let reason = "it is connected to another process of that lane";
+                break NetworkError::Closed(reason.to_owned());
             }
         };
         fail_all(&in_flight, held, &error);
         if self.is_wrong_incarnation(&remote) {
-            CloseReason::WrongIncarnation(error)
-        } else {
-            CloseReason::Lost
+            return CloseReason::WrongIncarnation(error);
+        }
+        CloseReason::Lost
+    }
+
+    /// Sends `call` immediately if it does not require an accepted peer. Otherwise, adds it to `held` and
+    /// sends any held calls that are now allowed.
+    async fn send_or_hold(
+        &mut self,
+        call: Option<Call>,
+        held: &mut VecDeque<Call>,
+        remote: &RemoteIdentity,
+        sink: &mut dyn FrameSink,
+        in_flight: &InFlight,
+    ) -> Result<(), NetworkError> {
+        match call {
+            Some(call) if is_open_to_all(&call.request) => self.send(call, sink, in_flight).await,
+            call => {
+                held.extend(call);
+                self.send_held(held, remote, sink, in_flight).await
+            }
         }
     }
 
-    /// Whether the stream is connected to an incarnation other than the one this lane has accepted.
+    /// Returns whether this lane accepts a different incarnation of the remote lane than the one on this
+    /// stream.
     fn is_wrong_incarnation(&self, remote: &RemoteIdentity) -> bool {
         match (self.introduction.as_deref(), remote) {
-            (Some(Introduction { incarnations, .. }), RemoteIdentity::Known(lane, run, _)) => {
-                incarnations
-                    .seen(*lane)
-                    .is_some_and(|seen| seen.active && seen.incarnation != *run)
-            }
+            (
+                Some(Introduction { incarnations, .. }),
+                RemoteIdentity::Known(lane, incarnation, _),
+            ) => incarnations
+                .live_incarnation(*lane)
+                .is_some_and(|seen| seen.active && seen.incarnation != *incarnation),
             _ => false,
         }
     }
 
     fn record_identity(&self, remote: &RemoteIdentity) {
-        if let (Some(introduction), RemoteIdentity::Known(lane, run, started)) =
+        if let (Some(introduction), RemoteIdentity::Known(lane, incarnation, started)) =
             (&self.introduction, remote)
         {
             introduction
                 .incarnations
-                .record_response(*lane, *run, *started);
+                .record_response(*lane, *incarnation, *started);
         }
     }
 
@@ -336,17 +349,21 @@ impl Link {
         match remote {
             RemoteIdentity::Unchecked => SendPermission::Granted,
             RemoteIdentity::Requested(_) => SendPermission::Pending,
-            RemoteIdentity::Known(lane, run, _) if incarnations.accepts(*lane, *run) => {
+            RemoteIdentity::Known(lane, incarnation, _)
+                if incarnations.accepts(*lane, *incarnation) =>
+            {
                 SendPermission::Granted
             }
-            RemoteIdentity::Known(lane, run, _) if incarnations.is_pending(*lane, *run) => {
+            RemoteIdentity::Known(lane, incarnation, _)
+                if incarnations.is_pending(*lane, *incarnation) =>
+            {
                 SendPermission::Pending
             }
             RemoteIdentity::Known(..) | RemoteIdentity::Unknown => SendPermission::Denied,
         }
     }
 
-    /// Sends the held requests if they are now allowed.
+    /// Sends the requests that were waiting for the remote process to be accepted, if they are now allowed.
     async fn send_held(
         &mut self,
         held: &mut VecDeque<Call>,

@@ -1,4 +1,4 @@
-//! Handles requests from peers, and join requests from non-members with an invitation.
+//! Handles requests from peers, as well as join requests from invited non-members.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,27 +14,29 @@ use serde_bytes::ByteBuf;
 use storage::StateReader;
 use tokio::sync::watch;
 use wire::{
-    Hello, HelloResponse, JoinRefusal, JoinRequest, LaneRequest, LaneResponse, Verdict, Welcome,
+    Hello, HelloResponse, JoinRefusal, JoinRequest, JoinWelcome, LaneRequest, LaneResponse,
+    MembershipVerdict,
 };
 
 use crate::Core;
 use crate::cluster::incarnations::{IncarnationConflict, StreamGuard};
-use crate::cluster::invitation::{Side, proof, proof_matches};
+use crate::cluster::invitation::{Side, compute_proof, proof_matches};
 use crate::cluster::rpc_server::RequestHandler;
 use crate::peripherals::print::PrintHandle;
 use crate::register::approvals::Approvals;
 
-/// How long admitting a lane may wait to be committed.
+/// How long to wait for a commit when admitting a lane.
 const ADMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long fencing a cloned lane may wait to be committed. The next hello triggers a retry.
+/// How long to wait for a commit when fencing a cloned lane. After a timeout, the next hello triggers a
+/// retry.
 const FENCE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The reason given for a refused join. It is the same for wrong, used and expired codes, so that it reveals
 /// nothing to an attacker.
-const JOIN_REFUSED: &str = "This store has no open invitation with that code. Check the code, or show a new one on a lane \
+const JOIN_REFUSED_MESSAGE: &str = "This store has no open invitation with that code. Check the code, or show a new one on a lane \
      of the store with `lanemesh invite`.";
-const OLDER_RELEASE: &str = "This machine runs an older release than the store. Install the same release as on the \
+const OLDER_RELEASE_MESSAGE: &str = "This machine runs an older release than the store. Install the same release as on the \
  store's lanes, then join again.";
 
 pub struct RpcHandlers {
@@ -42,7 +44,7 @@ pub struct RpcHandlers {
     /// The head office token that is given to a new member.
     pub hq_token: Option<String>,
     pub approvals: Arc<Approvals>,
-    /// The journal head right after this process journaled its start.
+    /// The journal head just after this process recorded its startup in the journal.
     pub started: Head,
     pub print: PrintHandle,
     pub records: LaneRecordCache,
@@ -100,22 +102,22 @@ fn refused(reason: impl ToString) -> LaneResponse {
     }
 }
 
-fn verdict(core: &Core, hello: &Hello, record: Option<&LaneRecord>) -> Verdict {
+fn verdict(core: &Core, hello: &Hello, record: Option<&LaneRecord>) -> MembershipVerdict {
     match record {
-        // The lane that admitted it has its record, and this lane will have it soon.
-        None => Verdict::Member,
-        Some(record) if record.fenced.contains(&hello.incarnation) => Verdict::Cloned,
+        // The sender was admitted by another lane, and its record has not been replicated to this lane yet.
+        None => MembershipVerdict::Member,
+        Some(record) if record.fenced.contains(&hello.incarnation) => MembershipVerdict::Cloned,
         Some(LaneRecord {
             departure: Some(left),
             ..
-        }) => Verdict::Left {
+        }) => MembershipVerdict::Left {
             reason: left
                 .reason
                 .description()
                 .localize(core.language())
                 .to_owned(),
         },
-        Some(_) => Verdict::Member,
+        Some(_) => MembershipVerdict::Member,
     }
 }
 
@@ -128,7 +130,8 @@ impl RequestHandler for RpcHandlers {
             Err(reason) => return (refused(reason), None),
         };
         let record = record.as_deref();
-        // A peer may speak only for its own lane. Otherwise it could get another lane fenced.
+        // A peer may send hellos only for its own lane. Otherwise it could pose as a clone and get another
+        // lane fenced.
         if record.is_some_and(|record| record.peer != peer.0) {
             return (refused("this is not your lane"), None);
         }
@@ -142,7 +145,7 @@ impl RequestHandler for RpcHandlers {
         if let Some(conflict) = result.conflict {
             self.resolve_conflict(hello, conflict, record);
         }
-        let standing = HelloResponse {
+        let hello_response = HelloResponse {
             lane: self.core.identity.lane,
             epoch: self.core.identity.epoch,
             verdict: if self
@@ -150,35 +153,35 @@ impl RequestHandler for RpcHandlers {
                 .incarnations
                 .is_forked(hello.lane, hello.incarnation)
             {
-                Verdict::Forked
+                MembershipVerdict::Forked
             } else {
                 verdict(&self.core, hello, record)
             },
             nonce: result.ticket,
-            applied: *self.core.consensus.applied().borrow(),
-            timestamp: self.core.hybrid_clock.newest(),
+            applied: *self.core.consensus.watch_applied_index().borrow(),
+            timestamp: self.core.hybrid_clock.latest_timestamp(),
             incarnation: self.core.incarnation,
             active: result.accepted,
-            time: self.core.time.report(),
+            time: self.core.time.time_report(),
             started: self.started,
         };
         let pass = StreamGuard::new(&self.core.incarnations, hello.lane, hello.incarnation);
-        (LaneResponse::Hello(standing), Some(pass))
+        (LaneResponse::Hello(hello_response), Some(pass))
     }
 
-    async fn handle(
+    async fn handle_request(
         self: Arc<Self>,
         peer: PeerId,
         caller: Option<Arc<StreamGuard>>,
         class: StreamClass,
-        ask: LaneRequest,
+        lane_request: LaneRequest,
     ) -> LaneResponse {
-        // A lane that has left the store is told so and gets no other information.
-        if self.core.address_book.has_left(&peer) && !matches!(ask, LaneRequest::Join(_)) {
+        // A lane that has left the store may only ask to join. Reject its other requests.
+        if self.core.address_book.has_left(&peer) && !matches!(lane_request, LaneRequest::Join(_)) {
             return refused("this lane has left the store");
         }
-        match (class, ask) {
-            // Rare requests, here and below, are boxed so that they do not inflate the size of every
+        match (class, lane_request) {
+            // The futures of rare requests are boxed, so that they do not increase the size of every
             // request's future.
             (StreamClass::Join, LaneRequest::Join(request)) => {
                 Box::pin(self.join(&peer, request)).await
@@ -187,9 +190,9 @@ impl RequestHandler for RpcHandlers {
                 refused("this request is not allowed on this stream")
             }
             (_, LaneRequest::WhichIncarnation { lane }) => {
-                LaneResponse::Incarnation(self.core.incarnations.seen(lane))
+                LaneResponse::Incarnation(self.core.incarnations.live_incarnation(lane))
             }
-            (class, ask) => {
+            (class, lane_request) => {
                 let Some(caller) = caller else {
                     return refused("the caller must identify itself first");
                 };
@@ -199,7 +202,7 @@ impl RequestHandler for RpcHandlers {
                     .wait_until_accepted(caller.lane, caller.incarnation)
                     .await
                 {
-                    self.handle_peer_request(peer, caller.lane, class, ask)
+                    self.handle_peer_request(peer, caller.lane, class, lane_request)
                         .await
                 } else {
                     refused("another process of your lane is active")
@@ -215,12 +218,12 @@ impl RpcHandlers {
         peer: PeerId,
         lane: LaneId,
         class: StreamClass,
-        ask: LaneRequest,
+        lane_request: LaneRequest,
     ) -> LaneResponse {
-        match ask {
+        match lane_request {
             LaneRequest::Raft(request) => {
                 let request = Bytes::from(request.into_vec());
-                let answer = self.core.consensus.handle(class, request).await;
+                let answer = self.core.consensus.handle_request(class, request).await;
                 LaneResponse::Raft(ByteBuf::from(answer.to_vec()))
             }
             LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
@@ -230,18 +233,18 @@ impl RpcHandlers {
             LaneRequest::Contacts { known } => {
                 self.core.address_book.merge(&known);
                 LaneResponse::Contacts {
-                    known: self.core.address_book.all(),
+                    known: self.core.address_book.contacts(),
                 }
             }
-            LaneRequest::RequestApproval(asked) => {
+            LaneRequest::RequestApproval(approval) => {
                 self.approvals
-                    .receive(lane, peer, asked.map(|asked| *asked));
+                    .receive_request(lane, peer, approval.map(|approval| *approval));
                 LaneResponse::ApprovalShown
             }
             LaneRequest::Approve { id, by } => Box::pin(self.approve(lane, &id, by)).await,
-            LaneRequest::Print(paper) => match Box::pin(self.print.receive(paper)).await {
+            LaneRequest::Print(job) => match Box::pin(self.print.receive_job(job)).await {
                 Ok(()) => LaneResponse::PrintJobQueued,
-                Err(why) => refused(why),
+                Err(reason) => refused(reason),
             },
             LaneRequest::Join(_) | LaneRequest::Hello(_) | LaneRequest::WhichIncarnation { .. } => {
                 refused("this request is not allowed on this stream")
@@ -249,7 +252,7 @@ impl RpcHandlers {
         }
     }
 
-    /// Executes this lane's pending command with an approval given at another lane of the store.
+    /// Executes this lane's pending command after it was approved at another lane.
     async fn approve(&self, lane: LaneId, id: &str, by: Approver) -> LaneResponse {
         let found = self.core.state.read(|tables| {
             let store = StoreView::new(tables);
@@ -270,7 +273,7 @@ impl RpcHandlers {
         }
     }
 
-    /// Proposes which of a lane's two incarnations continues and which is fenced.
+    /// Proposes a log entry that keeps one of a lane's two incarnations and fences the other.
     fn resolve_conflict(
         &self,
         hello: &Hello,
@@ -318,7 +321,7 @@ impl RpcHandlers {
     }
 
     async fn store_replicas(&self, entries: Vec<Entry>) -> LaneResponse {
-        // Only this lane writes its own journal, no matter which entries a peer claims to hold.
+        // This lane is the only writer of its journal, so never accept its entries from a peer.
         if entries.iter().any(|e| e.lane == self.core.identity.lane) {
             return refused("a lane does not accept replicas of its own journal");
         }
@@ -364,7 +367,7 @@ impl RpcHandlers {
         }
     }
 
-    async fn admit(&self, peer: &PeerId, request: &JoinRequest) -> Result<Welcome, String> {
+    async fn admit(&self, peer: &PeerId, request: &JoinRequest) -> Result<JoinWelcome, String> {
         let invitation = self
             .core
             .state
@@ -372,12 +375,12 @@ impl RpcHandlers {
         let invitation = invitation
             .map_err(|e| e.to_string())?
             .map_err(|e| e.to_string())?
-            .ok_or(JOIN_REFUSED)?;
+            .ok_or(JOIN_REFUSED_MESSAGE)?;
         let key = &invitation.code_hash;
         let me = self.core.network.local_peer();
-        let expected = proof(key, Side::Joining, peer, &me, request.lane);
+        let expected = compute_proof(key, Side::Joining, peer, &me, request.lane);
         if !proof_matches(&expected, &request.proof) {
-            return Err(JOIN_REFUSED.to_owned());
+            return Err(JOIN_REFUSED_MESSAGE.to_owned());
         }
         let version = self
             .core
@@ -387,7 +390,7 @@ impl RpcHandlers {
             .map_err(|e| e.to_string())?
             .map_err(|e| e.to_string())?;
         if request.supports < version {
-            return Err(OLDER_RELEASE.to_owned());
+            return Err(OLDER_RELEASE_MESSAGE.to_owned());
         }
         let command = Proposal::Admit {
             invitation: request.invitation,
@@ -398,15 +401,15 @@ impl RpcHandlers {
         };
         let outcome = self.core.proposer.propose(&command, ADMIT_TIMEOUT).await;
         match outcome.map_err(|e| e.to_string())? {
-            Outcome::Admitted { node, number } => Ok(Welcome {
+            Outcome::Admitted { node, number } => Ok(JoinWelcome {
                 store: self.core.identity.store,
                 store_name: self.core.identity.store_name.clone(),
                 epoch: self.core.identity.epoch,
                 node,
                 number,
-                members: self.core.address_book.all(),
+                members: self.core.address_book.contacts(),
                 hq: self.core.identity.hq_url.clone().zip(self.hq_token.clone()),
-                proof: proof(key, Side::Store, peer, &me, request.lane),
+                proof: compute_proof(key, Side::Store, peer, &me, request.lane),
             }),
             Outcome::Refused { reason } => Err(reason),
             other => Err(format!("The store answered {other:?}.")),

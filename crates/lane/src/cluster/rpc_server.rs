@@ -20,7 +20,7 @@ pub trait RequestHandler: Send + Sync + 'static {
     fn handle_hello(&self, peer: &PeerId, hello: &Hello) -> (LaneResponse, Option<Self::Caller>);
 
     /// Handles one request. `caller` is `None` until the peer has introduced itself.
-    fn handle(
+    fn handle_request(
         self: Arc<Self>,
         peer: PeerId,
         caller: Option<Arc<Self::Caller>>,
@@ -53,7 +53,7 @@ async fn serve_stream<A: RequestHandler>(incoming: Incoming, handler: Arc<A>) {
             }
         }
     };
-    // Whichever side ends first ends the stream.
+    // The stream ends as soon as either reading or writing stops.
     tokio::select! {
         biased;
         () = reading => {}
@@ -87,8 +87,9 @@ async fn read_requests<A: RequestHandler>(
             }
             Err(error) => {
                 tracing::warn!(%peer, ?class, %error, "failed to decode a message");
-                // An unknown request from a newer release gets a refusal. Anything else ends the stream.
-                let Some(id) = wire::request_id(&frame) else {
+                // Refuse an unknown request from a newer release. Any other undecodable frame ends the
+                // stream.
+                let Some(id) = wire::peek_request_id(&frame) else {
                     return;
                 };
                 let reason = error.to_string();
@@ -113,7 +114,7 @@ async fn read_requests<A: RequestHandler>(
         let (handler, peer, responses) = (handler.clone(), peer.clone(), responses.clone());
         let caller = caller.clone();
         providers::spawn(async move {
-            let answer = handler.handle(peer, caller, class, request).await;
+            let answer = handler.handle_request(peer, caller, class, request).await;
             send(&responses, id, answer).await;
             drop(permit);
         });

@@ -23,9 +23,9 @@ impl Transport for RaftTransport {
         request: Bytes,
         limit: Duration,
     ) -> Result<Bytes, TransportError> {
-        let ask = LaneRequest::Raft(ByteBuf::from(request.to_vec()));
+        let lane_request = LaneRequest::Raft(ByteBuf::from(request.to_vec()));
         let peer = PeerId(to.peer.clone());
-        match self.0.call(&peer, class, ask, limit).await {
+        match self.0.call(&peer, class, lane_request, limit).await {
             Ok(LaneResponse::Raft(answer)) => Ok(Bytes::from(answer.into_vec())),
             Ok(LaneResponse::Refused { reason }) => Err(TransportError::Refused(reason)),
             Ok(other) => Err(TransportError::Refused(format!(

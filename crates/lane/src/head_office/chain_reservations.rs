@@ -1,8 +1,8 @@
-//! Shares gift cards, points and coupons between the stores of a chain. Any lane can request them from head
-//! office, and the leader transfers balances in and out (see `ledger::Transfer`).
+//! Shares gift cards, points and coupons between the stores of a chain. Any lane can request these resources
+//! from head office. The leader transfers balances to and from head office (see `ledger::Transfer`).
 //!
-//! A command never waits if head office was unreachable on the last attempt, or if the chain has only one
-//! store.
+//! A command never waits for head office if the previous request to head office failed, or if the chain has
+//! only one store.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,24 +17,25 @@ use wire::{HqReservationRequest, HqReservationResponse};
 use crate::Core;
 use crate::register::reservations::ReservationClient;
 
-/// How long a command waits if it can proceed without the response.
-const OPTIONAL_WAIT: Duration = Duration::from_millis(30);
-/// How long a command waits if it would be refused without the response.
-const REQUIRED_WAIT: Duration = Duration::from_secs(3);
+/// How long to wait for head office when the command can proceed without a response.
+const OPTIONAL_FETCH_TIMEOUT: Duration = Duration::from_millis(30);
+/// How long to wait for head office when the command would be refused without a response.
+const REQUIRED_FETCH_TIMEOUT: Duration = Duration::from_secs(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const PROBE_INTERVAL: Duration = Duration::from_secs(30);
-/// The minimum interval between exchanges that transfer nothing. Head office long-polls each one for longer
-/// than this.
+/// The minimum interval between balance exchange requests when there is nothing to transfer. Head office
+/// normally holds each request open for longer than this (long polling).
 const EXCHANGE_INTERVAL: Duration = Duration::from_secs(5);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 const CACHED_MAX: usize = 100;
 
 #[derive(Default)]
 struct Cache {
-    /// `None` until head office has responded.
+    /// Whether the chain has other stores. This is `None` until head office has responded.
     has_other_stores: Option<bool>,
     is_reachable: bool,
-    /// The requested resources, oldest first, each with whether another store holds it or might hold it.
+    /// The requested resources, oldest first. The flag is true if another store holds or might hold the
+    /// resource.
     known: VecDeque<(LimitedResource, bool)>,
 }
 
@@ -90,7 +91,7 @@ impl ChainReservations {
         let answer = self
             .link
             .as_ref()?
-            .reservations(self.core.identity.store, request)
+            .request_reservations(self.core.identity.store, request)
             .await;
         let mut cache = self.cache();
         cache.is_reachable = answer.is_ok();
@@ -121,9 +122,9 @@ impl ChainReservations {
         };
         if has_other_stores && is_reachable {
             let limit = if is_required {
-                REQUIRED_WAIT
+                REQUIRED_FETCH_TIMEOUT
             } else {
-                OPTIONAL_WAIT
+                OPTIONAL_FETCH_TIMEOUT
             };
             timeout(self.core.clock.as_ref(), limit, request).await;
         }
@@ -141,14 +142,14 @@ impl ChainReservations {
         let named = self
             .core
             .state
-            .read(|tables| StoreView::new(tables).chain_name(&resource));
+            .read(|tables| StoreView::new(tables).chain_wide_name(&resource));
         let balance = named.ok()?.ok()??;
-        let until = self.core.clock.monotonic() + REQUIRED_WAIT;
+        let until = self.core.clock.monotonic_time() + REQUIRED_FETCH_TIMEOUT;
         let mut answer = self
             .call(HqReservationRequest::RequestBalance(balance.clone()))
             .await?;
         let was_elsewhere = answer.is_elsewhere;
-        while answer.is_elsewhere && self.core.clock.monotonic() < until {
+        while answer.is_elsewhere && self.core.clock.monotonic_time() < until {
             self.core.clock.sleep(POLL_INTERVAL).await;
             answer = self
                 .call(HqReservationRequest::PollBalance(balance.clone()))
@@ -162,7 +163,7 @@ impl ChainReservations {
     }
 
     /// Periodically checks whether head office is reachable, so that commands know whether to wait for it.
-    pub async fn probe(self: Arc<Self>) {
+    pub async fn run_probe(self: Arc<Self>) {
         loop {
             let is_answered = self.call(HqReservationRequest::Probe).await.is_some();
             self.core
@@ -176,13 +177,13 @@ impl ChainReservations {
         }
     }
 
-    /// Transfers balances to and from head office while this lane is the leader. Head office repeats any
-    /// request that fails.
-    pub async fn exchange(self: Arc<Self>) {
-        let (mut raft, clock) = (self.core.consensus.status(), &self.core.clock);
+    /// Transfers balances to and from head office while this lane is the leader. If a transfer fails, head
+    /// office requests it again.
+    pub async fn run_exchange(self: Arc<Self>) {
+        let (mut raft, clock) = (self.core.consensus.watch_status(), &self.core.clock);
         let mut done = (Vec::new(), Vec::new());
         while raft.wait_for(|raft| raft.is_leader).await.is_ok() {
-            let (began, (sent, received)) = (clock.monotonic(), std::mem::take(&mut done));
+            let (began, (sent, received)) = (clock.monotonic_time(), std::mem::take(&mut done));
             let pause = match self
                 .call(HqReservationRequest::Exchange { sent, received })
                 .await
@@ -202,7 +203,7 @@ impl ChainReservations {
                     }
                     RETRY_DELAY
                 }
-                Some(_) => EXCHANGE_INTERVAL.saturating_sub(clock.monotonic() - began),
+                Some(_) => EXCHANGE_INTERVAL.saturating_sub(clock.monotonic_time() - began),
                 None => RETRY_DELAY,
             };
             clock.sleep(pause).await;

@@ -9,7 +9,7 @@ use ledger::{Entry, Outcome, Proposal, StoreId, StoreView, TableError};
 use providers::Providers;
 use storage::StateReader;
 use sync::{
-    CommittedError, CommittedState, Downloader, DownloaderDeps, HqLink, PublicationSink,
+    CommittedState, CommittedStateError, Downloader, DownloaderDeps, HqLink, PublicationSink,
     StoreIdentity, UploadStatus, Uploader, UploaderDeps,
 };
 use tokio::sync::watch;
@@ -39,7 +39,7 @@ impl LocalCommittedState {
         consensus: &Consensus,
         providers: &Providers,
     ) -> (Uploader, Downloader, watch::Receiver<UploadStatus>) {
-        let (is_leader, applied) = leadership(consensus);
+        let (is_leader, applied) = watch_leadership(consensus);
         let committed = Arc::new(self);
         let (uploader, status) = Uploader::new(UploaderDeps {
             committed: committed.clone(),
@@ -63,25 +63,29 @@ impl LocalCommittedState {
     fn read<T>(
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
-    ) -> Result<T, CommittedError> {
+    ) -> Result<T, CommittedStateError> {
         let answer = self.state.read(|tables| read(&StoreView::new(tables)));
         answer
-            .map_err(|error| CommittedError(error.to_string()))?
-            .map_err(|error| CommittedError(error.to_string()))
+            .map_err(|error| CommittedStateError(error.to_string()))?
+            .map_err(|error| CommittedStateError(error.to_string()))
     }
 
-    async fn propose(&self, command: &Proposal, limit: Duration) -> Result<(), CommittedError> {
+    async fn propose(
+        &self,
+        command: &Proposal,
+        limit: Duration,
+    ) -> Result<(), CommittedStateError> {
         match self.proposer.propose(command, limit).await {
-            Ok(Outcome::Refused { reason }) => Err(CommittedError(reason)),
+            Ok(Outcome::Refused { reason }) => Err(CommittedStateError(reason)),
             Ok(_) => Ok(()),
-            Err(failure) => Err(CommittedError(failure.to_string())),
+            Err(failure) => Err(CommittedStateError(failure.to_string())),
         }
     }
 }
 
 #[async_trait]
 impl CommittedState for LocalCommittedState {
-    fn store(&self) -> Result<Option<StoreIdentity>, CommittedError> {
+    fn store_identity(&self) -> Result<Option<StoreIdentity>, CommittedStateError> {
         let record = self.read(|store| store.store())?;
         Ok(record.map(|record| StoreIdentity {
             id: record.store,
@@ -90,7 +94,7 @@ impl CommittedState for LocalCommittedState {
         }))
     }
 
-    fn lanes(&self) -> Result<Vec<HqLane>, CommittedError> {
+    fn lanes(&self) -> Result<Vec<HqLane>, CommittedStateError> {
         let lanes = self.read(|store| store.lanes())?.into_iter();
         Ok(lanes
             .map(|lane| HqLane {
@@ -101,15 +105,19 @@ impl CommittedState for LocalCommittedState {
             .collect())
     }
 
-    fn hq_cursor(&self) -> Result<u64, CommittedError> {
+    fn hq_cursor(&self) -> Result<u64, CommittedStateError> {
         self.read(|store| store.hq_cursor())
     }
 
-    fn entries_after(&self, after: u64, limit: usize) -> Result<Vec<(u64, Entry)>, CommittedError> {
+    fn entries_after(
+        &self,
+        after: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, Entry)>, CommittedStateError> {
         self.read(|store| store.entries_after(after, limit))
     }
 
-    async fn move_cursor(&self, cursor: u64) -> Result<(), CommittedError> {
+    async fn advance_cursor(&self, cursor: u64) -> Result<(), CommittedStateError> {
         self.propose(&Proposal::HqCursor { cursor }, CURSOR_TIMEOUT)
             .await
     }
@@ -117,12 +125,12 @@ impl CommittedState for LocalCommittedState {
 
 #[async_trait]
 impl PublicationSink for LocalCommittedState {
-    fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedError> {
+    fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedStateError> {
         self.read(|view| {
             let Some(store) = view.store()? else {
                 return Ok(None);
             };
-            Ok(Some((store.store, view.published()?.last)))
+            Ok(Some((store.store, view.applied_publications()?.last)))
         })
     }
 
@@ -130,16 +138,16 @@ impl PublicationSink for LocalCommittedState {
         &self,
         after: u64,
         publication: HqPublication,
-    ) -> Result<(), CommittedError> {
+    ) -> Result<(), CommittedStateError> {
         let (command, _) =
             self.read(|store| validation::publication_proposal(publication, after, store))?;
         let changes = self.read(|store| crate::audit_trail::proposal_changes(&command, store))?;
         self.propose(&command, PUBLICATION_TIMEOUT).await?;
-        // Journal the changes afterwards, because applying a publication is retried until it succeeds. Head
-        // office keeps its own record.
+        // Journal the changes only after the commit. A failed publication is retried, so journaling first
+        // would record it repeatedly. If journaling fails, head office still has its own record.
         if let Some((by, changes)) = changes.filter(|(_, changes)| !changes.is_empty()) {
             let action = ledger::AuditAction::Changed(changes);
-            if let Err(error) = self.register.audit(&by, action).await {
+            if let Err(error) = self.register.append_audit(&by, action).await {
                 tracing::warn!(error, "failed to journal a publication's changes");
             }
         }
@@ -149,10 +157,10 @@ impl PublicationSink for LocalCommittedState {
 
 /// Returns channels for the parts of the Raft status that the uploader follows: leadership and the applied
 /// index.
-fn leadership(consensus: &Consensus) -> (watch::Receiver<bool>, watch::Receiver<u64>) {
+fn watch_leadership(consensus: &Consensus) -> (watch::Receiver<bool>, watch::Receiver<u64>) {
     let (lead_out, lead) = watch::channel(false);
     let (applied_out, applied) = watch::channel(0);
-    let mut status = consensus.status();
+    let mut status = consensus.watch_status();
     providers::spawn(async move {
         loop {
             {

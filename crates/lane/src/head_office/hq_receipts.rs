@@ -2,9 +2,9 @@
 //! at another.
 //!
 //! The register never makes requests itself. The data it needs ([`sale::Need`]) is fetched on its behalf and
-//! cached here, where `sale::decide` reads it through [`sale::StoreQueries`]. Items sold at this store can
-//! always be returned, after a short wait at most. A response that takes longer is available by the time the
-//! refund is paid.
+//! cached here, where `sale::decide` reads it through [`sale::StoreQueries`]. Returning an item that was sold
+//! at this store waits only briefly for head office and then proceeds. A late response is still cached, so it
+//! is available by the time the refund is paid.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,18 +17,19 @@ use model::{CartId, Event, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
 use providers::{SharedClock, timeout};
 use sale::{Need, StoreQueries as _};
 use sync::{HqLink, HqLinkError};
-use wire::{HoldReturn, HoldReturnResponse, HqReceipt};
+use wire::{HoldReturnRequest, HoldReturnResponse, HqReceipt};
 
 use crate::Lane;
 use crate::peripherals::print::PrintRequestError;
 
-/// How long a command waits for head office if it can proceed without a response.
+/// How long to wait for head office when the command can proceed without a response.
 const OWN_STORE_TIMEOUT: Duration = Duration::from_millis(30);
-/// How long a command about another store's items waits. It cannot proceed without a response.
+/// How long to wait for head office when returning items that were sold at another store. Such a return
+/// cannot proceed without a response.
 const OTHER_STORE_TIMEOUT: Duration = Duration::from_secs(3);
-/// The maximum number of cached receipts, and of carts with cached holds.
+/// The cache holds at most `RECEIPTS_MAX` receipts, and return reservations for at most `CARTS_MAX` carts.
 const RECEIPTS_MAX: usize = 100;
-const SALES_MAX: usize = 10;
+const CARTS_MAX: usize = 10;
 
 /// A receipt as reported by head office.
 #[derive(Clone, Debug)]
@@ -48,14 +49,14 @@ struct ReceiptLookup {
     is_answered: bool,
 }
 
-/// Held quantities in thousandths, keyed by receipt code and line.
+/// The quantities that head office has reserved for return, in thousandths, keyed by receipt code and line.
 type HeldQuantities = BTreeMap<(String, u32), i64>;
 
 #[derive(Default)]
 struct CacheState {
     /// The requested receipts, most recent last.
     receipts: VecDeque<ReceiptLookup>,
-    /// The quantities held for each cart, most recent cart last.
+    /// The quantities reserved for return by each cart, most recent cart last.
     held: VecDeque<(CartId, HeldQuantities)>,
 }
 
@@ -88,9 +89,9 @@ impl HqReceiptCache {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns head office's latest data for a receipt, given its name or code.
+    /// Returns head office's latest data for a receipt, given its number or barcode.
     pub fn get(&self, receipt: &str) -> Option<RemoteReceipt> {
-        let code = ReceiptCode::full(receipt, self.store);
+        let code = ReceiptCode::to_full_code(receipt, self.store);
         let state = self.state();
         let lookup = state.receipts.iter().find(|lookup| lookup.code == code);
         lookup?.remote.clone()
@@ -98,32 +99,32 @@ impl HqReceiptCache {
 
     /// Whether the last request for a receipt is still unanswered.
     pub fn is_unanswered(&self, receipt: &str) -> bool {
-        let code = ReceiptCode::full(receipt, self.store);
+        let code = ReceiptCode::to_full_code(receipt, self.store);
         let state = self.state();
         let mut lookup = state.receipts.iter();
         lookup.any(|lookup| lookup.code == code && !lookup.is_answered)
     }
 
-    /// Returns the quantity of a receipt line that head office holds for a cart, in thousandths, or `None` if
-    /// it has not responded.
+    /// Returns how much of a receipt line `cart` may return, as reserved by head office. The quantity is in
+    /// thousandths. Returns `None` if head office has not responded.
     pub fn held_milli(&self, cart: CartId, receipt: &str, line: u32) -> Option<i64> {
-        let code = ReceiptCode::full(receipt, self.store);
+        let code = ReceiptCode::to_full_code(receipt, self.store);
         let state = self.state();
         let (_, kept) = state.held.iter().find(|(of, _)| *of == cart)?;
         kept.get(&(code, line)).copied()
     }
 
     /// Returns the full receipt code for typed or scanned text, or `None` if the text is not a receipt code.
-    fn code(&self, text: &str) -> Option<String> {
+    fn parse_code(&self, text: &str) -> Option<String> {
         ReceiptCode::parse(text)?;
-        Some(ReceiptCode::full(text, self.store))
+        Some(ReceiptCode::to_full_code(text, self.store))
     }
 
     fn is_from_other_store(&self, code: &str) -> bool {
-        ReceiptCode::is_from_other_store(&ReceiptCode::name(code, self.store))
+        ReceiptCode::is_from_other_store(&ReceiptCode::to_local_id(code, self.store))
     }
 
-    /// Whether the need concerns another store's items, which cannot be returned without head office.
+    /// Whether `need` involves items sold at another store, which cannot be returned without head office.
     fn concerns_other_store(&self, need: &Need) -> bool {
         match need {
             Need::Weight | Need::Reservation(_) | Need::Journal(_) | Need::ChainResource { .. } => {
@@ -136,8 +137,8 @@ impl HqReceiptCache {
         }
     }
 
-    /// Sends requests to head office and waits briefly for the responses. Late responses are still cached.
-    /// `after` is the last entry of this lane's journal.
+    /// Requests the data in `needs` from head office and waits briefly for the responses. Late responses are
+    /// still cached. `after` is the sequence number of this lane's last journal entry.
     pub async fn fetch(self: &Arc<Self>, needs: &[Need], after: Seq) {
         let needs: Vec<Need> = needs
             .iter()
@@ -169,11 +170,11 @@ impl HqReceiptCache {
                 | Need::Journal(_)
                 | Need::ChainResource { .. } => {}
                 Need::Receipt(code) => {
-                    let answer = hq.receipt(cache.store, &code).await;
+                    let answer = hq.fetch_receipt(cache.store, &code).await;
                     cache.record_receipt(&code, answer);
                 }
                 Need::ReserveReturn { cart, items } => {
-                    let hold = HoldReturn {
+                    let hold = HoldReturnRequest {
                         cart,
                         lane: cache.lane,
                         after,
@@ -198,15 +199,14 @@ impl HqReceiptCache {
         }
     }
 
-    /// Decodes head office's response. A receipt from a newer release is treated as not found. So is another
-    /// store's receipt whose own code differs from `code`, because the printed receipt would not show that
-    /// code either.
+    /// Decodes head office's response. Returns `None` for a receipt written by a newer release. Also returns
+    /// `None` for another store's receipt if the code printed on it differs from `code`.
     fn decode(&self, code: &str, found: HqReceipt) -> Option<RemoteReceipt> {
         let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = found.entry.event() else {
             return None;
         };
         let receipt = *receipt;
-        let is_match = receipt.code() == code || !self.is_from_other_store(code);
+        let is_match = receipt.full_code() == code || !self.is_from_other_store(code);
         is_match.then_some(RemoteReceipt {
             receipt,
             returned_milli: found.returned_milli,
@@ -223,7 +223,6 @@ impl HqReceiptCache {
 }
 
 impl CacheState {
-    /// Marks the receipts in `needs` as requested.
     fn mark_requested(&mut self, needs: &[Need]) {
         for need in needs {
             let Need::Receipt(code) = need else {
@@ -257,30 +256,30 @@ impl CacheState {
         let held = held.items.into_iter();
         all.extend(held.map(|goods| ((goods.receipt, goods.line), goods.milli)));
         self.held.push_back((cart, all));
-        while self.held.len() > SALES_MAX {
+        while self.held.len() > CARTS_MAX {
             self.held.pop_front();
         }
     }
 }
 
 impl Lane {
-    /// Looks up a receipt by its number, or a receipt from any store by its barcode. The result includes
-    /// returns at all stores if head office responds in time.
+    /// Looks up a receipt by number or barcode. Receipts from other stores can be found only by barcode. If
+    /// head office responds in time, the result includes returns made at any store.
     pub async fn receipt_from_any_store(
         &self,
         lookup: &str,
     ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
         let cache = &self.shared.register.sources.hq_receipts;
-        let Some(code) = cache.code(lookup) else {
-            return self.receipt(lookup).await;
+        let Some(code) = cache.parse_code(lookup) else {
+            return self.find_receipt(lookup).await;
         };
         let after = self.shared.register.state.borrow().seq;
         cache.fetch(&[Need::Receipt(code.clone())], after).await;
         if !cache.is_from_other_store(&code) {
-            return self.receipt(lookup).await;
+            return self.find_receipt(lookup).await;
         }
         let found = self.query(|queries| Ok(queries.receipt(&code)))?;
-        let settings = self.read(|tables| Ok(StoreView::new(tables).settings()))?;
+        let settings = self.read_committed(|tables| Ok(StoreView::new(tables).settings()))?;
         match found {
             Some(sold) => Ok((sold, Arc::unwrap_or_clone(settings))),
             None if cache.is_unanswered(&code) => Err(PrintRequestError::NoHeadOffice(code)),
@@ -298,7 +297,7 @@ mod tests {
     use super::*;
 
     const LANE: LaneId = LaneId([1; 16]);
-    /// A store whose receipt mark is `K7QF`.
+    /// A store whose receipt codes end in `K7QF`.
     const STORE: StoreId = StoreId([0x99, 0xee, 0xf0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
 
     struct NoClock;
@@ -307,7 +306,7 @@ mod tests {
         fn wall_ms(&self) -> u64 {
             0
         }
-        fn monotonic(&self) -> Duration {
+        fn monotonic_time(&self) -> Duration {
             Duration::ZERO
         }
         fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
@@ -346,7 +345,7 @@ mod tests {
         assert_eq!(others.held_milli(cart(1), "1-000042-K7QG", 1), Some(0));
         assert_eq!(others.held_milli(cart(1), "1-000042", 2), None);
         assert_eq!(others.held_milli(cart(2), "1-000042", 1), None);
-        for number in 2..=1 + SALES_MAX as u64 {
+        for number in 2..=1 + CARTS_MAX as u64 {
             keeps(number, goods("1-000042-K7QF", 1, 1000));
         }
         assert_eq!(others.held_milli(cart(1), "1-000042", 1), None);

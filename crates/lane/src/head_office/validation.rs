@@ -1,8 +1,8 @@
-//! Validates imported and published records before they take effect, so that a bad record cannot leave every
-//! lane without promotions or unable to read barcodes.
+//! Validates imported and published records before they take effect. Otherwise, one bad record could disable
+//! promotions or barcode scanning on every lane.
 //!
-//! This module checks only what the ledger's own rules cannot, because the ledger's results must not depend
-//! on the release.
+//! The ledger's own rules must give the same result in every release. This module holds only the checks that
+//! depend on the release.
 
 use std::collections::BTreeMap;
 
@@ -38,9 +38,10 @@ pub fn record_error(record: &Record, currency: Currency) -> Option<String> {
     }
 }
 
-/// Returns an error message if the record contains payment card data. The message does not repeat that data.
+/// Returns an error message if the record contains payment card data. The message does not include the card
+/// data.
 pub fn card_data_error(record: &Record) -> Option<String> {
-    if !catalog::any_card_data(record) {
+    if !catalog::value_contains_card_data(record) {
         return None;
     }
     let place = match record {
@@ -59,7 +60,8 @@ pub fn card_data_error(record: &Record) -> Option<String> {
     ))
 }
 
-/// The maximum length of the encoded logo in the settings. Any image that fits on receipt paper is shorter.
+/// The maximum length of the encoded logo in the settings. The limit is large enough for any image that fits
+/// on receipt paper.
 const LOGO_CHARS_MAX: usize = 24_000;
 
 /// Merges the settings in a file into the store's current settings.
@@ -70,7 +72,7 @@ pub fn merged_settings(
     // Parse the text as `Settings` first, so that errors include a line number.
     let named = toml::from_str::<Settings>(text).and_then(|_| toml::from_str(text));
     let mut named: serde_json::Map<_, _> = named.map_err(|error| error.to_string())?;
-    // An imported logo can have any size and colors. Store it in the form in which it is printed.
+    // An imported logo can have any size and colors, so convert it to the printable form before storing it.
     if let Some(serde_json::Value::String(logo)) = named.get_mut("receipt_logo")
         && let Ok(picture) = Bitmap::from_base64(logo)
     {
@@ -174,7 +176,7 @@ pub fn settings_error(settings: &Settings) -> Option<String> {
             TenderRule::KINDS.join(", ")
         ));
     }
-    // An invalid layout would make every code with its prefix unknown at the lanes.
+    // With an invalid layout, the lanes could not read any barcode that has the layout's prefix.
     let mut codes = settings.embedded_codes.iter();
     let layout = codes.find(|code| !code.is_valid())?;
     Some(format!(
@@ -201,8 +203,8 @@ fn receipt_image_error(settings: &Settings) -> Option<String> {
     })
 }
 
-/// Merges a publication with the data of a store that has applied all publications up to `after`. Returns the
-/// proposal and a summary of its changes.
+/// Builds the proposal that applies a head office publication. Returns the proposal and a summary of its
+/// changes. `store` must have applied all publications up to number `after`.
 pub fn publication_proposal(
     publication: wire::HqPublication,
     after: u64,
@@ -212,18 +214,18 @@ pub fn publication_proposal(
     let (settings, mut merger) = (store.settings(), catalog::Merger::new(store.taxes()?));
     let (mut records, mut skipped) = (Vec::new(), Vec::new());
     for (sent, place) in publication.records.iter().zip(1..) {
-        let merged = match sent.record() {
-            Ok(Record::Row(row)) => merger.records(*row, Some(store)).map_err(|problems| {
+        let merged = match sent.to_record() {
+            Ok(Record::Row(row)) => merger.merge_row(*row, Some(store)).map_err(|problems| {
                 Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
             }),
             Ok(Record::SettingsPatch(text)) => {
                 merged_settings(&settings, &text).map(|(merged, changes)| {
-                    summary.add(changes);
+                    summary.merge(changes);
                     vec![Record::Settings(merged)]
                 })
             }
             Ok(Record::Promotions(text)) => {
-                summary.add(summarize_promotion_changes(store, &text)?);
+                summary.merge(summarize_promotion_changes(store, &text)?);
                 Ok(vec![Record::Promotions(text)])
             }
             Ok(record) => Ok(vec![record]),
@@ -243,8 +245,8 @@ pub fn publication_proposal(
             Err(reason) => skipped.push(reason),
         }
     }
-    store.check()?;
-    summary.add(merger.summary());
+    store.check_read_errors()?;
+    summary.merge(merger.summary());
     let wire::HqPublication {
         number,
         author,

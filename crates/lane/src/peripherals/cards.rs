@@ -1,10 +1,13 @@
 //! Connects the register to its card terminal.
 //!
 //! The register journals every request before the terminal sees it. This actor sends the journaled requests
-//! in order without blocking the register, and passes each response back to be journaled. A request that may
-//! already have been sent, because the process restarted or the response was lost, is never repeated. The
-//! terminal is asked for its status instead. When idle, the actor submits the offline card payments that were
-//! accepted while the acquirer was unreachable.
+//! in order without blocking the register, and passes each response back to be journaled.
+//!
+//! After a restart or a lost response, a request may already have been sent. Such a request is never
+//! repeated. Instead, the actor asks the terminal for the request's status.
+//!
+//! When idle, the actor submits the offline card payments that were accepted while the acquirer was
+//! unreachable.
 
 mod display;
 mod offline_payments;
@@ -30,16 +33,16 @@ use crate::{Core, await_optional};
 use display::CustomerDisplay;
 use offline_payments::OfflinePaymentQueue;
 
-/// The delay before querying the terminal again about the request that the open sale is waiting for.
+/// How often to ask the terminal for the status of the open sale's card request.
 const OPEN_RETRY_DELAY: Duration = Duration::from_secs(3);
-/// The delay before querying the terminal again about a request that was left for manual resolution.
+/// How often to ask the terminal for the status of a card request that was left for manual resolution.
 const UNRESOLVED_RETRY_DELAY: Duration = Duration::from_secs(60);
 /// How often to check whether a pending request is due.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// A longer gap between two polls means that the process was stalled.
+/// If the gap between two polls exceeds this, the process is considered to have stalled.
 const STALL_THRESHOLD: Duration = Duration::from_secs(1);
-/// How long a lane that was down waits to learn whether its sale was taken over, before a card payment
-/// completes the sale.
+/// How long to wait for this lane to catch up after an outage. Before a card payment completes a sale, the
+/// lane needs to learn whether another lane has taken over that sale.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Whether a request may already have reached the terminal.
@@ -57,12 +60,12 @@ pub trait CardTerminal: Send + Sync {
     /// Returns the address at which another lane can reach this terminal on this lane's behalf. See
     /// [`CardRequest::route`].
     fn route(&self) -> String;
-    /// Sends a request to the terminal. If the terminal may already have received it, only queries its
-    /// outcome.
+    /// Sends a request to the terminal. If the terminal may already have received the request, this only
+    /// queries the outcome.
     fn send_request(
         &self,
-        ask: &CardRequest,
-        heard: DeliveryState,
+        request: &CardRequest,
+        delivery: DeliveryState,
         style: TerminalPreferences,
     ) -> BoxFuture<'static, CardResponse>;
     /// Returns the prompt that the terminal currently wants to show to the cashier.
@@ -71,13 +74,13 @@ pub trait CardTerminal: Send + Sync {
     }
     /// Shows rows of text to the customer and returns whether that succeeded. Completes without a noticeable
     /// delay.
-    fn show(&self, rows: Vec<String>) -> BoxFuture<'static, bool>;
-    /// Tells the terminal that read an offline card payment, which may belong to another lane, to charge it
-    /// unless it already has. If the outcome is unknown, the caller retries.
-    fn charge(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse>;
-    /// Asks the terminal to abort a request if it still can. Returns immediately, and the outcome arrives as
-    /// the response to the original request.
-    fn abort(&self, number: u64);
+    fn show_text(&self, rows: Vec<String>) -> BoxFuture<'static, bool>;
+    /// Asks the terminal that read the card to charge an offline payment. That terminal may belong to another
+    /// lane. It never charges a payment twice, so the caller retries if the outcome is unknown.
+    fn charge_offline(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse>;
+    /// Asks the terminal to abort a request, if it is not too late. Returns immediately. The outcome arrives
+    /// as the response to the original request.
+    fn abort_request(&self, number: u64);
 }
 
 /// Sends the register's journaled card requests to the terminal.
@@ -106,8 +109,7 @@ enum TerminalOperation {
 type InFlight = BoxFuture<'static, (TerminalOperation, CardResponse)>;
 
 impl CardTerminalActor {
-    /// Creates the actor. Any request that is already in the journal is assumed to have possibly reached the
-    /// terminal.
+    /// Creates the actor. It assumes that any request already in the journal may have reached the terminal.
     pub fn new(
         core: Core,
         terminal: Arc<dyn CardTerminal>,
@@ -150,7 +152,7 @@ impl CardTerminalActor {
             if let Some(operation) = self.start_next(&now.register, now.seq, is_busy) {
                 in_flight = Some(operation);
             } else if !is_busy && cards.in_flight.is_none() {
-                showing = self.display.show(&now);
+                showing = self.display.update(&now);
             }
             let is_waiting = cards.in_flight.is_some() || !cards.deferred.is_empty();
             let poll_delay = if is_waiting {
@@ -158,7 +160,7 @@ impl CardTerminalActor {
             } else {
                 self.offline_payments.poll_interval()
             };
-            let (polled_at, mut answered) = (self.clock.monotonic(), None);
+            let (polled_at, mut answered) = (self.clock.monotonic_time(), None);
             tokio::select! {
                 biased;
                 changed = state.changed() => {
@@ -174,7 +176,7 @@ impl CardTerminalActor {
                 () = self.clock.sleep(poll_delay) => {}
             }
             self.was_stalled = cards.in_flight.is_some()
-                && (self.was_stalled || self.clock.monotonic() - polled_at > STALL_THRESHOLD);
+                && (self.was_stalled || self.clock.monotonic_time() - polled_at > STALL_THRESHOLD);
             if let Some((operation, answer)) = answered {
                 in_flight = None;
                 if std::mem::take(&mut self.was_stalled) {
@@ -196,17 +198,18 @@ impl CardTerminalActor {
         seq: ledger::Seq,
         is_busy: bool,
     ) -> Option<InFlight> {
-        if let Some(ask) = self.next_request(&register.cards, is_busy) {
-            let delivery = if self.sent.contains_key(&ask.number) || ask.inherited.is_some() {
+        if let Some(request) = self.next_request(&register.cards, is_busy) {
+            let delivery = if self.sent.contains_key(&request.number) || request.inherited.is_some()
+            {
                 DeliveryState::MaybeSent
             } else {
                 DeliveryState::NotSent
             };
-            self.sent.insert(ask.number, Duration::MAX);
+            self.sent.insert(request.number, Duration::MAX);
             let is_new_for_sale =
                 delivery == DeliveryState::NotSent && register.cards.in_flight.is_some();
             let cart = register.cart.as_ref().filter(|_| is_new_for_sale);
-            let (terminal, style) = (self.terminal.clone(), self.style());
+            let (terminal, style) = (self.terminal.clone(), self.preferences());
             let taken_over_by = self.wait_until_sendable(seq, cart.map(Cart::takeover_id));
             return Some(Box::pin(async move {
                 let answer = match taken_over_by.await {
@@ -218,16 +221,16 @@ impl CardTerminalActor {
                             reason: Refusal::TakenOver { lane }.localize(style.language).0,
                         }
                     }
-                    None => terminal.send_request(&ask, delivery, style).await,
+                    None => terminal.send_request(&request, delivery, style).await,
                 };
-                (TerminalOperation::Request(ask.number), answer)
+                (TerminalOperation::Request(request.number), answer)
             }));
         }
         if is_busy {
             return None;
         }
-        let stored = self.offline_payments.next_due(register)?;
-        let answer = self.terminal.charge(&stored);
+        let stored = self.offline_payments.next_due_payment(register)?;
+        let answer = self.terminal.charge_offline(&stored);
         Some(Box::pin(async move {
             (
                 TerminalOperation::OfflineCharge(Box::new(stored)),
@@ -236,40 +239,43 @@ impl CardTerminalActor {
         }))
     }
 
-    /// Waits until the request at `seq` may be sent to the terminal. For a new request from the open sale,
-    /// `handover` identifies the sale's next takeover, and the result is the lane that has taken the sale
-    /// over in the meantime, if any.
+    /// Waits until the request at `seq` may be sent to the terminal.
+    ///
+    /// For a new request from the open sale, `takeover_id` is the id that the next takeover of the sale would
+    /// use. If another lane has taken over the sale in the meantime, the future returns that lane's number.
     fn wait_until_sendable(
         &self,
         seq: ledger::Seq,
-        handover: Option<String>,
+        takeover_id: Option<String>,
     ) -> BoxFuture<'static, Option<u32>> {
         let (mut replicas, state, clock) = (
             self.replicas.clone(),
             self.state.clone(),
             self.clock.clone(),
         );
-        let (rights, began) = (
+        let (reservations, began) = (
             self.register.sources.reservations.clone(),
-            clock.monotonic(),
+            clock.monotonic_time(),
         );
         Box::pin(async move {
-            // A lane that takes the sale over must know that the card may have been charged.
+            // Replicate the request first, because a lane that takes over the sale must know that the card
+            // may have been charged.
             replicas.wait_for_replica(seq).await;
-            let handover = handover?;
-            if clock.monotonic() - began > STALL_THRESHOLD {
-                rights.catch_up(CATCH_UP_TIMEOUT).await;
+            let takeover_id = takeover_id?;
+            if clock.monotonic_time() - began > STALL_THRESHOLD {
+                reservations.catch_up(CATCH_UP_TIMEOUT).await;
             }
-            // If a takeover is missed here, the result is a stray charge, which is reversed later.
+            // If this read misses a takeover, the card is charged for a sale that this lane no longer owns.
+            // That charge is reversed later.
             state
-                .read(|tables| StoreView::new(tables).takeover_lane(&handover))
+                .read(|tables| StoreView::new(tables).takeover_lane(&takeover_id))
                 .ok()?
                 .ok()?
         })
     }
 
     /// Returns the terminal options from the store's settings.
-    fn style(&self) -> TerminalPreferences {
+    fn preferences(&self) -> TerminalPreferences {
         let settings = self.state.read(|tables| StoreView::new(tables).settings());
         settings.map_or_else(
             |error| {
@@ -283,26 +289,26 @@ impl CardTerminalActor {
         )
     }
 
-    /// Returns the next request to send, and aborts the open request if it was canceled.
+    /// Returns the next request to send. Also aborts the open sale's request if it was canceled.
     fn next_request(&mut self, cards: &CardState, is_busy: bool) -> Option<CardRequest> {
         self.sent
-            .retain(|number, _| cards.pending(*number).is_some());
+            .retain(|number, _| cards.pending_request(*number).is_some());
         let open = cards.in_flight.as_deref();
         if let Some(open) =
             open.filter(|open| open.canceled && open.request.number != self.last_aborted)
         {
             self.last_aborted = open.request.number;
-            self.terminal.abort(open.request.number);
+            self.terminal.abort_request(open.request.number);
         }
         if is_busy {
             return None;
         }
-        let now = self.clock.monotonic();
+        let now = self.clock.monotonic_time();
         let is_due = |open: &&PendingCardRequest| {
             let again = self.sent.get(&open.request.number);
             again.is_none_or(|again| *again <= now)
         };
-        // The open request has priority, because a customer is waiting for it.
+        // The open sale's request has priority, because a customer is waiting for it.
         match open {
             Some(open) => Some(open).filter(is_due),
             None => cards.deferred.values().find(is_due),
@@ -328,14 +334,15 @@ impl CardTerminalActor {
                 } else {
                     UNRESOLVED_RETRY_DELAY
                 };
-                self.sent.insert(number, self.clock.monotonic() + pause);
-                self.register.card_answered(number, answer).await
+                self.sent
+                    .insert(number, self.clock.monotonic_time() + pause);
+                self.register.submit_card_response(number, answer).await
             }
             TerminalOperation::OfflineCharge(stored) => {
                 let is_over = !matches!(answer, CardResponse::Unknown { .. });
                 self.offline_payments
                     .record_attempt(&stored.source, is_over);
-                self.register.card_charged(stored, answer).await
+                self.register.submit_offline_charge(stored, answer).await
             }
         };
         if let Err(problem) = taken {

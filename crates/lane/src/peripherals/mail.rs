@@ -21,10 +21,10 @@ use crate::{Core, Lane, receipt_document};
 /// The file that lists the ids of queued emails. Each email is stored in its own file.
 const INDEX_FILE: &str = "emails.json";
 const WAITING_MAX: usize = 5_000;
-/// The delay between rounds doubles from `PAUSE_MIN` up to `PAUSE_MAX`.
-const PAUSE_MIN: Duration = Duration::from_secs(1);
-const PAUSE_MAX: Duration = Duration::from_secs(300);
-/// How long a rejected email is retried, in case the cause is a mistake in the settings.
+/// The delay between delivery attempts doubles from `RETRY_DELAY_MIN` up to `RETRY_DELAY_MAX`.
+const RETRY_DELAY_MIN: Duration = Duration::from_secs(1);
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(300);
+/// How long to keep retrying a rejected email, in case the rejection was caused by a mistake in the settings.
 const REJECTED_RETENTION_MS: u64 = 3 * 24 * 3_600_000;
 
 #[derive(Serialize, Deserialize)]
@@ -123,7 +123,7 @@ impl MailQueue {
     }
 
     pub async fn run(self: Arc<Self>, mailer: Arc<dyn Mailer>) {
-        let mut pause = PAUSE_MIN;
+        let mut pause = RETRY_DELAY_MIN;
         loop {
             let ids: Vec<String> = self.waiting().keys().cloned().collect();
             for id in ids {
@@ -138,8 +138,8 @@ impl MailQueue {
             }
             let added = timeout(self.core.clock.as_ref(), pause, self.added.notified());
             pause = match added.await {
-                Some(()) => PAUSE_MIN,
-                None => (pause * 2).min(PAUSE_MAX),
+                Some(()) => RETRY_DELAY_MIN,
+                None => (pause * 2).min(RETRY_DELAY_MAX),
             };
         }
     }
@@ -185,40 +185,40 @@ fn file_name(id: &str) -> String {
 }
 
 impl Lane {
-    /// Queues an email with a receipt from any lane. It goes to `to`, or to the receipt's customer if `to` is
-    /// empty. Returns the address once the email is durable.
+    /// Queues a receipt to be sent by email. The receipt may come from any lane. The email goes to `to`, or
+    /// to the receipt's customer if `to` is empty. Returns the recipient's address once the email is durable.
     pub async fn email_receipt(&self, receipt: &str, to: &str) -> Result<String, LaneProblem> {
         if catalog::contains_card_data(to) {
-            return Err(self.refusal(model::Refusal::CardData));
+            return Err(self.refusal_problem(model::Refusal::CardData));
         }
         self.require_role(Role::Cashier)?;
         let (sold, settings) = self
-            .receipt(receipt)
+            .find_receipt(receipt)
             .await
-            .map_err(|error| self.print_problem(&error))?;
+            .map_err(|error| self.problem_from_print_error(&error))?;
         let queue = self
             .shared
             .peripherals
             .mail
             .as_ref()
             .filter(|_| !settings.mail.server.is_empty());
-        let queue = queue.ok_or_else(|| self.missing(i18n::mail::NO_SERVER))?;
+        let queue = queue.ok_or_else(|| self.localized_problem(i18n::mail::NO_SERVER))?;
         let to = match (to.trim(), &sold.receipt.customer) {
             ("", Some(customer)) => {
                 let customer = self
-                    .query(|queries| queries.store.customer_of(customer))
+                    .query(|queries| queries.store.resolve_customer(customer))
                     .map_err(unavailable)?;
                 customer
-                    .map(|customer| customer.text(catalog::CustomerField::Email))
+                    .map(|customer| customer.field_text(catalog::CustomerField::Email))
                     .unwrap_or_default()
             }
             (to, _) => to.to_owned(),
         };
         if !is_email(&to) {
-            return Err(self.missing(i18n::mail::NO_ADDRESS));
+            return Err(self.localized_problem(i18n::mail::NO_ADDRESS));
         }
         if queue.waiting().len() >= WAITING_MAX {
-            return Err(self.missing(i18n::mail::FULL));
+            return Err(self.localized_problem(i18n::mail::FULL));
         }
         let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.language);
         let sender_name = settings.store_name.clone();
@@ -229,7 +229,7 @@ impl Lane {
         let made_at_ms = self.shared.core.clock.wall_ms();
         let id = format!(
             "{made_at_ms:x}-{:x}",
-            u128::from_be_bytes(self.providers().random.id())
+            u128::from_be_bytes(self.providers().random.next_id())
         );
         let email = Email {
             id,

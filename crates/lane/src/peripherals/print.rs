@@ -1,7 +1,7 @@
 //! This lane's print spooler, which handles automatic printing, the print queue and the cash drawer.
 //!
-//! Once an event is durable, its document is laid out and stored in a file until it has been printed, so
-//! neither running out of paper nor a restart loses it. No sale waits for or depends on printing.
+//! Once an event is durable, its document is laid out and stored in a file until it has been printed. The
+//! document therefore survives a restart or an empty paper roll. No sale waits for or depends on printing.
 
 mod documents;
 mod queue;
@@ -42,7 +42,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// The capacity of the spooler's request queue.
 const REQUESTS_MAX: usize = 64;
 /// The number of journal entries read at once.
-const PAGE: usize = 500;
+const PAGE_ENTRIES: usize = 500;
 const PAGE_BYTES: usize = 8 * 1024 * 1024;
 
 /// How much of a document was printed.
@@ -66,8 +66,8 @@ pub struct PrintFailure {
 pub trait ReceiptPrinter: Send + Sync {
     /// Returns the printer's human-readable location.
     fn name(&self) -> &str;
-    /// Prints a document. If called again with the same number, resumes a partly printed document. On
-    /// success, returns a hint if some characters could not be printed.
+    /// Prints a document. Calling this again with the same job `number` resumes a partly printed document. On
+    /// success, returns a warning if some characters could not be printed.
     fn print(
         &self,
         number: u64,
@@ -104,8 +104,8 @@ enum SpoolerRequest {
         document: Document,
         reply: oneshot::Sender<Result<u64, PrintRequestError>>,
     },
-    /// Hands over all jobs for redirection to another lane. Nothing is printed here until the outcome channel
-    /// is closed.
+    /// Takes all jobs so that they can be redirected to another lane. Printing on this lane pauses until the
+    /// batch's `outcomes` channel is closed.
     HandOver {
         batch_sender: oneshot::Sender<RedirectBatch>,
     },
@@ -124,8 +124,7 @@ enum SpoolerRequest {
 /// Print jobs that are being redirected to another lane.
 struct RedirectBatch {
     jobs: Vec<(PrintJobInfo, Document)>,
-    /// Receives each job's outcome by job number. The outcome of a job that is missing from the list is
-    /// unknown.
+    /// Receives the outcome of each job, by job number. If a job is not listed, its outcome is unknown.
     outcomes: oneshot::Sender<Vec<(u64, RedirectOutcome)>>,
 }
 
@@ -137,7 +136,7 @@ enum RedirectOutcome {
     NotSent,
 }
 
-/// A handle to the print spooler. Clones share the spooler.
+/// A handle to the print spooler. Cloning returns another handle to the same spooler.
 #[derive(Clone)]
 pub struct PrintHandle {
     requests: mpsc::Sender<SpoolerRequest>,
@@ -160,7 +159,7 @@ impl PrintHandle {
     }
 
     /// Cancels a queued job and returns whether it existed.
-    pub async fn cancel(&self, number: u64) -> Option<bool> {
+    pub async fn cancel_job(&self, number: u64) -> Option<bool> {
         let (was_there, answer) = oneshot::channel();
         let request = SpoolerRequest::Cancel { number, was_there };
         self.requests.send(request).await.ok()?;
@@ -169,16 +168,16 @@ impl PrintHandle {
 
     /// Takes the queued jobs for redirection. Returns `None` if a redirect is already in progress.
     async fn hand_over(&self) -> Option<RedirectBatch> {
-        let (batch_sender, papers) = oneshot::channel();
+        let (batch_sender, jobs) = oneshot::channel();
         self.requests
             .send(SpoolerRequest::HandOver { batch_sender })
             .await
             .ok()?;
-        papers.await.ok()
+        jobs.await.ok()
     }
 
     /// Queues a job that another lane redirected here. The error is a localized message.
-    pub async fn receive(&self, paper: ForwardedPrintJob) -> Result<(), String> {
+    pub async fn receive_job(&self, paper: ForwardedPrintJob) -> Result<(), String> {
         let (reply, answer) = oneshot::channel();
         let closing = || PrintRequestError::Closing.to_string();
         let sent = self
@@ -210,7 +209,7 @@ type InFlight = BoxFuture<'static, (u64, Result<Option<String>, PrintFailure>)>;
 type Opening = BoxFuture<'static, Result<(), String>>;
 /// Completes when a receipt has been signed or can be printed without a signature.
 type SignatureWait = BoxFuture<'static, ()>;
-/// Resolves to the outcome of each redirected job by job number, or `None` if the outcome is unknown.
+/// Resolves to the job number and outcome of each redirected job. An unknown outcome is `None`.
 type RedirectFuture = BoxFuture<'static, Vec<(u64, Option<RedirectOutcome>)>>;
 
 /// Queues print jobs and prints them in order.
@@ -224,7 +223,7 @@ pub struct PrintSpooler {
     queue: PrintQueue,
     fault: Option<String>,
     drawer_fault: Option<String>,
-    /// A hint about characters that could not be printed since the lane started.
+    /// A warning that is set if any characters have failed to print since the lane started.
     character_warning: Option<String>,
     /// Set while a receipt waits for its signature. Events that arrive in the meantime are read from the
     /// journal afterwards.
@@ -295,8 +294,7 @@ impl PrintSpooler {
         (spooler, handle)
     }
 
-    /// Runs the spooler's loop, which waits for events, requests and the printer, and calls one handler for
-    /// each.
+    /// Runs the spooler's loop, which handles register events, print requests and printer results.
     pub async fn run(mut self) {
         if self.printer.is_some() {
             self.catch_up();
@@ -308,7 +306,7 @@ impl PrintSpooler {
                 self.hand_over();
                 in_flight = self.start_next_job();
             }
-            let now = self.clock.monotonic();
+            let now = self.clock.monotonic_time();
             let pause = self.retry_at.saturating_sub(now);
             let waits = in_flight.is_none()
                 && self.redirect.is_none()
@@ -356,10 +354,12 @@ impl PrintSpooler {
         }
     }
 
-    /// Creates print jobs for the journal entries after the last processed one.
+    /// Creates print jobs for the journal entries that have not been processed yet.
     fn catch_up(&mut self) {
-        while let Some(through) = self.queue.processed_through() {
-            let page = self.journal.read(self.lane, through + 1, PAGE, PAGE_BYTES);
+        while let Some(through) = self.queue.last_processed_seq() {
+            let page = self
+                .journal
+                .read(self.lane, through + 1, PAGE_ENTRIES, PAGE_BYTES);
             let page = match page {
                 Ok(page) if page.is_empty() => return,
                 Ok(page) => page,
@@ -383,7 +383,7 @@ impl PrintSpooler {
     fn on_event(&mut self, seq: Seq, event: &Event) {
         let is_processed = self
             .queue
-            .processed_through()
+            .last_processed_seq()
             .is_none_or(|through| seq <= through);
         if is_processed || self.signature_wait.is_some() {
             return;
@@ -403,9 +403,9 @@ impl PrintSpooler {
                 tracing::warn!("the print queue is full: a document was dropped");
             }
         } else if matches!(event, Event::Sale(SaleEvent::Completed { .. })) {
-            // Persist the position, so that this receipt is not printed after a restart if automatic printing
-            // is turned on.
-            self.queue.write();
+            // Persist the journal position, so that this receipt is not processed again after a restart.
+            // Otherwise, it would be printed then if automatic printing had since been turned on.
+            self.queue.save();
         }
     }
 
@@ -432,8 +432,8 @@ impl PrintSpooler {
                 let _ = reply.send(number);
             }
             SpoolerRequest::HandOver { batch_sender } => {
-                // Allow one redirect at a time. Dropping the sender tells any other caller that one is in
-                // progress.
+                // Allow one redirect at a time. Dropping `batch_sender` tells the caller that another
+                // redirect is in progress.
                 if self.redirect.is_none() {
                     self.redirect_request.get_or_insert(batch_sender);
                 }
@@ -458,7 +458,7 @@ impl PrintSpooler {
         let Some(redirect_request) = self.redirect_request.take() else {
             return;
         };
-        let jobs = self.queue.hand_over();
+        let jobs = self.queue.begin_redirect();
         let numbers: Vec<u64> = jobs.iter().map(|(listed, _)| listed.number).collect();
         let (outcomes, gone) = oneshot::channel();
         if redirect_request
@@ -481,9 +481,10 @@ impl PrintSpooler {
         self.publish_status();
     }
 
-    /// Removes the jobs that another lane accepted, and marks those with an unknown outcome as reprints.
-    fn on_redirected(&mut self, papers: &[(u64, Option<RedirectOutcome>)]) {
-        for (number, gone) in papers {
+    /// Removes the jobs that another lane accepted. Jobs with an unknown outcome stay queued and are marked
+    /// as reprints.
+    fn on_redirected(&mut self, jobs: &[(u64, Option<RedirectOutcome>)]) {
+        for (number, gone) in jobs {
             match gone {
                 Some(RedirectOutcome::Accepted) => {
                     self.queue.remove(*number);
@@ -526,7 +527,7 @@ impl PrintSpooler {
             made_at_ms: created_at_ms,
         };
         let now_ms = self.clock.wall_ms();
-        let reply = self.queue.receive(origin, title, document, now_ms);
+        let reply = self.queue.receive_job(origin, title, document, now_ms);
         self.publish_status();
         reply.map_err(|QueueFull| unsent::QUEUE_FULL.localize(language).to_owned())
     }
@@ -534,10 +535,10 @@ impl PrintSpooler {
     /// Starts printing the oldest job, if it is due.
     fn start_next_job(&mut self) -> Option<InFlight> {
         let printer = self.printer.as_ref()?;
-        if self.redirect.is_some() || self.clock.monotonic() < self.retry_at {
+        if self.redirect.is_some() || self.clock.monotonic_time() < self.retry_at {
             return None;
         }
-        let (number, document) = self.queue.start_next()?;
+        let (number, document) = self.queue.start_next_job()?;
         let printing = printer.print(number, document);
         Some(Box::pin(async move { (number, printing.await) }))
     }
@@ -555,7 +556,7 @@ impl PrintSpooler {
                     tracing::warn!(why, number, "failed to print a job");
                 }
                 self.fault = Some(why);
-                self.retry_at = self.clock.monotonic() + RETRY_DELAY;
+                self.retry_at = self.clock.monotonic_time() + RETRY_DELAY;
             }
         }
         self.publish_status();
@@ -600,13 +601,15 @@ impl Lane {
         &self,
         to: Option<u32>,
     ) -> Result<RedirectedJobs, RedirectError> {
-        self.shared.peripherals.redirector.send(to).await
+        self.shared.peripherals.redirector.redirect_jobs(to).await
     }
 
-    /// Queues a receipt from any lane for printing and returns the job number. It is marked as a reprint
-    /// unless it is this lane's latest receipt, was made since the lane started and has not been printed yet.
+    /// Queues a receipt for printing and returns the job number. The receipt may come from any lane.
+    ///
+    /// Only the first print of this lane's latest receipt is an original. Every other print is marked as a
+    /// reprint. A receipt issued before the lane started is always a reprint.
     pub async fn print_receipt(&self, id: &str) -> Result<u64, PrintRequestError> {
-        let (SoldReceipt { receipt, .. }, settings) = self.receipt(id).await?;
+        let (SoldReceipt { receipt, .. }, settings) = self.find_receipt(id).await?;
         let last = self.working_register().last_receipt.map(|last| last.id);
         let reprint_log = &self.shared.peripherals.reprint_log;
         let is_reprint = reprint_log.record_receipt(&receipt.id, last.as_deref());
@@ -624,7 +627,8 @@ impl Lane {
         queued
     }
 
-    /// Queues an attachment of a receipt from any lane for printing, and returns the job number.
+    /// Queues a receipt's attachment for printing and returns the job number. The receipt may come from any
+    /// lane.
     pub async fn print_attachment(
         &self,
         kind: ReceiptAttachment,
@@ -634,37 +638,41 @@ impl Lane {
         self.shared.peripherals.print.print(title, document).await
     }
 
-    /// Lays out an attachment of a receipt from any lane, and returns it with its title. Store credit is
-    /// marked as a reprint, because the original is printed automatically when it is issued.
+    /// Lays out a receipt's attachment and returns it with its title. The receipt may come from any lane.
+    /// Store credit is marked as a reprint, because the original is printed automatically when it is issued.
     pub fn attachment_document(
         &self,
         kind: ReceiptAttachment,
         id: &str,
     ) -> Result<(String, Document), PrintRequestError> {
-        let (SoldReceipt { receipt, .. }, settings) = self.receipt_now(id)?;
+        let (SoldReceipt { receipt, .. }, settings) = self.find_receipt_now(id)?;
         let style = receipt_style(settings, PrintKind::Original);
         let paper = attachment_document(kind, &receipt, &style);
         let (title, document) = paper.ok_or(PrintRequestError::NoSuchDocument)?;
         let document = match kind {
-            ReceiptAttachment::StoreCredit => document.as_reprint(),
+            ReceiptAttachment::StoreCredit => document.to_reprint(),
             ReceiptAttachment::GiftReceipt | ReceiptAttachment::CardSlip => document,
         };
         Ok((title, document))
     }
 
-    /// Looks up a receipt from any lane by number or barcode, including its returns. In training mode, only
-    /// the last training receipt can be found. If the receipt is being signed, this waits for the signature.
-    pub async fn receipt(&self, text: &str) -> Result<(SoldReceipt, Settings), PrintRequestError> {
-        let found = self.receipt_now(text)?;
-        if !Signatures::is_due(&found.0.receipt) {
+    /// Looks up a receipt and its returns by number or barcode. The receipt may come from any lane. In
+    /// training mode, only the last training receipt can be found. If the receipt is being signed, this waits
+    /// for the signature.
+    pub async fn find_receipt(
+        &self,
+        text: &str,
+    ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
+        let found = self.find_receipt_now(text)?;
+        if !Signatures::is_pending(&found.0.receipt) {
             return Ok(found);
         }
         self.shared.peripherals.signatures.wait_until_signed().await;
-        self.receipt_now(text)
+        self.find_receipt_now(text)
     }
 
-    fn receipt_now(&self, text: &str) -> Result<(SoldReceipt, Settings), PrintRequestError> {
-        let id = ReceiptCode::name(text, self.shared.core.identity.store);
+    fn find_receipt_now(&self, text: &str) -> Result<(SoldReceipt, Settings), PrintRequestError> {
+        let id = ReceiptCode::to_local_id(text, self.shared.core.identity.store);
         if ReceiptCode::is_from_other_store(&id) {
             return Err(PrintRequestError::OtherStore(id));
         }
@@ -673,14 +681,14 @@ impl Lane {
             let last = self.working_register().last_receipt?;
             (last.detail.training && last.id == id).then(|| SoldReceipt::new(*last))
         });
-        let settings = self.read(|tables| Ok(StoreView::new(tables).settings()))?;
+        let settings = self.read_committed(|tables| Ok(StoreView::new(tables).settings()))?;
         let found = found.ok_or(PrintRequestError::UnknownReceipt)?;
         Ok((found, Arc::unwrap_or_clone(settings)))
     }
 }
 
-/// Whether the event is a receipt paid by an offline card payment that has not been charged yet. If only this
-/// lane knew about the payment, losing the lane would lose it.
+/// Whether the event is a receipt with an offline card payment that has not been charged yet. Such an event
+/// is replicated before printing, so that the payment survives the loss of this lane.
 fn has_offline_card_payment(event: &Event) -> bool {
     match event {
         Event::Sale(SaleEvent::Completed { receipt, .. }) => {

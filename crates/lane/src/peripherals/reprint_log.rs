@@ -9,9 +9,9 @@ use model::{BusinessDay, DrawerEvent, Event, Tally};
 
 use crate::{Lane, LaneError};
 
-/// The maximum number of entries searched for a report, and the number read at once.
+/// A search for a report reads at most `ENTRIES_MAX` journal entries, `PAGE_ENTRIES` at a time.
 const ENTRIES_MAX: u64 = 200_000;
-const PAGE: u64 = 1000;
+const PAGE_ENTRIES: u64 = 1000;
 
 /// The most recently printed receipt and reports.
 pub struct ReprintLog(Mutex<Printed>);
@@ -21,14 +21,14 @@ struct Printed {
     z: u64,
     /// The id of the most recently printed receipt.
     receipt: Option<String>,
-    /// The newest X report: the number of the preceding Z report, and the totals.
+    /// The newest X report, stored as the number of the preceding Z report and the X report's totals.
     x: Option<(u64, Arc<Tally>)>,
     /// The newest store day report: the day, whether it was closed, and the totals.
     day: Option<(BusinessDay, bool, Arc<Tally>)>,
 }
 
 impl ReprintLog {
-    /// Creates a log in which the Z reports up to `reports_z` and the given receipt count as already printed.
+    /// Creates a log that treats `receipt` and all Z reports up to number `reports_z` as already printed.
     pub fn new(reports_z: u64, receipt: Option<String>) -> ReprintLog {
         ReprintLog(Mutex::new(Printed {
             z: reports_z,
@@ -39,15 +39,15 @@ impl ReprintLog {
     }
 
     /// Records that a Z report is being printed and returns whether it is a reprint.
-    pub fn record_z(&self, number: u64) -> bool {
+    pub fn record_z_report(&self, number: u64) -> bool {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let before = number <= out.z;
         out.z = out.z.max(number);
         before
     }
 
-    /// Records that a receipt is being printed and returns whether it is a reprint. Only this lane's `last`
-    /// receipt can be an original.
+    /// Records that a receipt is being printed and returns whether it is a reprint. `last` is the id of this
+    /// lane's latest receipt, which is the only receipt that can be an original.
     pub fn record_receipt(&self, id: &str, last: Option<&str>) -> bool {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if last != Some(id) || out.receipt.as_deref() == Some(id) {
@@ -81,13 +81,13 @@ impl ReprintLog {
 
 impl Lane {
     /// Finds one of this lane's Z reports by searching the journal backward.
-    pub fn report_z(&self, number: u64) -> Result<Option<Event>, LaneError> {
+    pub fn find_z_report(&self, number: u64) -> Result<Option<Event>, LaneError> {
         let core = &self.shared.core;
         let (journal, lane) = (&core.journal, core.identity.lane);
         let mut before = journal.head(lane).next_seq;
         let oldest = before.saturating_sub(ENTRIES_MAX).max(1);
         while before > oldest {
-            let from = before.saturating_sub(PAGE).max(oldest);
+            let from = before.saturating_sub(PAGE_ENTRIES).max(oldest);
             let count = usize::try_from(before - from).expect("a page at most");
             let page = journal.read(lane, from, count, usize::MAX)?;
             let mut events = page.iter().rev().filter_map(Entry::event);
@@ -103,11 +103,11 @@ impl Lane {
 
     /// Records that one of this lane's Z reports is being printed and returns whether it is a reprint.
     pub fn record_z_print(&self, number: u64) -> bool {
-        self.shared.peripherals.reprint_log.record_z(number)
+        self.shared.peripherals.reprint_log.record_z_report(number)
     }
 
-    /// Records that an X report is being printed and returns whether it is a reprint, meaning that the totals
-    /// have not changed since the last one.
+    /// Records that an X report is being printed and returns whether it is a reprint. It is a reprint if the
+    /// totals have not changed since the last X report.
     pub(crate) fn record_x_print(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
         self.shared
             .peripherals
@@ -115,8 +115,8 @@ impl Lane {
             .record_x(reports_z, tally)
     }
 
-    /// Records that a store day report is being printed and returns whether it is a reprint, meaning that it
-    /// has not changed since this lane last printed it.
+    /// Records that a store day report is being printed and returns whether it is a reprint. It is a reprint
+    /// if it has not changed since this lane last printed it.
     pub fn record_day_print(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
         self.shared
             .peripherals
@@ -139,7 +139,7 @@ mod tests {
         check("1-1", Some("1-1"), true);
         check("1-2", Some("1-2"), false);
         check("1-2", Some("1-2"), true);
-        // Another lane's receipt, and one that is not the latest.
+        // A receipt is a reprint if it comes from another lane or is not the latest.
         check("2-7", Some("1-2"), true);
         check("1-3", Some("1-4"), true);
         check("1-4", Some("1-4"), false);
@@ -154,7 +154,7 @@ mod tests {
     #[test]
     fn later_prints_of_a_report_are_reprints() {
         let log = ReprintLog::new(3, None);
-        let check = |number, reprint| assert_eq!(log.record_z(number), reprint, "{number}");
+        let check = |number, reprint| assert_eq!(log.record_z_report(number), reprint, "{number}");
         check(3, true);
         check(4, false);
         check(4, true);

@@ -2,8 +2,10 @@
 //!
 //! A sale is journaled before the device sees it, so each signature number always refers to the same content.
 //! After a crash, the device is asked to sign the same text again. The signature is journaled after the entry
-//! it signs. Entries that are not signed in time are signed later, in journal order. Until then their
-//! receipts say that the signature is pending, and no sale waits.
+//! it signs.
+//!
+//! No sale waits for a signature. Entries that are not signed in time are signed later, in journal order.
+//! Until then, their receipts say that the signature is pending.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,14 +20,14 @@ use tokio::sync::watch;
 use crate::Core;
 use crate::register::{RegisterHandle, RegisterState};
 
-/// How long a device may take for a signature.
+/// The timeout for one signing request.
 const SIGN_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a receipt waits for its signature before it is printed without.
+/// How long a receipt waits for its signature before it is printed unsigned.
 const PRINT_WAIT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The delay between attempts.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The number of journal entries read at once.
-const PAGE: usize = 100;
+const PAGE_ENTRIES: usize = 100;
 const PAGE_BYTES: usize = 1024 * 1024;
 
 /// A request to the signing device.
@@ -35,7 +37,8 @@ pub struct SignRequest {
     /// with the same text.
     pub number: u64,
     pub text: String,
-    /// The code of the previous signature, or empty for the first. Its hash is part of `text`.
+    /// The signed code from the previous signature, or an empty string if this is the first. `text` includes
+    /// a hash of this code.
     pub previous: String,
 }
 
@@ -49,7 +52,7 @@ pub trait Signer: Send + Sync {
     fn sign(&self, request: SignRequest) -> BoxFuture<'static, Result<String, String>>;
 }
 
-/// A view of the lane's signing state. Clones share it.
+/// A view of the lane's signing state. Clones refer to the same state.
 #[derive(Clone)]
 pub struct Signatures {
     pub core: Core,
@@ -60,7 +63,7 @@ pub struct Signatures {
 
 impl Signatures {
     /// Whether a receipt is still waiting for its signature.
-    pub fn is_due(receipt: &Receipt) -> bool {
+    pub fn is_pending(receipt: &Receipt) -> bool {
         receipt.detail.signature == Some(Signature::Pending)
     }
 
@@ -84,10 +87,10 @@ impl Signatures {
 
     /// Returns the latest version of one of this lane's receipts, including its signature if it has one by
     /// now.
-    pub fn with_signature(&self, receipt: &Receipt) -> Receipt {
+    pub fn latest_receipt(&self, receipt: &Receipt) -> Receipt {
         let last = {
             let state = self.register.borrow();
-            let last = state.register.active().last_receipt.as_deref();
+            let last = state.register.active_register().last_receipt.as_deref();
             last.filter(|last| last.id == receipt.id).cloned()
         };
         let known = last.or_else(|| {
@@ -99,7 +102,7 @@ impl Signatures {
     }
 }
 
-/// The task that has the device sign journal entries.
+/// The task that sends journal entries to the signing device.
 pub struct FiscalSigner {
     signer: Option<Arc<dyn Signer>>,
     core: Core,
@@ -107,7 +110,7 @@ pub struct FiscalSigner {
     fault: watch::Sender<Option<String>>,
     /// The last journal entry that was scanned.
     scanned_through: Seq,
-    /// Whether signing was enabled at that entry.
+    /// Whether signing was enabled as of the entry `scanned_through`.
     is_enabled: bool,
 }
 
@@ -158,8 +161,8 @@ impl FiscalSigner {
         }
     }
 
-    /// Runs when there is no device. Until the lane closes, reports any receipts that an earlier device left
-    /// unsigned.
+    /// Runs instead of the signing loop when there is no device. If an earlier device left receipts unsigned,
+    /// this reports a fault until the lane closes.
     async fn run_without_device(&self, due: u64) {
         if due > 0 {
             self.set_fault(Some(format!(
@@ -182,10 +185,10 @@ impl FiscalSigner {
         });
     }
 
-    /// Journals which device is used from now on, or that none is. Retries until all of the store's lanes
-    /// support signatures.
+    /// Journals which signing device is now in use. If there is none, journals that signing has ended.
+    /// Retries until all of the store's lanes support signatures.
     async fn record_device(&self) {
-        let what = match &self.signer {
+        let event = match &self.signer {
             Some(signer) => SigningEvent::Started {
                 signer: signer.name().to_owned(),
                 key: signer.public_key(),
@@ -193,7 +196,7 @@ impl FiscalSigner {
             },
             None => SigningEvent::Ended,
         };
-        while let Err(problem) = self.register.signing(what.clone()).await {
+        while let Err(problem) = self.register.submit_signing_event(event.clone()).await {
             self.set_fault(Some(problem.message().to_owned()));
             self.core.clock.sleep(RETRY_DELAY).await;
         }
@@ -204,10 +207,10 @@ impl FiscalSigner {
     fn next_unsigned(&mut self) -> Result<Option<(Entry, Event)>, StorageError> {
         loop {
             let from = self.scanned_through + 1;
-            let page = self
-                .core
-                .journal
-                .read(self.core.identity.lane, from, PAGE, PAGE_BYTES)?;
+            let page =
+                self.core
+                    .journal
+                    .read(self.core.identity.lane, from, PAGE_ENTRIES, PAGE_BYTES)?;
             if page.is_empty() {
                 return Ok(None);
             }
@@ -216,8 +219,8 @@ impl FiscalSigner {
                 if let Ok(body) = entry.body()
                     && let Fact::Register { event, .. } = body.fact
                 {
-                    if let Event::Fiscal(FiscalEvent::Signing { event: what, .. }) = &event {
-                        self.is_enabled = !matches!(what, SigningEvent::Ended);
+                    if let Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) = &event {
+                        self.is_enabled = !matches!(signing, SigningEvent::Ended);
                     }
                     if self.is_enabled && event.signing_input().is_some() {
                         return Ok(Some((entry, event)));
@@ -236,12 +239,12 @@ impl FiscalSigner {
     ) -> Result<(), String> {
         let known = self.register.state.borrow().register.signatures.clone();
         let last = known.last.as_deref();
-        let number = known.next();
+        let number = known.next_link_number();
         let text = text_to_sign(entry, event, last).unwrap_or_default();
         let request = SignRequest {
             number,
             text: text.clone(),
-            previous: last.map_or(String::new(), SignatureLink::code),
+            previous: last.map_or(String::new(), SignatureLink::qr_code_text),
         };
         let signature = timeout(self.core.clock.as_ref(), SIGN_TIMEOUT, signer.sign(request)).await;
         let signature = signature.unwrap_or_else(|| Err("it does not answer".to_owned()))?;
@@ -255,7 +258,10 @@ impl FiscalSigner {
             signature,
         });
         // A signature that could not be made durable is requested again.
-        let written = self.register.signing(SigningEvent::Signed { link }).await;
+        let written = self
+            .register
+            .submit_signing_event(SigningEvent::Signed { link })
+            .await;
         written.map_err(|problem| problem.message().to_owned())?;
         self.scanned_through = entry.seq;
         Ok(())

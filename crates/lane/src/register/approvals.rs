@@ -1,11 +1,12 @@
-//! Remote approvals between lanes. Lanes talk directly, so no quorum is needed, and only granted approvals
-//! are written to disk.
+//! Remote approvals between lanes. Lanes talk directly, so no quorum is needed. Only granted approvals are
+//! written to disk.
 //!
-//! A lane broadcasts its cashier's request to every reachable peer and repeats it every
-//! [`BROADCAST_INTERVAL`], so that peers that connect later also show it. A request that is no longer
-//! repeated expires, whatever happened to its lane. The approver's PIN is verified at the lane where they
-//! enter it. That lane notifies the requesting lane, whose register either executes the command once or
-//! reports that the sale has moved on.
+//! A lane broadcasts its cashier's request to every reachable peer. It repeats the request every
+//! [`BROADCAST_INTERVAL`], so that peers that connect later also show it. A request expires once it is no
+//! longer repeated, so it disappears even if its lane crashes.
+//!
+//! The approver's PIN is verified at the lane where it is entered. That lane notifies the requesting lane,
+//! whose register either executes the command once or reports that the request no longer applies.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -82,9 +83,9 @@ impl Approvals {
         self.open_requests.subscribe()
     }
 
-    /// Records another lane's current request. `None` means that it has none.
-    pub fn receive(&self, lane: LaneId, peer: PeerId, asked: Option<ApprovalRequest>) {
-        let received_at = self.core.clock.monotonic();
+    /// Records another lane's current approval request. `None` means that the lane has no open request.
+    pub fn receive_request(&self, lane: LaneId, peer: PeerId, asked: Option<ApprovalRequest>) {
+        let received_at = self.core.clock.monotonic_time();
         let mut remote = lock(&self.remote);
         match asked {
             Some(asked) => {
@@ -124,8 +125,8 @@ impl Approvals {
         });
     }
 
-    /// Executes this lane's request with the given id after it was approved at another lane. Returns `None`
-    /// on success, or a localized error for the approver.
+    /// Executes this lane's request `id` after another lane has approved it. Returns `None` on success, or a
+    /// localized error for the approver.
     pub async fn apply_remote_approval(
         &self,
         id: &str,
@@ -188,7 +189,7 @@ impl Approvals {
     }
 
     fn expire_requests(&self, state: &RegisterState) {
-        let now = self.core.clock.monotonic();
+        let now = self.core.clock.monotonic_time();
         let is_over =
             |own: &LocalRequest| now >= own.until || !own.open.is_valid_for(&state.register);
         self.own
@@ -201,7 +202,7 @@ impl Approvals {
     /// Sends this lane's current request to every reachable peer.
     async fn broadcast(&self, asked: Option<ApprovalRequest>) {
         let members = self.core.address_book.members();
-        let connected = self.core.network.connected();
+        let connected = self.core.network.connected_peers();
         let calls = connected.intersection(&members).map(|peer| {
             let request = LaneRequest::RequestApproval(asked.clone().map(Box::new));
             self.core
@@ -209,7 +210,7 @@ impl Approvals {
                 .call(peer, StreamClass::Control, request, BROADCAST_TIMEOUT)
         });
         for result in join_all(calls).await {
-            // Failures are harmless: an open request is repeated soon, and a withdrawn one expires.
+            // Failures are harmless: an open request is repeated soon, and a withdrawn request expires.
             if let Err(error) = result {
                 tracing::debug!(%error, "failed to send an approval request to a peer");
             }
@@ -218,12 +219,12 @@ impl Approvals {
 }
 
 impl Lane {
-    /// Returns the open approval requests of this lane and its reachable peers.
-    pub fn approvals(&self) -> Vec<ApprovalRequest> {
+    /// Returns the open approval requests from this lane and its reachable peers.
+    pub fn approval_requests(&self) -> Vec<ApprovalRequest> {
         self.shared.approvals.open_requests.borrow().clone()
     }
 
-    /// Requests approval of a command from an authorized employee at this lane or any reachable one. This
+    /// Asks for an authorized employee to approve a command, at this lane or at any reachable lane. This
     /// replaces any earlier request.
     pub fn request_approval(
         &self,
@@ -238,19 +239,19 @@ impl Lane {
         });
         let open = asked
             .map_err(unavailable)?
-            .map_err(|refusal| self.refusal(refusal))?;
+            .map_err(|refusal| self.refusal_problem(refusal))?;
         let request = open.request.clone();
         let approvals = &self.shared.approvals;
         approvals.own.send_replace(Some(LocalRequest {
             open: Arc::new(open),
-            until: approvals.core.clock.monotonic() + REQUEST_TTL,
+            until: approvals.core.clock.monotonic_time() + REQUEST_TTL,
         }));
         approvals.publish();
         Ok(request)
     }
 
-    /// Approves the request with the given id, from this lane or another. Returns once the requesting lane
-    /// has executed the command.
+    /// Approves the request with the given id. The request may come from any lane. Returns once the
+    /// requesting lane has executed the command.
     pub async fn approve(&self, id: &str, employee: EmployeeId, pin: Pin) -> CommandResult {
         let approvals = &self.shared.approvals;
         let remote = lock(&approvals.remote)
@@ -311,7 +312,7 @@ impl Lane {
             min_role,
         };
         self.shared.register.submit(proof).await?;
-        let found = self.read(|tables| {
+        let found = self.read_committed(|tables| {
             let store = StoreView::new(tables);
             Ok(store
                 .badge_holder(&pin.0)
@@ -321,11 +322,11 @@ impl Lane {
             message: error.to_string(),
         })?;
         let language = self.shared.view.borrow().language;
-        found.ok_or_else(|| LaneProblem::refused(Refusal::WrongPin, language))
+        found.ok_or_else(|| LaneProblem::from_refusal(Refusal::WrongPin, language))
     }
 
     fn approval_gone(&self) -> LaneProblem {
         let language = self.shared.view.borrow().language;
-        LaneProblem::refused(Refusal::ApprovalWithdrawn, language)
+        LaneProblem::from_refusal(Refusal::ApprovalWithdrawn, language)
     }
 }

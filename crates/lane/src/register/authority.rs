@@ -1,4 +1,4 @@
-//! Authenticates the managers who may change the store's set of lanes, by number and PIN.
+//! Authenticates managers by number and PIN before they change the store's membership.
 
 use catalog::{Employee, EmployeeId, Reference};
 use ledger::{StoreView, TableError, Tables};
@@ -6,8 +6,8 @@ use model::Pin;
 
 use crate::register::PinCheck;
 
-/// The author recorded for changes in a store that has no manager.
-pub const NO_MANAGER: &str = "no manager";
+/// The author that is recorded for changes made while the store has no manager.
+pub const NO_MANAGER_AUTHOR: &str = "no manager";
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AuthorityError {
@@ -50,7 +50,7 @@ impl<'a> Authority<'a> {
     ) -> Result<String, AuthorityError> {
         let unreadable = |error: TableError| AuthorityError::Unreadable(error.to_string());
         if !self.has_managers().map_err(unreadable)? {
-            return Ok(NO_MANAGER.to_owned());
+            return Ok(NO_MANAGER_AUTHOR.to_owned());
         }
         let (number, pin) = credentials.ok_or(AuthorityError::CredentialsRequired)?;
         let person = self.store.employee(&EmployeeId(number.to_owned()));

@@ -1,4 +1,4 @@
-//! Caches compiled promotion books by the price book version that carts pin.
+//! Caches compiled promotion books by price book version. Each cart keeps using the version it started with.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use catalog::{BookVersion, Reference};
 use ledger::{StoreView, TableError};
 use promotions::{CompiledBook, PromotionFile};
 
-/// The number of compiled books cached. An older book is recompiled if a cart needs it.
+/// The maximum number of compiled books to cache. An older book is recompiled if a cart needs it.
 const CACHED_BOOKS_MAX: usize = 4;
 
 /// The promotion books that open carts need.
@@ -17,9 +17,11 @@ pub struct BookCache {
 }
 
 impl BookCache {
-    /// Returns the book in effect at `version`. A file that fails to compile is treated as having no
-    /// promotions. Files are validated on import, so this happens only with a file from a newer release.
-    pub fn at(
+    /// Returns the promotion book in effect at `version`, compiling it if it is not cached.
+    ///
+    /// A file that fails to compile is treated as having no promotions. Files are validated on import, so
+    /// this happens only with a file from a newer release.
+    pub fn get_or_compile(
         &mut self,
         version: BookVersion,
         store: &StoreView<'_>,

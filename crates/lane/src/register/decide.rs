@@ -8,7 +8,7 @@ use ledger::{Head, StoreView, TableError};
 use model::{
     CardEvent, Event, FiscalEvent, LimitedResource, LocalTime, Refusal, SessionEvent, SigningEvent,
 };
-use sale::{Context, DecideError, Need, Reservations, price};
+use sale::{Context, DecideError, Need, Reservations, price_cart};
 
 use super::{CartPricing, RegisterRequest, RegisterTask};
 use crate::CardTerminal;
@@ -16,14 +16,14 @@ use crate::queries::LaneQueries;
 use crate::register::reservations::is_offline;
 use crate::tentative::LaneTables;
 
-/// The view of the store that one group of commands is decided against.
+/// The store's state, settings and current time, captured once for a group of commands.
 pub struct StoreSnapshot<'a> {
     queries: LaneQueries<'a>,
     settings: Arc<Settings>,
     now: LocalTime,
 }
 
-pub fn unreadable(error: &dyn std::fmt::Display) -> LaneProblem {
+pub fn unreadable_problem(error: &dyn std::fmt::Display) -> LaneProblem {
     LaneProblem::Unavailable {
         message: format!("The store's data cannot be read: {error}"),
     }
@@ -44,7 +44,7 @@ impl RegisterTask {
         self.update_cluster_version(&queries.store);
         let settings = queries.store.settings();
         let wall_ms = self.parts.core.clock.wall_ms();
-        let now = self.time.at(wall_ms, &settings.time_zone);
+        let now = self.time.local_time(wall_ms, &settings.time_zone);
         StoreSnapshot {
             queries,
             settings,
@@ -62,16 +62,16 @@ impl RegisterTask {
 
     pub(super) fn decide(
         &mut self,
-        moment: &StoreSnapshot<'_>,
+        snapshot: &StoreSnapshot<'_>,
         request: &RegisterRequest,
     ) -> Decision {
-        let decided = self.try_decide(moment, request);
+        let decided = self.try_decide(snapshot, request);
         decided.unwrap_or_else(|problem| Decision::Made(Vec::new(), Some(problem)))
     }
 
     fn try_decide(
         &mut self,
-        moment: &StoreSnapshot<'_>,
+        snapshot: &StoreSnapshot<'_>,
         RegisterRequest { input, lookups }: &RegisterRequest,
     ) -> Result<Decision, LaneProblem> {
         let RegisterTask { parts, books, .. } = self;
@@ -80,15 +80,17 @@ impl RegisterTask {
             queries,
             settings,
             now,
-        } = moment;
+        } = snapshot;
         let store = &queries.store;
-        let pinned = match &register.active().cart {
+        let pinned = match &register.active_register().cart {
             Some(cart) => cart.book,
             None => store.version(),
         };
-        let book = books.at(pinned, store).map_err(|e| unreadable(&e))?;
-        let newest = books.at(store.version(), store);
-        let newest = newest.map_err(|e| unreadable(&e))?;
+        let book = books
+            .get_or_compile(pinned, store)
+            .map_err(|e| unreadable_problem(&e))?;
+        let newest = books.get_or_compile(store.version(), store);
+        let newest = newest.map_err(|e| unreadable_problem(&e))?;
         let shares = parts.sources.reservations.shares();
         let context = Context {
             reference: store,
@@ -102,34 +104,36 @@ impl RegisterTask {
             lane_name: &parts.core.identity.lane_name,
             queries,
             lookups: Some(lookups),
-            reservations: Reservations::of(&shares, is_offline(&parts.raft.borrow())),
+            reservations: Reservations::from_shares(&shares, is_offline(&parts.raft.borrow())),
             terminal: parts.terminal.as_ref().map(|terminal| terminal.name()),
             keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
             pin_matches: parts.pin_check.as_ref(),
         };
         let decision = input.decide(register, &context);
-        store.check().map_err(|e| unreadable(&e))?;
+        store
+            .check_read_errors()
+            .map_err(|e| unreadable_problem(&e))?;
         Ok(match decision {
             Ok(mut events) => {
                 set_signing_start(&mut events, self.current.head);
                 set_terminal_route(&mut events, parts.terminal.as_deref());
-                parts.sources.reservations.spend(&events);
+                parts.sources.reservations.spend_shares(&events);
                 if let Some(Event::Session(SessionEvent::DateConfirmed { at, .. })) =
                     events.last_mut()
                 {
-                    *at = self.time.rezoned(*at, &settings.time_zone);
+                    *at = self.time.correct_offset(*at, &settings.time_zone);
                 }
                 Decision::Made(events, None)
             }
             Err(DecideError::Refused(refusal)) => {
                 let missing = missing_resource(&refusal).filter(|_| queries.is_behind());
                 let refusal = missing.map_or(refusal, |what| Refusal::NotConfirmed {
-                    what: what.name().localize(settings.language),
+                    what: what.display_name().localize(settings.language),
                 });
                 let events = input.events_of_refusal(register, &refusal, &context);
                 Decision::Made(
                     events,
-                    Some(LaneProblem::refused(refusal, settings.language)),
+                    Some(LaneProblem::from_refusal(refusal, settings.language)),
                 )
             }
             Err(DecideError::Needs(needs)) => Decision::Needs(needs),
@@ -138,25 +142,25 @@ impl RegisterTask {
 
     pub(super) fn price_cart(
         &mut self,
-        moment: &StoreSnapshot<'_>,
+        snapshot: &StoreSnapshot<'_>,
     ) -> Result<Option<CartPricing>, TableError> {
-        let Some(cart) = &self.current.register.active().cart else {
+        let Some(cart) = &self.current.register.active_register().cart else {
             return Ok(None);
         };
-        let store = &moment.queries.store;
-        let book = self.books.at(cart.book, store)?;
+        let store = &snapshot.queries.store;
+        let book = self.books.get_or_compile(cart.book, store)?;
         let (at, newest_total) = match cart.phase {
             model::CartPhase::Paying { at, .. } => (at, None),
             model::CartPhase::Selling => {
-                let newest = self.books.at(store.version(), store)?;
-                let total = sale::newest_total(cart, store, &newest, moment.now);
-                (moment.now, total)
+                let newest = self.books.get_or_compile(store.version(), store)?;
+                let total = sale::repriced_total(cart, store, &newest, snapshot.now);
+                (snapshot.now, total)
             }
         };
         let used_up =
             sale::unavailable_promotions(cart, &book, at, is_offline(&self.parts.raft.borrow()));
-        let totals = price(cart, &book, at, moment.settings.currency);
-        let hints = sale::hints(cart, &book, at, &totals);
+        let totals = price_cart(cart, &book, at, snapshot.settings.currency);
+        let hints = sale::promotion_hints(cart, &book, at, &totals);
         Ok(Some(CartPricing {
             totals,
             hints,
@@ -166,8 +170,8 @@ impl RegisterTask {
     }
 }
 
-/// Returns the resource that a refusal claims does not exist. A lane that is still applying its peers'
-/// entries cannot be sure of that.
+/// Returns the resource that a refusal reports as missing, if any. Such a refusal may be wrong while the lane
+/// is still applying its peers' entries.
 fn missing_resource(refusal: &Refusal) -> Option<LimitedResource> {
     match refusal {
         Refusal::UnknownTicket { slip } => Some(LimitedResource::SuspendedSale(slip.clone())),
@@ -195,7 +199,8 @@ fn set_signing_start(events: &mut [Event], head: Head) {
     }
 }
 
-/// Records how a lane that takes over the sale can reach the card terminal.
+/// Adds the terminal's address to new card requests, so that a lane that takes over the sale can reach the
+/// terminal.
 fn set_terminal_route(events: &mut [Event], terminal: Option<&dyn CardTerminal>) {
     for event in events {
         if let Event::Card(CardEvent::CardRequested { request }) = event

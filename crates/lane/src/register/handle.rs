@@ -29,11 +29,12 @@ pub struct RegisterState {
     pub hints: Vec<Hint>,
     /// Promotions that would apply to the cart if their limits had not been reached.
     pub used_up: Vec<UnavailablePromotion>,
-    /// The cart's total with the newest prices and promotions, if the cart pins older ones.
+    /// The cart's total with the newest prices and promotions. This is `None` unless the cart uses an older
+    /// price book.
     pub newest_total: Option<Money>,
     /// The sequence number of the newest journal entry.
     pub seq: Seq,
-    /// Why the journal cannot be made durable, if it cannot.
+    /// The reason that the lane has stopped selling, if it has.
     pub stopped: Option<String>,
 }
 
@@ -51,7 +52,7 @@ pub struct ReceiptMark {
     pub at: LocalTime,
 }
 
-/// An input and the data that has been fetched for it.
+/// An input, together with the data fetched for it so far.
 pub struct RegisterRequest {
     pub(super) input: Input,
     pub(super) lookups: Lookups,
@@ -64,11 +65,12 @@ pub(super) enum Reply {
 }
 
 pub(super) type Request = (RegisterRequest, oneshot::Sender<Reply>);
-/// Facts to journal from outside the register, and a channel that receives the last sequence number once they
-/// are durable.
+/// A request to journal facts from outside the register. The channel receives the last sequence number once
+/// the facts are durable.
 pub(super) type FactWrite = (Vec<Fact>, oneshot::Sender<Result<Seq, StorageError>>);
 
-/// A handle to the register. Clones share the register, which closes when the last one is dropped.
+/// A handle to the register. Cloning returns another handle to the same register. The register closes when
+/// the last handle is dropped.
 #[derive(Clone)]
 pub struct RegisterHandle {
     pub(super) requests: mpsc::Sender<Request>,
@@ -80,18 +82,18 @@ pub struct RegisterHandle {
 
 impl RegisterHandle {
     /// Executes a command. Returns once its events are durable or it has been refused.
-    pub async fn command(&self, request: CommandRequest) -> CommandResult {
+    pub async fn execute(&self, request: CommandRequest) -> CommandResult {
         self.submit(Input::Command(request)).await
     }
 
     /// Submits the card terminal's response to the request with this number. Returns once the resulting
     /// events are durable.
-    pub async fn card_answered(&self, number: u64, answer: CardResponse) -> CommandResult {
+    pub async fn submit_card_response(&self, number: u64, answer: CardResponse) -> CommandResult {
         self.submit(Input::Card { number, answer }).await
     }
 
     /// Submits the outcome of charging an offline card payment.
-    pub async fn card_charged(
+    pub async fn submit_offline_charge(
         &self,
         stored: Box<OfflineCardPayment>,
         answer: CardResponse,
@@ -100,8 +102,8 @@ impl RegisterHandle {
     }
 
     /// Journals a signing event and returns once it is durable.
-    pub async fn signing(&self, what: SigningEvent) -> CommandResult {
-        self.submit(Input::Signing(what)).await
+    pub async fn submit_signing_event(&self, event: SigningEvent) -> CommandResult {
+        self.submit(Input::Signing(event)).await
     }
 
     /// Submits an input to the register and fetches any data that the register needs, without blocking other
@@ -135,14 +137,14 @@ impl RegisterHandle {
 
     /// Copies entries from another journal into this lane's (see [`ledger::Fact::Salvaged`]) and returns once
     /// they are durable. Returns `None` if the lane closes first.
-    pub async fn salvage(&self, entries: Vec<Entry>) -> Option<Result<(), StorageError>> {
+    pub async fn salvage_entries(&self, entries: Vec<Entry>) -> Option<Result<(), StorageError>> {
         let facts = entries.into_iter().map(|entry| Fact::Salvaged { entry });
-        Some(self.write(facts.collect()).await?.map(drop))
+        Some(self.write_facts(facts.collect()).await?.map(drop))
     }
 
     /// Appends to the audit trail and returns the last entry's sequence number once it is durable.
-    pub async fn audit(&self, by: &str, action: AuditAction) -> Result<Seq, String> {
-        /// The number of maximum-length changes that fit in one entry.
+    pub async fn append_audit(&self, by: &str, action: AuditAction) -> Result<Seq, String> {
+        /// The number of changes that fit in one entry, even if each has the maximum length.
         const CHANGES_PER_ENTRY: usize = 125;
         let actions = match action {
             AuditAction::Changed(all) => all
@@ -170,7 +172,7 @@ impl RegisterHandle {
         let written = tokio::select! {
             biased;
             reason = stopped => reason.map(Err),
-            written = self.write(facts) => written.map(|done| done.map_err(|error| error.to_string())),
+            written = self.write_facts(facts) => written.map(|done| done.map_err(|error| error.to_string())),
         };
         written.unwrap_or_else(|| Err(self.closing_message()))
     }
@@ -180,7 +182,7 @@ impl RegisterHandle {
         i18n::register::SHUTTING_DOWN.localize(language).to_owned()
     }
 
-    pub(crate) async fn write(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {
+    pub(crate) async fn write_facts(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {
         let (reply, written) = oneshot::channel();
         self.fact_writes.send((facts, reply)).await.ok()?;
         written.await.ok()

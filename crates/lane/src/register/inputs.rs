@@ -1,5 +1,5 @@
-//! The inputs that a lane's register decides on: commands, and notifications from devices, peers and the
-//! store.
+//! The inputs to a lane's register. An input is either a command or a notification from a device, a peer or
+//! the store.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ pub enum Input {
     Command(CommandRequest),
     /// Another lane may have taken over the open sale.
     Surrender,
-    /// The store found that one of this lane's receipts is a duplicate for its sale.
+    /// The store found that one of this lane's receipts duplicates an earlier receipt for the same sale.
     Duplicate(model::DuplicateReceipt),
     /// The store found that this lane charged a card for a sale that had been taken over.
     StrayCharge(Box<model::StrayCharge>),
@@ -66,7 +66,7 @@ pub enum ApprovedBy {
 }
 
 impl Input {
-    /// Returns the id that lets a caller resend the input safely.
+    /// Returns the idempotency key, which lets a caller resend the input safely.
     pub fn id(&self) -> Option<&String> {
         match self {
             Input::Command(request) => request.id.as_ref(),
@@ -96,12 +96,12 @@ impl Input {
             Input::Charged { stored, answer } => {
                 handle_offline_charge(register, stored, answer, context)?
             }
-            Input::Surrender => sale::surrender(register, context),
+            Input::Surrender => sale::surrender_sale(register, context),
             Input::Duplicate(duplicate) => {
                 finish_decision(sale::void_duplicate(register, duplicate, context), context)?
             }
             Input::StrayCharge(stray) => sale::reverse_stray_charge(register, stray, context)?,
-            Input::Signing(what) => signing_events(register, what.clone(), context.now),
+            Input::Signing(event) => signing_events(register, event.clone(), context.now),
             Input::Authenticate {
                 employee,
                 pin,

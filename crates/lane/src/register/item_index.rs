@@ -1,10 +1,11 @@
 //! An index of item names and codes for search-as-you-type.
 //!
-//! Each item is a row of text, and only rows that might match are read. There are few distinct words that
-//! contain letters, so each has a list of its rows. Numbers and codes are nearly all unique, so each row has
-//! a signature instead, with one bit per short byte sequence. Signatures are stored bit-sliced across
-//! thousands of rows, so a few ANDs rule out most rows. Source: Goodwin et al., "BitFunnel: Revisiting
-//! Signatures for Search", SIGIR 2017.
+//! Each item is a row of text, and a search reads only the rows that might match. Words that contain letters
+//! repeat often, so the index maps each such word to a list of its rows. Numbers and codes are nearly all
+//! unique, so they are indexed by signature instead. A row's signature has one bit per short byte sequence.
+//! Signatures are stored bit-sliced across thousands of rows, so a few AND operations rule out most rows.
+//!
+//! Source: Goodwin et al., "BitFunnel: Revisiting Signatures for Search", SIGIR 2017.
 
 use std::collections::BTreeMap;
 
@@ -12,14 +13,14 @@ use catalog::{BookVersion, Item, ItemId};
 
 const SIGNATURE_BITS: usize = 512;
 const PAGE_ROWS: usize = 4096;
-/// Shorter words get no typo tolerance, because they would match too many names.
+/// The minimum word length for typo tolerance. Shorter words would match too many names.
 const MISTYPED_CHARS_MIN: usize = 4;
-/// The minimum length of a search term that is matched against part of a code.
+/// The minimum length that a search term needs to match part of a code.
 const CODE_CHARS_MIN: usize = 3;
 
 const PAGE_GROUPS: usize = PAGE_ROWS / 64;
 
-/// One bit for each row, in groups of 64.
+/// A bitset with one bit per row, in groups of 64 rows.
 type RowSet = Vec<u64>;
 
 pub struct ItemIndex {
@@ -37,17 +38,17 @@ struct Page {
     /// One row per item, each preceded by a newline. A row holds the name, department, codes and id,
     /// separated by tabs.
     text: String,
-    /// The start offset of each row, followed by the end offset of the last one.
+    /// The start offset of each row, followed by the end offset of the last row.
     bounds: Vec<usize>,
     /// For each signature bit, the rows in which it is set.
     slices: Vec<[u64; PAGE_GROUPS]>,
 }
 
-/// Maps each word to its rows, stored as the index and bitmask of each non-empty group of 64.
+/// Maps each word to the rows that contain it. The rows are stored as `(group index, bitmask)` pairs, where a
+/// group is 64 rows.
 #[derive(Default)]
 struct Vocabulary(BTreeMap<String, Vec<(usize, u64)>>);
 
-/// The fields of a row.
 struct Row<'a> {
     name: &'a str,
     department: &'a str,
@@ -67,7 +68,7 @@ impl ItemIndex {
     }
 
     pub fn push(&mut self, item: &Item) {
-        // Strip the prefix that identifies the kind of code.
+        // Strip the two-character prefix that identifies the code type.
         let codes =
             Vec::from_iter(item.codes.iter().map(|code| normalize(&code.key()[2..]))).join(" ");
         let (name, department) = (normalize(&item.description), normalize(&item.department.0));
@@ -97,19 +98,19 @@ impl ItemIndex {
         self.first_words.add(first.unwrap_or_default(), row);
     }
 
-    /// Returns up to `limit` items that match all the words. Items whose name begins with the first word come
-    /// first. If nothing matches, the search is repeated allowing one typo per word.
+    /// Returns up to `limit` items that match all the words. Items whose name starts with the first word are
+    /// listed first. If nothing matches, the search is repeated with one typo allowed per word.
     pub fn find(&self, words: &str, limit: usize) -> Vec<ItemId> {
         let words: Vec<String> = words.split_whitespace().map(normalize).collect();
         let Some(first) = words.first() else {
             return Vec::new();
         };
         let anywhere = self.candidate_rows(&words, contains);
-        let in_front = intersect(self.beginning_with(first), &anywhere);
+        let in_front = intersect(self.rows_starting_with(first), &anywhere);
         let begins = |row: &Row<'_>| row.name.starts_with(first);
         let rows = self.rows(&in_front).filter(begins);
         let rows = rows.chain(self.rows(&anywhere).filter(|row| !begins(row)));
-        let rows = rows.filter(|row| words.iter().all(|word| row.has(word, contains)));
+        let rows = rows.filter(|row| words.iter().all(|word| row.matches_word(word, contains)));
         let found: Vec<ItemId> = rows.take(limit).map(|row| row.id.into()).collect();
         if !found.is_empty() || !words.iter().any(|word| may_be_mistyped(word)) {
             return found;
@@ -117,7 +118,7 @@ impl ItemIndex {
         let alike = self.candidate_rows(&words, resembles);
         let rows = self
             .rows(&alike)
-            .filter(|row| words.iter().all(|word| row.has(word, resembles)));
+            .filter(|row| words.iter().all(|word| row.matches_word(word, resembles)));
         rows.take(limit).map(|row| row.id.into()).collect()
     }
 
@@ -125,17 +126,17 @@ impl ItemIndex {
     fn candidate_rows(&self, words: &[String], matches: fn(&str, &str) -> bool) -> RowSet {
         let with = |word: &String| {
             if !is_word(word) {
-                return self.with_bits(signature(word));
+                return self.rows_with_bits(signature(word));
             }
             let mut rows = if word.len() >= CODE_CHARS_MIN {
-                self.with_bits(code_signature(word))
+                self.rows_with_bits(code_signature(word))
             } else {
-                self.with_bits(code_signature(&format!("\t{word}\n")))
+                self.rows_with_bits(code_signature(&format!("\t{word}\n")))
             };
             self.name_words
-                .mark(&mut rows, |known| matches(known, word));
+                .add_matching_rows(&mut rows, |known| matches(known, word));
             self.departments
-                .mark(&mut rows, |known| known.starts_with(word));
+                .add_matching_rows(&mut rows, |known| known.starts_with(word));
             rows
         };
         words
@@ -145,20 +146,20 @@ impl ItemIndex {
             .unwrap_or_default()
     }
 
-    fn beginning_with(&self, word: &str) -> RowSet {
+    fn rows_starting_with(&self, word: &str) -> RowSet {
         let first = words_of(word).next().unwrap_or_default();
         let mut rows = vec![0; self.pages.len() * PAGE_GROUPS];
-        self.first_words.mark(&mut rows, |known| {
+        self.first_words.add_matching_rows(&mut rows, |known| {
             known.starts_with(first) || (known.is_empty() && !is_word(first))
         });
         if is_word(word) {
             rows
         } else {
-            intersect(rows, &self.with_bits(signature(&format!("\n{word}"))))
+            intersect(rows, &self.rows_with_bits(signature(&format!("\n{word}"))))
         }
     }
 
-    fn with_bits(&self, bits: impl Iterator<Item = usize>) -> RowSet {
+    fn rows_with_bits(&self, bits: impl Iterator<Item = usize>) -> RowSet {
         let bits = Vec::from_iter(bits);
         let of_page = |page: &Page| {
             let mut rows = vec![u64::MAX; PAGE_GROUPS];
@@ -184,7 +185,7 @@ impl ItemIndex {
 }
 
 impl Vocabulary {
-    /// Rows must be added in ascending order.
+    /// Records that `row` contains `word`. Rows must be added in ascending order.
     fn add(&mut self, word: &str, row: usize) {
         let groups = self.0.entry(word.to_owned()).or_default();
         let (group, bits) = groups
@@ -193,8 +194,8 @@ impl Vocabulary {
         groups.push((group, bits | (1 << (row % 64))));
     }
 
-    /// Adds the rows of all matching words to `rows`.
-    fn mark(&self, rows: &mut [u64], fits: impl Fn(&str) -> bool) {
+    /// Adds every row that contains a matching word to `rows`.
+    fn add_matching_rows(&self, rows: &mut [u64], fits: impl Fn(&str) -> bool) {
         let fitting = self.0.iter().filter(|(word, _)| fits(word));
         for (group, bits) in fitting.flat_map(|(_, groups)| groups) {
             rows[*group] |= bits;
@@ -213,7 +214,7 @@ fn words_of(name: &str) -> impl Iterator<Item = &str> {
     name.split(|c: char| !c.is_alphanumeric())
 }
 
-/// Whether the text belongs in a vocabulary.
+/// Whether the text is indexed as a word: it is alphanumeric and contains at least one letter.
 fn is_word(text: &str) -> bool {
     text.chars().all(char::is_alphanumeric) && text.contains(char::is_alphabetic)
 }
@@ -224,8 +225,8 @@ fn signature(text: &str) -> impl Iterator<Item = usize> {
     let runs = [3, 2, 1]
         .into_iter()
         .flat_map(|length| text.as_bytes().windows(length));
-    // Codes are similar to each other and use only ten digits, so digits get longer sequences and half of the
-    // bits.
+    // Numeric codes look alike, because there are only ten digits. To tell them apart, also hash four-digit
+    // sequences, and reserve half of the signature bits for digit sequences.
     let is_number = |run: &&[u8]| run.iter().all(u8::is_ascii_digit);
     let longer = text.as_bytes().windows(4).filter(is_number);
     longer.chain(runs).map(move |run| {
@@ -238,7 +239,8 @@ fn signature(text: &str) -> impl Iterator<Item = usize> {
     })
 }
 
-/// Returns separate bits for the letters in a code, so that the same letters in a name do not set them.
+/// Returns the signature bits for a code that contains letters. These differ from the bits of [`signature`],
+/// so that a name with the same letters does not match as a code.
 fn code_signature(code: &str) -> impl Iterator<Item = usize> {
     signature(code).map(|bit| bit ^ (SIGNATURE_BITS / 2))
 }
@@ -260,7 +262,7 @@ impl Row<'_> {
         })
     }
 
-    fn has(&self, word: &str, matches: fn(&str, &str) -> bool) -> bool {
+    fn matches_word(&self, word: &str, matches: fn(&str, &str) -> bool) -> bool {
         let is_code = word.len() >= CODE_CHARS_MIN;
         matches(self.name, word)
             || self.department.starts_with(word)
@@ -295,7 +297,7 @@ fn split_first(text: &str) -> (Option<char>, &str) {
     (letters.next(), letters.as_str())
 }
 
-/// Converts text to lowercase, strips accents and replaces row and field separators with spaces.
+/// Converts text to lowercase and strips accents. Row and field separators are replaced with spaces.
 fn normalize(text: &str) -> String {
     let mut normalized = String::with_capacity(text.len());
     for letter in text.chars().flat_map(char::to_lowercase) {

@@ -1,7 +1,8 @@
-//! Fetches the data that a decision needs from the lane's scale, head office and other lanes.
+//! Fetches the data that the register needs to process a command. The data comes from the lane's scale, head
+//! office and other lanes.
 //!
-//! The register does not know these sources and never waits for them. It reports what it needs, and the
-//! caller fetches that and resubmits the command. See [`crate::register::RegisterHandle::submit`].
+//! The register does not know about these sources and never waits for them. It reports what it needs, and the
+//! caller fetches that data and resubmits the command. See [`crate::register::RegisterHandle::submit`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,10 +24,10 @@ pub trait Scale: Send + Sync {
     fn weigh(&self) -> BoxFuture<'static, Result<Quantity, String>>;
 }
 
-/// The total time that one command may wait for other lanes. Together with its own commit, this keeps the
-/// command within 100 ms (P2).
+/// The total time that one command may wait for other lanes. Guarantee P2 allows 100 ms per command, and the
+/// remainder is left for the command's own commit.
 pub const WAIT_BUDGET: Duration = Duration::from_millis(80);
-/// The maximum share of the wait budget that the scale or head office can consume.
+/// Time spent waiting for the scale or head office counts against [`WAIT_BUDGET`], but only up to this limit.
 const EXTERNAL_WAIT_MAX: Duration = Duration::from_millis(30);
 
 pub struct NeedSources {
@@ -38,8 +39,8 @@ pub struct NeedSources {
 }
 
 impl NeedSources {
-    /// Fetches all needs concurrently, each with its own timeout. `after` is the last entry of this lane's
-    /// journal.
+    /// Fetches all `needs` concurrently, each with its own timeout. `after` is the sequence number of this
+    /// lane's last journal entry.
     pub async fn fetch(
         &self,
         needs: Vec<Need>,
@@ -47,17 +48,17 @@ impl NeedSources {
         lookups: &mut Lookups,
         wait_budget: &mut Duration,
     ) {
-        let began = self.core.clock.monotonic();
+        let began = self.core.clock.monotonic_time();
         let (mut reservations, mut chain_fetches) = (Vec::new(), Vec::new());
         for need in &needs {
             match need {
-                Need::Reservation(right) => reservations.push(right.clone()),
+                Need::Reservation(reservation) => reservations.push(reservation.clone()),
                 Need::ChainResource {
                     resource,
                     is_awaited,
                 } => chain_fetches.push(self.chain.fetch(resource.clone(), *is_awaited)),
                 Need::Journal(lane) => {
-                    if let Err(error) = absent_lanes::collect(&self.core, *lane).await {
+                    if let Err(error) = absent_lanes::collect_entries(&self.core, *lane).await {
                         tracing::warn!(%error, "failed to collect a lane's last entries");
                     }
                 }
@@ -78,8 +79,8 @@ impl NeedSources {
         )
         .await;
         *wait_budget =
-            wait_budget.saturating_sub((self.core.clock.monotonic() - began).min(charged_max));
-        lookups.fetched(needs, weight);
+            wait_budget.saturating_sub((self.core.clock.monotonic_time() - began).min(charged_max));
+        lookups.record_fetched(needs, weight);
     }
 
     async fn weight(&self, is_needed: bool) -> Option<Quantity> {

@@ -15,16 +15,18 @@ use crate::replies::unavailable;
 use crate::store_time::StoreTime;
 use crate::{Lane, LaneError};
 
-/// The caches used by price checks. The register has its own, so price checks never block it.
+/// The caches used by price checks. The register has separate caches, so price checks never block it.
 #[derive(Default)]
 pub struct PriceQueries(Mutex<(BookCache, StoreTime)>);
 
 impl Lane {
     /// Returns the current unit price of the item with this code, or the reason it cannot be sold.
-    pub fn price_check(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
-        self.with_context(|register, context| price_check(register.active(), code, context))
-            .map_err(unavailable)?
-            .map_err(|refusal| self.refusal(refusal))
+    pub fn check_price(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
+        self.with_context(|register, context| {
+            price_check(register.active_register(), code, context)
+        })
+        .map_err(unavailable)?
+        .map_err(|refusal| self.refusal_problem(refusal))
     }
 
     /// Runs a read-only computation on the register's current state and the tentative store state.
@@ -38,16 +40,16 @@ impl Lane {
         let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
         self.query(|queries| {
             let store = &queries.store;
-            let open = state.register.active().cart.as_ref();
+            let open = state.register.active_register().cart.as_ref();
             let pinned = open.map_or_else(|| store.version(), |cart| cart.book);
-            let book = books.at(pinned, store)?;
-            let newest = books.at(store.version(), store)?;
+            let book = books.get_or_compile(pinned, store)?;
+            let newest = books.get_or_compile(store.version(), store)?;
             let wall_ms = shared.providers.clock.wall_ms();
-            // A query fetches nothing, so a connected lane assumes that it would get the reservations it
-            // needs.
+            // A read-only query does not request reservations, so a connected lane assumes that they would be
+            // granted.
             let shares = shared.register.sources.reservations.shares();
-            let reservations = if is_offline(&shared.core.consensus.status().borrow()) {
-                Reservations::of(&shares, true)
+            let reservations = if is_offline(&shared.core.consensus.watch_status().borrow()) {
+                Reservations::from_shares(&shares, true)
             } else {
                 Reservations::UNCONTENDED
             };
@@ -58,7 +60,7 @@ impl Lane {
                     book: &book,
                     latest_book: &newest,
                     in_training: false,
-                    now: time.at(wall_ms, &store.settings().time_zone),
+                    now: time.local_time(wall_ms, &store.settings().time_zone),
                     store: shared.core.identity.store,
                     lane: shared.core.identity.lane,
                     lane_number: shared.core.identity.number,
@@ -75,28 +77,29 @@ impl Lane {
         })
     }
 
-    /// Explains why each promotion that matches the open sale's lines was or was not applied.
+    /// Explains why each promotion was or was not applied to the open sale. Only promotions that match the
+    /// sale's lines are included.
     pub fn explain_promotions(&self) -> Result<Vec<PromotionVerdict>, LaneProblem> {
         let shared = &self.shared;
         let state = shared.register.state.borrow().clone();
-        let Some(cart) = &state.register.active().cart else {
-            return Err(self.refusal(Refusal::NoSale));
+        let Some(cart) = &state.register.active_register().cart else {
+            return Err(self.refusal_problem(Refusal::NoSale));
         };
         let caches = shared.prices.0.lock();
         let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
-        self.read(|tables| {
+        self.read_committed(|tables| {
             let store = StoreView::new(tables);
-            let book = books.at(cart.book, &store)?;
+            let book = books.get_or_compile(cart.book, &store)?;
             let settings = store.settings();
-            let now = time.at(shared.providers.clock.wall_ms(), &settings.time_zone);
-            store.check()?;
+            let now = time.local_time(shared.providers.clock.wall_ms(), &settings.time_zone);
+            store.check_read_errors()?;
             Ok(explain_promotions(cart, &book, now, settings.currency))
         })
         .map_err(unavailable)
     }
 
     /// Returns a gift card's balance as far as this lane knows, or `None` if the card was never loaded.
-    pub fn gift_card(&self, number: &BearerCode) -> Result<Option<Money>, LaneError> {
+    pub fn local_gift_card_balance(&self, number: &BearerCode) -> Result<Option<Money>, LaneError> {
         self.query(|queries| {
             let minor = queries.store.credit_minor(&gift_card_key(number))?;
             let currency = queries.store.settings().currency;

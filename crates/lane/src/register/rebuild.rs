@@ -1,4 +1,4 @@
-//! Rebuilds the register from its journal at startup, and writes the checkpoints that keep this fast.
+//! Rebuilds the register from its journal at startup, and writes the checkpoints that keep rebuilding fast.
 
 use ledger::{Entry, EntryBody, Fact, Head, Hlc, Seq};
 use model::{Event, Register, SaleEvent};
@@ -14,7 +14,7 @@ use crate::store_time::StoreTime;
 /// The number of journal entries between checkpoints.
 const CHECKPOINT_INTERVAL: Seq = 2000;
 /// The number of entries read at once during a rebuild.
-const REPLAY_PAGE: usize = 2000;
+const REPLAY_PAGE_ENTRIES: usize = 2000;
 const REPLAY_PAGE_BYTES: usize = 8 * 1024 * 1024;
 
 const CHECKPOINT_FILE: &str = "register.checkpoint";
@@ -52,14 +52,15 @@ impl RegisterTask {
         };
         if let Some(checkpoint) = task.read_checkpoint()? {
             task.checkpointed = checkpoint.head.next_seq - 1;
-            task.parts.core.hybrid_clock.resume(checkpoint.hlc);
+            task.parts.core.hybrid_clock.resume_from(checkpoint.hlc);
             task.current = WorkingState {
                 register: checkpoint.register,
                 head: checkpoint.head,
             };
         }
         let fold_from = task.current.head.next_seq;
-        // Also read some entries before the checkpoint, but only to recover their command ids.
+        // Start reading before the checkpoint. The earlier entries are used only to recover their command
+        // ids.
         let ids_from = fold_from.saturating_sub(CACHED_RESPONSES_MAX as Seq).max(1);
         task.replay(ids_from, |task, entry, body| {
             if entry.seq >= fold_from {
@@ -67,7 +68,7 @@ impl RegisterTask {
                     next_seq: entry.seq + 1,
                     hash: entry.hash(),
                 };
-                task.parts.core.hybrid_clock.resume(body.hlc);
+                task.parts.core.hybrid_clock.resume_from(body.hlc);
                 if let Fact::Register { event, .. } = &body.fact {
                     evolve(&mut task.current.register, event);
                 }
@@ -77,18 +78,18 @@ impl RegisterTask {
                 request: Some(id),
             } = body.fact
             {
-                task.responses.remember_event(id, entry.seq, event);
+                task.responses.insert_event(id, entry.seq, event);
             }
         })?;
         let store = task.parts.core.tentative.clone();
         task.priced = store.read(|tables| {
-            let moment = task.store_snapshot(tables);
-            task.price_cart(&moment)
+            let snapshot = task.store_snapshot(tables);
+            task.price_cart(&snapshot)
         })??;
         Ok(task)
     }
 
-    /// Reads the journal of this lane from `from` to its end.
+    /// Reads this lane's journal, starting at sequence number `from`.
     fn replay(
         &mut self,
         mut from: Seq,
@@ -96,11 +97,11 @@ impl RegisterTask {
     ) -> Result<(), RegisterError> {
         let lane = self.parts.core.identity.lane;
         loop {
-            let page = self
-                .parts
-                .core
-                .journal
-                .read(lane, from, REPLAY_PAGE, REPLAY_PAGE_BYTES)?;
+            let page =
+                self.parts
+                    .core
+                    .journal
+                    .read(lane, from, REPLAY_PAGE_ENTRIES, REPLAY_PAGE_BYTES)?;
             let Some(last) = page.last() else {
                 return Ok(());
             };
@@ -147,7 +148,7 @@ impl RegisterTask {
         let checkpoint = Checkpoint {
             format: 1,
             head: self.current.head,
-            hlc: self.parts.core.hybrid_clock.newest(),
+            hlc: self.parts.core.hybrid_clock.latest_timestamp(),
             register: self.current.register.clone(),
         };
         let bytes = cbor4ii::serde::to_vec(Vec::new(), &checkpoint);
@@ -159,7 +160,7 @@ impl RegisterTask {
     }
 }
 
-/// Returns a receipt mark if the fact is a completed sale.
+/// Returns the receipt's position and time if the fact is a completed sale.
 fn receipt_mark(seq: Seq, fact: &Fact) -> Option<ReceiptMark> {
     match fact {
         Fact::Register {

@@ -1,4 +1,5 @@
-//! Manages this lane's shares of limited resources: it requests them from the store, holds them and returns
+//! Manages this lane's shares of limited resources, such as gift card balances. A share is the part of a
+//! resource that this lane may spend. This module requests shares from the store, holds them and returns
 //! them.
 
 use std::collections::BTreeMap;
@@ -17,16 +18,17 @@ use crate::register::RegisterHandle;
 use crate::register::inputs::Input;
 use crate::{Core, LaneError};
 
-/// How long a claim continues after its command has stopped waiting, so that a retry finds the share.
+/// The timeout for claiming a share. The claim keeps running after the command has stopped waiting, so that
+/// the share is available when the cashier retries.
 const CLAIM_TIMEOUT: Duration = Duration::from_secs(2);
 /// The maximum number of entries per lane that are sent along with a claim.
 const ENTRIES_MAX: usize = 64;
 const ENTRIES_BYTES_MAX: usize = 128 * 1024;
-/// The minimum interval between reviews of the shares.
+/// The minimum interval between checks for shares to return or top up.
 const REVIEW_INTERVAL: Duration = Duration::from_millis(200);
-/// After this long without a journal entry, the last customer can be assumed to have their change and
-/// receipt.
-const IDLE_AFTER: Duration = Duration::from_secs(5);
+/// How long the journal must be unchanged before the register counts as idle. By then, the last customer has
+/// their change and receipt.
+const IDLE_THRESHOLD: Duration = Duration::from_secs(5);
 
 fn is_only_voter(raft: &RaftStatus) -> bool {
     raft.voters.iter().eq([&raft.me]) && raft.failed.is_none()
@@ -36,12 +38,12 @@ fn is_sole_leader(raft: &RaftStatus) -> bool {
     raft.is_leader && is_only_voter(raft)
 }
 
-/// Whether this lane cannot reach a quorum, so that asking the store is pointless.
+/// Returns whether this lane is cut off from a quorum. If so, the store cannot grant it reservations.
 pub fn is_offline(raft: &RaftStatus) -> bool {
     !raft.has_quorum && !is_only_voter(raft)
 }
 
-/// Claims and returns reservations for this lane. Clones share the wallet.
+/// Claims and returns reservations for this lane. Clones use the same wallet.
 #[derive(Clone)]
 pub struct ReservationClient {
     core: Core,
@@ -65,16 +67,16 @@ impl ReservationClient {
 
     /// Returns the shares that this lane can spend now.
     pub fn shares(&self) -> Vec<Share> {
-        self.wallet().shares(self.now_ms())
+        self.wallet().spendable_shares(self.now_ms())
     }
 
     fn now_ms(&self) -> u64 {
-        u64::try_from(self.core.clock.monotonic().as_millis()).unwrap_or(u64::MAX)
+        u64::try_from(self.core.clock.monotonic_time().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// Deducts the units that a decision drew. If its events are never journaled, those units are returned
-    /// along with their shares.
-    pub fn spend(&self, events: &[Event]) {
+    /// Reduces this lane's shares by the units that `events` reserved. If the events are never journaled, the
+    /// store gets the units back when the shares are returned.
+    pub fn spend_shares(&self, events: &[Event]) {
         for event in events {
             if let Event::Cart(CartEvent::ReservationsHeld { drawn, .. }) = event {
                 self.wallet().spend(drawn, self.now_ms());
@@ -92,17 +94,17 @@ impl ReservationClient {
         if reservations.is_empty() {
             return;
         }
-        let began = self.core.clock.monotonic();
-        let wants: Vec<ShareRequest> = reservations
+        let began = self.core.clock.monotonic_time();
+        let share_requests: Vec<ShareRequest> = reservations
             .iter()
             .map(|reservation| {
                 self.wallet()
                     .start_request(reservation.clone(), self.now_ms())
             })
             .collect();
-        let claim = providers::spawn(self.clone().claim(wants));
-        // The only voter depends on nothing but its own disk, so it can wait longer.
-        let limit = if is_sole_leader(&self.core.consensus.status().borrow()) {
+        let claim = providers::spawn(self.clone().claim(share_requests));
+        // If this lane is the only voter, the claim needs only the local disk, so it gets the full timeout.
+        let limit = if is_sole_leader(&self.core.consensus.watch_status().borrow()) {
             CLAIM_TIMEOUT
         } else {
             limit
@@ -114,14 +116,14 @@ impl ReservationClient {
                 if let Some(shortage) = grant.shortage {
                     failpoints::sometimes!("a reservation is denied");
                     is_short = true;
-                    lookups.denied(reservation.resource, shortage);
+                    lookups.record_shortage(reservation.resource, shortage);
                 }
             }
-            // After a shortage, wait until this lane has applied the claim, so that the register can tell the
-            // cashier what is left.
+            // If the store reported a shortage, wait until this lane has applied the claim, so that the
+            // register can tell the cashier what is left.
             self.core
                 .consensus
-                .applied()
+                .watch_applied_index()
                 .wait_for(|applied| !is_short || *applied >= index)
                 .await
                 .ok()
@@ -138,39 +140,40 @@ impl ReservationClient {
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
         *count += 1;
-        *waited += self.core.clock.monotonic() - began;
+        *waited += self.core.clock.monotonic_time() - began;
     }
 
-    async fn claim(self, wants: Vec<ShareRequest>) -> Option<(u64, Vec<Grant>)> {
+    async fn claim(self, share_requests: Vec<ShareRequest>) -> Option<(u64, Vec<Grant>)> {
         let lane = self.core.identity.lane;
-        let taken_over = wants
-            .iter()
-            .filter_map(|want| match want.share.reservation.resource {
-                LimitedResource::OpenSale { lane, .. } => Some(lane),
-                _ => None,
-            });
-        // Unreadable entries are left to the ingestor, which reports the error.
+        let taken_over =
+            share_requests
+                .iter()
+                .filter_map(|want| match want.share.reservation.resource {
+                    LimitedResource::OpenSale { lane, .. } => Some(lane),
+                    _ => None,
+                });
+        // Skip unreadable entries here. The ingestor reads them too and reports the error.
         let entries = taken_over
             .chain([lane])
-            .flat_map(|lane| self.unapplied(lane).unwrap_or_default())
+            .flat_map(|lane| self.unapplied_entries(lane).unwrap_or_default())
             .collect();
         let claim = Proposal::Claim {
             lane,
             entries,
-            requests: wants.clone(),
+            requests: share_requests.clone(),
         };
         let granted = match self.core.proposer.propose(&claim, CLAIM_TIMEOUT).await {
             Ok(Outcome::Granted { index, grants }) => Some((index, grants)),
             _ => None,
         };
-        for (place, want) in wants.iter().enumerate() {
+        for (place, want) in share_requests.iter().enumerate() {
             let grant = granted.as_ref().and_then(|(_, grants)| grants.get(place));
             self.wallet().finish_request(want, grant, self.now_ms());
         }
         granted
     }
 
-    fn unapplied(&self, lane: LaneId) -> Result<Vec<Entry>, LaneError> {
+    fn unapplied_entries(&self, lane: LaneId) -> Result<Vec<Entry>, LaneError> {
         let record = self
             .core
             .state
@@ -195,7 +198,7 @@ impl ReservationClient {
                     return drop(
                         self.core
                             .consensus
-                            .applied()
+                            .watch_applied_index()
                             .wait_for(|applied| *applied >= index)
                             .await,
                     );
@@ -206,10 +209,13 @@ impl ReservationClient {
         timeout(self.core.clock.as_ref(), limit, current).await;
     }
 
-    /// Runs the background review. It returns idle shares, tops up low ones, surrenders a sale that was taken
-    /// over, and reverses any charge made for that sale after the takeover.
+    /// Runs the background task that periodically does the following:
+    ///
+    /// - Returns idle shares and tops up low shares.
+    /// - Gives up the open sale if another lane has taken it over.
+    /// - Reverses any card charge made for that sale after the takeover.
     pub async fn run(self, register: RegisterHandle) {
-        let mut raft = self.core.consensus.status();
+        let mut raft = self.core.consensus.watch_status();
         loop {
             // An offline lane keeps its shares.
             if raft.borrow_and_update().has_quorum
@@ -229,16 +235,16 @@ impl ReservationClient {
     pub async fn void_duplicates(self, register: RegisterHandle) {
         loop {
             let before = register.state.borrow().seq;
-            self.core.clock.sleep(IDLE_AFTER).await;
+            self.core.clock.sleep(IDLE_THRESHOLD).await;
             if register.state.borrow().seq != before
-                || !self.core.consensus.status().borrow().has_quorum
+                || !self.core.consensus.watch_status().borrow().has_quorum
             {
                 continue;
             }
             let found = self
                 .core
                 .state
-                .read(|tables| StoreView::new(tables).duplicates(self.core.identity.lane));
+                .read(|tables| StoreView::new(tables).pending_duplicates(self.core.identity.lane));
             for duplicate in found.into_iter().flatten().flat_map(BTreeMap::into_values) {
                 if let Err(problem) = register.submit(Input::Duplicate(duplicate)).await {
                     tracing::debug!(?problem, "a duplicate receipt was not voided yet");
@@ -252,7 +258,7 @@ impl ReservationClient {
         if state.stopped.is_some() {
             return Ok(());
         }
-        let (is_taken, stray, shares, wants) = self.core.state.read(|tables| {
+        let (is_taken, stray, shares, share_requests) = self.core.state.read(|tables| {
             let store = StoreView::new(tables);
             let taken_over_by = state
                 .register
@@ -261,7 +267,8 @@ impl ReservationClient {
                 .map(|cart| store.takeover_lane(&cart.takeover_id()))
                 .transpose()?;
             let mut wallet = self.wallet();
-            // Only when the whole journal is applied does the store know about everything this lane has done.
+            // The store's data about this lane is complete only when it has applied this lane's whole
+            // journal.
             let is_applied = store
                 .lane(lane)?
                 .is_some_and(|record| record.head == self.core.journal.head(lane));
@@ -270,14 +277,14 @@ impl ReservationClient {
             }
             Ok::<_, TableError>((
                 taken_over_by.flatten().is_some(),
-                store.stray_charge(lane)?.filter(|_| is_applied),
+                store.next_stray_charge(lane)?.filter(|_| is_applied),
                 wallet.shares_to_return(&store, lane, self.now_ms())?,
-                wallet.top_ups(&store, self.now_ms())?,
+                wallet.start_top_ups(&store, self.now_ms())?,
             ))
         })??;
-        if !wants.is_empty() {
+        if !share_requests.is_empty() {
             failpoints::sometimes!("a share is topped up");
-            providers::spawn(self.clone().claim(wants));
+            providers::spawn(self.clone().claim(share_requests));
         }
         if is_taken {
             failpoints::sometimes!("a lane learns that its sale was taken over");
@@ -288,27 +295,28 @@ impl ReservationClient {
             failpoints::sometimes!("a stray charge is reversed");
             drop(register.submit(Input::StrayCharge(Box::new(stray))).await);
         }
-        // The register journals this after any decision that has seen these shares.
+        // Return the shares through the register, so that the entry is journaled after every command that
+        // could have spent them.
         if !shares.is_empty()
             && !failpoints::is("shares-never-returned")
             && let Some(written) = register
-                .write(vec![Fact::SharesReturned {
+                .write_facts(vec![Fact::SharesReturned {
                     shares: shares.clone(),
                 }])
                 .await
         {
             failpoints::sometimes!("a share is returned");
             written?;
-            self.wallet().set_returned(&shares);
+            self.wallet().mark_returned(&shares);
         }
         Ok(())
     }
 }
 
 impl crate::Lane {
-    /// Returns how many times commands have requested a reservation from the store since this process
-    /// started, and the total time they waited.
-    pub fn round_trips(&self) -> (u64, Duration) {
+    /// Returns the number of reservation requests that commands have sent to the store, and the total time
+    /// spent waiting for them. Both are counted since this process started.
+    pub fn reservation_wait_stats(&self) -> (u64, Duration) {
         let counted = &self.shared.register.sources.reservations.round_trips;
         *counted.lock().unwrap_or_else(PoisonError::into_inner)
     }

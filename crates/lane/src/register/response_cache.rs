@@ -22,8 +22,8 @@ impl ResponseCache {
         self.done.get(id)
     }
 
-    /// Adds one of a command's events during journal replay.
-    pub fn remember_event(&mut self, id: String, seq: Seq, event: Event) {
+    /// Adds an event to the cached response for command `id`. This is used during journal replay.
+    pub fn insert_event(&mut self, id: String, seq: Seq, event: Event) {
         if let Some(done) = self.done.get_mut(&id) {
             done.seq = seq;
             done.events.push(event);
@@ -33,10 +33,10 @@ impl ResponseCache {
             seq,
             events: vec![event],
         };
-        self.remember(id, done);
+        self.insert(id, done);
     }
 
-    pub fn remember(&mut self, id: String, done: CommandOutput) {
+    pub fn insert(&mut self, id: String, done: CommandOutput) {
         if self.order.len() >= CACHED_RESPONSES_MAX
             && let Some(oldest) = self.order.pop_front()
         {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{ItemMatch, price_with_unit};
+use api::{ItemMatch, format_unit_price};
 use catalog::{Customer, CustomerId, Item, ItemCode, ItemId, Reference};
 use ledger::StoreView;
 use providers::Clock;
@@ -18,9 +18,9 @@ use crate::register::item_index::ItemIndex;
 use crate::tentative::TentativeReader;
 
 /// The number of items read at a time, so that searching a large catalog does not block other tasks for long.
-pub const PAGE: usize = 1000;
+pub const PAGE_SIZE: usize = 1000;
 /// The maximum number of items or customers that one search returns.
-const FOUND_MAX: usize = 30;
+const RESULTS_MAX: usize = 30;
 /// How long an index is reused without checking for changes. This avoids constant rebuilds during an import.
 const INDEX_TTL: Duration = Duration::from_secs(5);
 
@@ -47,12 +47,12 @@ impl ItemSearch {
         words: &str,
     ) -> Result<Vec<ItemMatch>, LaneError> {
         let index = self.index(state, clock).await?;
-        let ids = index.find(words, FOUND_MAX);
+        let ids = index.find(words, RESULTS_MAX);
         let found = state.read(|tables| {
             let store = StoreView::new(tables);
             let items = ids.iter().filter_map(|id| store.item(id));
-            let found: Vec<ItemMatch> = items.map(|item| describe(&item, &store)).collect();
-            store.check().map(|()| found)
+            let found: Vec<ItemMatch> = items.map(|item| to_item_match(&item, &store)).collect();
+            store.check_read_errors().map(|()| found)
         })??;
         Ok(found)
     }
@@ -64,15 +64,15 @@ impl ItemSearch {
     ) -> Result<Arc<ItemIndex>, LaneError> {
         let cached = self.cached.lock().await.clone();
         match cached.filter(|cached| {
-            self.building.try_lock().is_err() || clock.monotonic() < cached.at + INDEX_TTL
+            self.building.try_lock().is_err() || clock.monotonic_time() < cached.at + INDEX_TTL
         }) {
             Some(cached) => Ok(cached.index),
-            None => self.refresh(state, clock).await,
+            None => self.refresh_index(state, clock).await,
         }
     }
 
     /// Returns an up-to-date index, rebuilding it if necessary.
-    pub async fn refresh(
+    pub async fn refresh_index(
         &self,
         state: &StateReader,
         clock: &dyn Clock,
@@ -86,8 +86,8 @@ impl ItemSearch {
         let mut index = ItemIndex::new(version);
         let mut after: Option<ItemId> = None;
         loop {
-            let page =
-                state.read(|tables| StoreView::new(tables).items_after(after.as_ref(), PAGE))??;
+            let page = state
+                .read(|tables| StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE))??;
             let Some(last) = page.last() else {
                 break;
             };
@@ -98,27 +98,27 @@ impl ItemSearch {
         let index = Arc::new(index);
         *self.cached.lock().await = Some(CachedIndex {
             index: index.clone(),
-            at: clock.monotonic(),
+            at: clock.monotonic_time(),
         });
         Ok(index)
     }
 }
 
-/// Returns up to [`FOUND_MAX`] customers that match `words`, ordered by number. An exact match on the
+/// Returns up to [`RESULTS_MAX`] customers that match `words`, ordered by number. An exact match on the
 /// customer number is always included.
-pub async fn customers(
+pub async fn find_customers(
     tentative: &TentativeReader,
     words: &str,
 ) -> Result<Vec<Customer>, LaneError> {
     let number = CustomerId(words.trim().to_owned());
-    // The number may be an alias of a merged customer.
-    let by_number = tentative.read(|tables| StoreView::new(tables).customer_of(&number))??;
+    // The number may be an alias left behind when two customers were merged.
+    let by_number = tentative.read(|tables| StoreView::new(tables).resolve_customer(&number))??;
     let by_number = by_number.map(|customer| (customer.id.clone(), customer));
     let mut found: BTreeMap<CustomerId, Customer> = by_number.into_iter().collect();
     let mut after: Option<CustomerId> = None;
-    while found.len() < FOUND_MAX {
+    while found.len() < RESULTS_MAX {
         let page = tentative
-            .read(|tables| StoreView::new(tables).customers_after(after.as_ref(), PAGE))??;
+            .read(|tables| StoreView::new(tables).customers_after(after.as_ref(), PAGE_SIZE))??;
         let Some(last) = page.last() else {
             break;
         };
@@ -126,15 +126,15 @@ pub async fn customers(
         let matching = page
             .into_iter()
             .filter(|customer| customer.matches_search(words));
-        let matching = matching.take(FOUND_MAX - found.len());
+        let matching = matching.take(RESULTS_MAX - found.len());
         found.extend(matching.map(|customer| (customer.id.clone(), customer)));
         tokio::task::yield_now().await;
     }
     Ok(found.into_values().collect())
 }
 
-/// Builds an item's search result, including the code to enter to sell it.
-pub fn describe(item: &Item, store: &StoreView<'_>) -> ItemMatch {
+/// Builds an item's search result, including the code that a cashier enters to sell the item.
+pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
     let plu = item.codes.iter().find_map(|code| match code {
         ItemCode::Plu(plu) => Some(plu.to_string()),
         _ => None,
@@ -144,6 +144,6 @@ pub fn describe(item: &Item, store: &StoreView<'_>) -> ItemMatch {
         code: plu.unwrap_or_else(|| item.id.0.clone()),
         description: item.description.clone(),
         department: department.map_or_else(|| item.department.0.clone(), |named| named.name),
-        price: price_with_unit(item.price, item.sold_by),
+        price: format_unit_price(item.price, item.sold_by),
     }
 }

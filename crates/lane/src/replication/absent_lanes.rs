@@ -1,11 +1,11 @@
-//! Handles peers that are offline. Any lane can collect their last entries, and the leader reports the sales
-//! and reservations they left stranded.
+//! Handles peers that are offline. Any lane can collect an offline peer's last entries. The leader reports
+//! the open sales and reservations that the peer still holds.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::join_all;
-use ledger::{Holder, LaneId, LaneRecord, Proposal, Seq, StoreView, TableError, fence_ms};
+use ledger::{Holder, LaneId, LaneRecord, Proposal, Seq, StoreView, TableError, lease_expiry_ms};
 use model::ShareId;
 use providers::{PeerId, StreamClass};
 use wire::{LaneRequest, LaneResponse};
@@ -13,9 +13,9 @@ use wire::{LaneRequest, LaneResponse};
 use crate::{Core, LaneError};
 
 /// How long a lane must be offline before it is reported. This is longer than a restart takes.
-const REPORT_AFTER: Duration = Duration::from_secs(20);
+const REPORT_DELAY: Duration = Duration::from_secs(20);
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
-/// How long a takeover waits for peers, one of which may be frozen.
+/// How long a takeover waits for peers to send entries. The timeout is short because a peer may be hung.
 const COLLECT_TIMEOUT: Duration = Duration::from_millis(25);
 
 impl Core {
@@ -24,14 +24,14 @@ impl Core {
         lane.is_member()
             && self
                 .network
-                .connected()
+                .connected_peers()
                 .contains(&PeerId(lane.peer.clone()))
-            && self.incarnations.seen(lane.lane).is_some()
+            && self.incarnations.live_incarnation(lane.lane).is_some()
     }
 }
 
-/// Fetches from peers any entries of a lane's journal that the local replica lacks.
-pub async fn collect(core: &Core, number: u32) -> Result<(), LaneError> {
+/// Asks peers for any entries that are missing from the local replica of a lane's journal.
+pub async fn collect_entries(core: &Core, number: u32) -> Result<(), LaneError> {
     let lanes = core.state.read(|tables| StoreView::new(tables).lanes())??;
     let other = lanes
         .iter()
@@ -39,7 +39,10 @@ pub async fn collect(core: &Core, number: u32) -> Result<(), LaneError> {
     let Some(lane) = other.map(|record| record.lane) else {
         return Ok(());
     };
-    let (from, peers) = (core.journal.head(lane).next_seq, core.network.connected());
+    let (from, peers) = (
+        core.journal.head(lane).next_seq,
+        core.network.connected_peers(),
+    );
     let requests = peers.iter().map(|peer| {
         core.rpc.call(
             peer,
@@ -70,11 +73,11 @@ pub async fn report(core: Core) {
     let mut away = BTreeMap::new();
     loop {
         core.clock.sleep(POLL_INTERVAL).await;
-        if !core.consensus.status().borrow().is_leader {
+        if !core.consensus.watch_status().borrow().is_leader {
             away.clear();
             continue;
         }
-        match overdue(&core, &mut away) {
+        match due_reports(&core, &mut away) {
             Ok(reports) => {
                 for report in reports {
                     failpoints::sometimes!("a lane is away with a sale or reservations");
@@ -90,13 +93,13 @@ pub async fn report(core: Core) {
 /// A lane's journal head and its newest share.
 type LastKnownState = (Seq, Option<ShareId>);
 
-/// Returns the reports that are due. `away` holds each offline lane's last known state and the time since
-/// which it has not changed.
-fn overdue(
+/// Returns the offline-lane reports that are now due. `away` holds each offline lane's last known state and
+/// the time at which that state last changed.
+fn due_reports(
     core: &Core,
     away: &mut BTreeMap<LaneId, (LastKnownState, Duration)>,
 ) -> Result<Vec<Proposal>, LaneError> {
-    let now = core.clock.monotonic();
+    let now = core.clock.monotonic_time();
     let before = std::mem::take(away);
     Ok(core.state.read(|tables| {
         let (store, mut reports) = (StoreView::new(tables), Vec::new());
@@ -106,14 +109,16 @@ fn overdue(
             if lane == core.identity.lane || core.can_reach(&record) {
                 continue;
             }
-            let (mut newest, mut fence) = (None, REPORT_AFTER);
+            let (mut newest, mut fence) = (None, REPORT_DELAY);
             for escrow in store.escrows()? {
                 for holder in escrow.holdings.keys() {
                     if let Holder::Share(of, id) = holder
                         && *of == lane
                     {
                         newest = newest.max(Some(*id));
-                        fence = fence.max(Duration::from_millis(fence_ms(escrow.resource.kind())));
+                        fence = fence.max(Duration::from_millis(lease_expiry_ms(
+                            escrow.resource.kind(),
+                        )));
                     }
                 }
             }
@@ -123,7 +128,11 @@ fn overdue(
                 .map_or(now, |(_, since)| *since);
             away.insert(lane, ((next_seq, newest), since));
             let leases_expired = now - since >= fence;
-            if now - since >= REPORT_AFTER && !store.stranded(&record, leases_expired)?.is_empty() {
+            if now - since >= REPORT_DELAY
+                && !store
+                    .unreported_stranded_sales(&record, leases_expired)?
+                    .is_empty()
+            {
                 reports.push(Proposal::LaneUnreachable {
                     lane,
                     next_seq,

@@ -1,11 +1,12 @@
 //! Adapts the size of the batches sent to another lane.
 //!
 //! Invariant: on any link, batches eventually become small enough to arrive before the sender times out.
-//! Otherwise a slow link would carry the same oversized batch forever.
+//! Otherwise the sender would retry the same oversized batch forever on a slow link.
 
 /// The maximum batch size in bytes.
 const BYTES_MAX: usize = 512 * 1024;
-/// The minimum batch size limit. A batch always holds at least one entry, however large.
+/// The lower bound for the batch size limit. A batch always holds at least one entry, even if that entry
+/// exceeds the limit.
 const BYTES_MIN: usize = 2 * 1024;
 
 /// The size limit for the next batch. It drops to a quarter after a failure and doubles after a success.

@@ -2,10 +2,12 @@
 //! immediately, and everything else is batched for up to 50 ms.
 //!
 //! Batching does not delay the cashier: a scan is already durable on its own lane, and it is sent long before
-//! the next item is scanned. It saves one commit per scan on each peer and one entry per scan in the store's
-//! log. Replication to peers is batched for 10 ms unless printing is waiting for a replica
-//! ([`FlushSignal::replicate_now`]). A committed receipt is already on a majority of disks, and extra commits
-//! would only delay that.
+//! the next item is scanned. Without batching, every scan would cost one commit on each peer and one entry in
+//! the store's log.
+//!
+//! Replication to peers is batched for 10 ms unless a caller is waiting for a replica
+//! ([`FlushSignal::replicate_now`]). Receipts do not skip this delay, because committing a receipt already
+//! puts it on a majority of disks. The extra writes would only slow that commit down.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,19 +16,20 @@ use ledger::Seq;
 use providers::SharedClock;
 use tokio::sync::watch;
 
-/// How long an entry may wait for others to be batched with it.
-const LINGER: Duration = Duration::from_millis(50);
-/// How long an entry may wait before it is replicated, so that it is on a peer's disk within 50 ms.
-const REPLICA_LINGER: Duration = Duration::from_millis(10);
+/// How long an entry may wait for a batch to fill before it is offered to the store.
+const OFFER_BATCH_DELAY: Duration = Duration::from_millis(50);
+/// How long an entry may wait before it is replicated. This is short enough for the entry to reach a peer's
+/// disk within 50 ms.
+const REPLICA_BATCH_DELAY: Duration = Duration::from_millis(10);
 /// Flush without waiting once this many entries are pending.
 const PENDING_MAX: Seq = 64;
 
-/// Shared by the tasks that append to this lane's journal and the tasks that send it.
+/// Marks entries in this lane's journal as urgent, so that the sender tasks skip the batching delay.
 #[derive(Clone)]
 pub struct FlushSignal {
     clock: SharedClock,
     urgent: Arc<watch::Sender<Seq>>,
-    /// The highest entry for which a caller is waiting for a replica.
+    /// The highest sequence number that a caller is waiting to have replicated.
     awaited: Arc<watch::Sender<Seq>>,
 }
 
@@ -51,12 +54,14 @@ impl FlushSignal {
 
     /// Waits until the entries in `from..end` should be offered to the store.
     pub async fn wait_to_offer(&self, from: Seq, end: Seq) {
-        self.linger(&self.urgent, LINGER, from, end).await;
+        self.linger(&self.urgent, OFFER_BATCH_DELAY, from, end)
+            .await;
     }
 
     /// Waits until the entries in `from..end` should be replicated.
     pub async fn wait_to_replicate(&self, from: Seq, end: Seq) {
-        self.linger(&self.awaited, REPLICA_LINGER, from, end).await;
+        self.linger(&self.awaited, REPLICA_BATCH_DELAY, from, end)
+            .await;
     }
 
     /// Waits for more entries, unless an entry at or after `from` must be flushed immediately.
@@ -98,7 +103,7 @@ mod tests {
         fn wall_ms(&self) -> u64 {
             0
         }
-        fn monotonic(&self) -> Duration {
+        fn monotonic_time(&self) -> Duration {
             Duration::ZERO
         }
         fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {

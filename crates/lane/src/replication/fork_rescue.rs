@@ -1,15 +1,16 @@
-//! Salvages the entries that a clone of a lane's disk wrote under that lane's id.
+//! Salvages journal entries that were written by a clone of a lane.
 //!
-//! Two machines that run from the same disk image, either one after the other or on opposite sides of a
-//! partition, write two journals with a common prefix. The store's log decides which one is the lane's real
-//! journal: the one whose next entry is applied first. The other branch is detected by comparing hashes at
-//! the same sequence numbers. It may be held as a replica, or as the old journal of a machine that rejoined.
-//! The lane that holds it copies the entries unchanged into its own journal
-//! ([`Fact::Salvaged`](ledger::Fact::Salvaged)) and only then deletes the branch. Those sales therefore reach
-//! all lanes and head office, are flagged for review, and are never counted twice.
+//! Two machines can run from the same disk image, either one after the other or on opposite sides of a
+//! partition. They then write two journal branches under the same lane id, with a common prefix. The first
+//! branch to have an entry applied by the store after that prefix becomes the lane's real journal.
 //!
-//! This module never salvages the lane's own journal. A lane that finds that its journal differs from the
-//! store's reports [`MembershipFault::Forked`](crate::cluster::heartbeat::MembershipFault) and must rejoin.
+//! The other branch is detected by comparing hashes at the same sequence numbers. A lane may hold that branch
+//! as a replica, or as its old journal after rejoining. That lane copies the entries unchanged into its own
+//! journal ([`Fact::Salvaged`](ledger::Fact::Salvaged)) and only then deletes the branch. The branch's sales
+//! therefore reach all lanes and head office. They are flagged for review and are never counted twice.
+//!
+//! This module never salvages the lane's own journal. A lane whose journal differs from the store's reports
+//! [`MembershipFault::Forked`](crate::cluster::heartbeat::MembershipFault) and must rejoin.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,7 +23,7 @@ use crate::register::RegisterHandle;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of applied entries read at once.
-const PAGE: u64 = 500;
+const PAGE_ENTRIES: u64 = 500;
 /// The maximum number of entries salvaged in one commit.
 const SALVAGE_ENTRIES_MAX: usize = 100;
 const SALVAGE_BYTES_MAX: usize = 1024 * 1024;
@@ -54,15 +55,20 @@ pub struct ForkRescue {
     pub register: RegisterHandle,
 }
 
-/// Whether `journal` disagrees with the store about a lane that the store has applied up to `applied`.
-/// Returns `false` while the journal holds fewer entries than that.
-pub fn diverges(journal: &Journal, lane: LaneId, applied: Head) -> Result<bool, StorageError> {
+/// Returns whether `journal` and the store have different entries for `lane`. Entries are compared up to
+/// `applied`, the head that the store has applied. Returns `false` if the journal does not reach `applied`
+/// yet.
+pub fn has_diverged(journal: &Journal, lane: LaneId, applied: Head) -> Result<bool, StorageError> {
     let held = last_before(journal, lane, applied)?;
     Ok(held.is_some_and(|entry| entry.hash() != applied.hash))
 }
 
 /// Whether the store has applied entries for `lane` that the lane's own `journal` never contained.
-pub fn is_foreign(journal: &Journal, lane: LaneId, applied: Head) -> Result<bool, StorageError> {
+pub fn has_foreign_entries(
+    journal: &Journal,
+    lane: LaneId,
+    applied: Head,
+) -> Result<bool, StorageError> {
     // Read from the file, because an entry is written there before the journal's head advances.
     let held = last_before(journal, lane, applied)?;
     Ok(applied.next_seq > 1 && held.is_none_or(|entry| entry.hash() != applied.hash))
@@ -76,9 +82,9 @@ fn last_before(journal: &Journal, lane: LaneId, end: Head) -> Result<Option<Entr
     Ok(journal.read(lane, last, 1, 1)?.pop())
 }
 
-/// Returns a function that checks whether an incarnation's starting head conflicts with the store's entry at
-/// that position, as far as this lane has applied the log.
-pub fn fork_check(
+/// Returns a function that detects a forked journal. The function compares an incarnation's starting head
+/// with the store's entry at that position, if this lane has applied that entry.
+pub fn new_fork_check(
     journal: Journal,
     state: StateReader,
 ) -> impl Fn(LaneId, Head) -> bool + Send + Sync + 'static {
@@ -106,8 +112,8 @@ fn starts_on_fork(
     }
     // If the local replica matches the store, a single lookup is enough.
     let is_held = journal.head(lane).next_seq >= applied.next_seq;
-    if is_held && !diverges(journal, lane, applied)? {
-        return Ok(diverges(journal, lane, started)?);
+    if is_held && !has_diverged(journal, lane, applied)? {
+        return Ok(has_diverged(journal, lane, started)?);
     }
     let mut before: Seq = state.read(|tables| StoreView::new(tables).entry_count())?? + 1;
     while before > 1 {
@@ -122,9 +128,10 @@ fn starts_on_fork(
     Ok(false)
 }
 
-/// Returns the page of applied entries just before the global sequence number `before`, in order.
+/// Returns the page of applied entries that ends just before global sequence number `before`. The entries are
+/// in order.
 fn page_before(state: &StateReader, before: Seq) -> Result<Vec<(Seq, Entry)>, BranchError> {
-    let after = before.saturating_sub(PAGE + 1);
+    let after = before.saturating_sub(PAGE_ENTRIES + 1);
     let count = usize::try_from(before - after - 1).unwrap_or(usize::MAX);
     Ok(state.read(|tables| StoreView::new(tables).entries_after(after, count))??)
 }
@@ -135,7 +142,7 @@ impl ForkRescue {
         let mut settled = BTreeMap::new();
         loop {
             self.core.clock.sleep(POLL_INTERVAL).await;
-            let doubted = self.core.journal.unverified();
+            let doubted = self.core.journal.unverified_lanes();
             for (lane, end) in self.core.journal.heads() {
                 let is_settled = settled.get(&lane) == Some(&end) && !doubted.contains(&lane);
                 if lane == self.core.identity.lane || is_settled {
@@ -152,7 +159,7 @@ impl ForkRescue {
         }
     }
 
-    /// Checks the replica of a lane, which ends at `end`, and salvages any forked branch.
+    /// Checks the replica of a lane's journal and salvages any forked branch. `end` is the replica's head.
     async fn check_replica(&self, lane: LaneId, end: Head) -> Result<ReplicaStatus, BranchError> {
         let applied = self
             .core
@@ -162,9 +169,9 @@ impl ForkRescue {
             return Ok(ReplicaStatus::Undecided);
         };
         let may_differ = if end.next_seq >= applied.next_seq {
-            diverges(&self.core.journal, lane, applied)?
+            has_diverged(&self.core.journal, lane, applied)?
         } else {
-            self.core.journal.unverified().contains(&lane)
+            self.core.journal.unverified_lanes().contains(&lane)
         };
         if !may_differ && end == applied {
             self.core.journal.mark_verified(lane);
@@ -192,7 +199,7 @@ impl ForkRescue {
         Ok(ReplicaStatus::Undecided)
     }
 
-    /// Returns the end of the prefix that the replica shares with the store, which is at most `end`.
+    /// Returns the position up to which the replica matches the store. The result is never past `end`.
     fn common_prefix(&self, lane: LaneId, end: Head) -> Result<Head, BranchError> {
         let mut before: Seq = self
             .core
@@ -207,7 +214,7 @@ impl ForkRescue {
                     next_seq: entry.seq + 1,
                     hash: entry.hash(),
                 };
-                if !diverges(&self.core.journal, lane, head)? {
+                if !has_diverged(&self.core.journal, lane, head)? {
                     return Ok(head);
                 }
             }
@@ -242,7 +249,7 @@ impl ForkRescue {
             let new = page.into_iter().zip(salvaged).filter(|(_, known)| !known);
             let new: Vec<Entry> = new.map(|(entry, _)| entry).collect();
             if !new.is_empty() {
-                let salvaged = self.register.salvage(new).await;
+                let salvaged = self.register.salvage_entries(new).await;
                 salvaged.ok_or(BranchError::Closing)??;
             }
         }

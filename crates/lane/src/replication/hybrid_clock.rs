@@ -1,9 +1,9 @@
 //! This lane's hybrid logical clock. Every entry the lane writes has a later timestamp than all entries it
-//! has seen, both its own and its peers', regardless of their wall clocks.
+//! has seen, regardless of the lanes' wall clocks.
 //!
-//! Invariant: each new timestamp is later than all earlier ones from this lane and all timestamps seen from
-//! peers. The exception is a peer's timestamp that was more than [`Hlc::AHEAD_MS_MAX`] ahead of this lane's
-//! wall clock when it arrived. Timestamps only order events and never affect prices or decisions.
+//! Invariant: each new timestamp is later than all earlier timestamps from this lane and all timestamps seen
+//! from peers. The exception is a peer's timestamp that was more than [`Hlc::AHEAD_MS_MAX`] ahead of this
+//! lane's wall clock when it arrived. Timestamps only order events and never affect prices or decisions.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,7 +15,7 @@ use storage::{Journal, StorageError};
 #[derive(Default)]
 struct Latest {
     timestamp: Hlc,
-    /// Whether the warning about a peer's clock being far ahead has been logged.
+    /// Whether a warning has already been logged that a peer's clock is far ahead.
     warned: bool,
 }
 
@@ -26,7 +26,7 @@ pub struct HybridClock {
 }
 
 impl HybridClock {
-    /// Creates the clock for the lane `own`, advanced past all replicas in the journal.
+    /// Creates the clock for the lane `own`, and advances it past the timestamps in the journal's replicas.
     pub fn from_journal(
         own: LaneId,
         journal: &Journal,
@@ -45,10 +45,19 @@ impl HybridClock {
         Ok(Arc::new(hybrid_clock))
     }
 
-    /// Advances to the newest entry before `end` in a peer's journal that is not too far ahead. Earlier
-    /// entries were observed before the restart, whatever the peer's clock was set to later.
-    fn observe_replica(&self, journal: &Journal, of: LaneId, end: Seq) -> Result<(), StorageError> {
-        // Timestamps increase within a journal, so the acceptable ones form a prefix.
+    /// Advances past the newest acceptable timestamp in a peer's journal, considering only entries before
+    /// `end`. A timestamp is acceptable if it is not too far ahead.
+    ///
+    /// The peer's clock may have jumped ahead partway through its journal. This lane observed the timestamps
+    /// before that jump in an earlier run, so they must still count.
+    fn observe_replica(
+        &self,
+        journal: &Journal,
+        lane: LaneId,
+        end: Seq,
+    ) -> Result<(), StorageError> {
+        // Timestamps increase within a journal, so the acceptable timestamps form a prefix that binary search
+        // can find.
         let (mut followed, mut ahead) = (0, end);
         while followed + 1 < ahead {
             // Try the newest entry first, because it is acceptable unless the peer's clock is far off.
@@ -57,7 +66,7 @@ impl HybridClock {
             } else {
                 followed.midpoint(ahead)
             };
-            let entry = journal.read(of, seq, 1, 1)?.pop();
+            let entry = journal.read(lane, seq, 1, 1)?.pop();
             let stamp = entry.and_then(|entry| entry.timestamp().ok());
             if stamp.is_some_and(|stamp| self.observe(stamp)) {
                 followed = seq
@@ -72,15 +81,16 @@ impl HybridClock {
         self.latest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Advances to this lane's own newest timestamp, however far ahead it is.
-    pub fn resume(&self, own: Hlc) {
+    /// Advances to this lane's own newest timestamp after a restart. Unlike a peer's timestamp, it is
+    /// accepted however far ahead it is.
+    pub fn resume_from(&self, own: Hlc) {
         let mut latest = self.latest();
         latest.timestamp = latest.timestamp.max(own);
     }
 
     /// Returns the timestamp for the next entry. A timestamp is never reused, even if its entry is not
     /// written.
-    pub fn next(&self) -> Hlc {
+    pub fn next_timestamp(&self) -> Hlc {
         let wall_ms = self.clock.wall_ms();
         let mut latest = self.latest();
         latest.timestamp = latest.timestamp.tick(wall_ms);
@@ -88,11 +98,11 @@ impl HybridClock {
     }
 
     /// Returns the newest timestamp that was issued or observed.
-    pub fn newest(&self) -> Hlc {
+    pub fn latest_timestamp(&self) -> Hlc {
         self.latest().timestamp
     }
 
-    /// Advances past newly received entries. For each lane, only the last acceptable entry matters.
+    /// Advances past the timestamps of newly received entries, ignoring timestamps that are too far ahead.
     /// Undecodable entries are skipped here and reported by the code that stores or applies them.
     pub fn observe_entries(&self, entries: &[Entry]) {
         let mut done = BTreeSet::from([self.own]);
@@ -148,7 +158,7 @@ mod tests {
         fn wall_ms(&self) -> u64 {
             NOW_MS
         }
-        fn monotonic(&self) -> Duration {
+        fn monotonic_time(&self) -> Duration {
             Duration::ZERO
         }
         fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
@@ -156,11 +166,12 @@ mod tests {
         }
     }
 
-    /// Builds a peer's journal in which each entry's timestamp is ahead by the given amount.
+    /// Builds a peer's journal with one entry per element of `ahead_ms`. Each entry's timestamp is that many
+    /// milliseconds ahead.
     fn journal(ahead_ms: &[u64]) -> Vec<Entry> {
         let mut head = Head::default();
         let entries = ahead_ms.iter().map(|ahead_ms| {
-            let entry = Entry::seal(&EntryBody {
+            let entry = Entry::from_body(&EntryBody {
                 v: CLUSTER_VERSION,
                 store: STORE,
                 lane: PEER,
@@ -198,11 +209,19 @@ mod tests {
             let (held, _) = Journal::open(disk, STORE).unwrap();
             let running = HybridClock::from_journal(OWN, &held, Arc::new(FrozenClock)).unwrap();
             running.observe_entries(&entries);
-            assert_eq!(running.newest(), floor, "as they come: {ahead_ms:?}");
+            assert_eq!(
+                running.latest_timestamp(),
+                floor,
+                "as they come: {ahead_ms:?}"
+            );
 
             block_on(held.store_replicas(entries)).unwrap();
             let started = HybridClock::from_journal(OWN, &held, Arc::new(FrozenClock)).unwrap();
-            assert_eq!(started.newest(), floor, "at a start: {ahead_ms:?}");
+            assert_eq!(
+                started.latest_timestamp(),
+                floor,
+                "at a start: {ahead_ms:?}"
+            );
         };
         check(&[], None);
         check(&[5], Some(5));

@@ -1,8 +1,9 @@
-//! Offers journal entries to the store's log. This lane's own entries are offered immediately, and replicas
-//! of another lane's entries are offered once that lane seems unable to offer them itself.
+//! Offers journal entries to the store's log, which means proposing them for commit. This lane's own entries
+//! are offered immediately. Replicas of another lane's entries are offered once that lane seems unable to
+//! offer them itself.
 //!
-//! Apply accepts only the next entry of each lane, so it is harmless for several lanes to offer the same
-//! entry.
+//! The ledger accepts only the next expected entry from each lane, so it is harmless for several lanes to
+//! offer the same entry.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,8 +29,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(250);
 const PEER_GRACE_PERIOD: Duration = Duration::from_secs(3);
 /// How long a lane may take to report its journal heads.
 const HEADS_TIMEOUT: Duration = Duration::from_secs(2);
-/// How often replicas are checked. Every `FULL_CHECK_ROUNDS` rounds they are checked even if nothing has
-/// arrived, because a lane's replicas may arrive before the store lists that lane.
+/// How often replicas are checked for overdue entries. Every `FULL_CHECK_ROUNDS` rounds, the check runs even
+/// if no new entries have arrived. This covers replicas that arrived before the store listed their lane.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const FULL_CHECK_ROUNDS: u64 = 5;
 
@@ -48,8 +49,8 @@ struct AppliedLane {
 }
 
 impl Ingestor {
-    /// Offers this lane's own entries as they become durable.
-    pub async fn offer_own(self, mut commits: watch::Receiver<u64>) {
+    /// Offers this lane's entries to the store's log as they become durable.
+    pub async fn offer_own_entries(self, mut commits: watch::Receiver<u64>) {
         let mut next = self.applied_next();
         let mut batch = BatchSizer::new();
         loop {
@@ -71,8 +72,8 @@ impl Ingestor {
                 }
             };
             match self.offer(entries).await {
-                // The store may have more of this lane's entries than the journal does, if a clone of its
-                // disk is running.
+                // If a clone of this lane's disk is running, the store may have more entries for this lane
+                // than the local journal does.
                 Ok(wanted)
                     if wanted.get(&self.core.identity.lane).is_some_and(|seq| {
                         // Entries appended after `end` was read may have been included in the offer.
@@ -102,7 +103,7 @@ impl Ingestor {
     }
 
     fn applied_next(&self) -> Seq {
-        let applied = self.applied();
+        let applied = self.applied_lanes();
         applied
             .get(&self.core.identity.lane)
             .map_or(1, |applied| applied.head.next_seq)
@@ -123,8 +124,8 @@ impl Ingestor {
             {
                 continue;
             }
-            let now = self.core.clock.monotonic();
-            for (lane, from) in self.overdue(now, &mut waiting_since) {
+            let now = self.core.clock.monotonic_time();
+            for (lane, from) in self.overdue_lanes(now, &mut waiting_since) {
                 if !self.may_offer_for(lane, from).await {
                     continue;
                 }
@@ -141,15 +142,15 @@ impl Ingestor {
     }
 
     /// Returns the lanes whose replicas have been ahead of the store for too long.
-    fn overdue(
+    fn overdue_lanes(
         &self,
         now: Duration,
         waiting_since: &mut BTreeMap<LaneId, (Seq, Duration)>,
     ) -> Vec<(LaneId, Seq)> {
         let held = self.core.journal.heads();
-        let connected = self.core.network.connected();
+        let connected = self.core.network.connected_peers();
         let mut overdue = Vec::new();
-        for (lane, applied) in self.applied() {
+        for (lane, applied) in self.applied_lanes() {
             let next = applied.head.next_seq;
             let holds_more = held.get(&lane).is_some_and(|head| head.next_seq > next);
             let is_skipped = failpoints::is("replicas-not-offered");
@@ -169,13 +170,15 @@ impl Ingestor {
         overdue
     }
 
-    /// Whether this lane may offer `lane`'s entries starting at `from`. If a reachable lane does not have
-    /// those entries itself, a clone of its disk wrote them, and they must not displace the entries it will
-    /// write.
+    /// Returns whether this lane may offer entries on behalf of `lane`, starting at sequence number `from`.
+    ///
+    /// If `lane` is reachable but does not have those entries, a clone of its disk wrote them. Committing
+    /// them would conflict with the entries that `lane` itself writes later.
     async fn may_offer_for(&self, lane: LaneId, from: Seq) -> bool {
-        let applied = self.applied();
+        let applied = self.applied_lanes();
         let peer = applied.get(&lane).map(|applied| &applied.peer);
-        let Some(peer) = peer.filter(|peer| self.core.network.connected().contains(peer)) else {
+        let Some(peer) = peer.filter(|peer| self.core.network.connected_peers().contains(peer))
+        else {
             return true;
         };
         let response = self.core.rpc.call(
@@ -242,7 +245,7 @@ impl Ingestor {
         }
     }
 
-    fn applied(&self) -> BTreeMap<LaneId, AppliedLane> {
+    fn applied_lanes(&self) -> BTreeMap<LaneId, AppliedLane> {
         let lanes = self
             .core
             .state

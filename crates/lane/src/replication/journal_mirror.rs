@@ -1,8 +1,8 @@
 //! Replicates this lane's journal to every reachable peer, with or without a quorum, so that a sale survives
 //! the loss of its lane.
 //!
-//! There is one task per peer. It asks how much of the journal the peer has and sends the rest in batches.
-//! The peer acknowledges each batch once it is durable.
+//! There is one task per peer. The task asks how much of the journal the peer has and sends the rest in
+//! batches. The peer acknowledges each batch once it is durable.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -25,14 +25,15 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The delay before retrying a peer after a failure.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
-/// For each peer, the next sequence number of this lane's journal that it needs.
+/// How much of this lane's journal each peer has. The value is the first sequence number that the peer is
+/// missing.
 pub type MirrorProgress = watch::Receiver<BTreeMap<LaneId, Seq>>;
 
 /// The maximum time that any caller waits for a replica.
 const REPLICA_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Lets a caller wait until an entry is replicated before acting on it externally, so that the entry survives
-/// the loss of this lane.
+/// Lets a caller wait until an entry is replicated before causing a side effect, such as charging a card. The
+/// entry then survives the loss of this lane.
 #[derive(Clone)]
 pub struct ReplicaWatch {
     pub progress: MirrorProgress,
@@ -86,7 +87,7 @@ impl JournalMirror {
         self.progress.subscribe()
     }
 
-    pub fn watch(&self) -> ReplicaWatch {
+    pub fn replica_watch(&self) -> ReplicaWatch {
         ReplicaWatch {
             progress: self.progress(),
             flush_signal: self.flush_signal.clone(),
@@ -94,7 +95,7 @@ impl JournalMirror {
         }
     }
 
-    /// Starts a sender for each new peer and stops the senders of lanes that have left.
+    /// Starts a sender for each new peer and stops the senders for lanes that have left.
     pub fn set_peers(self: &Arc<Self>, lanes: &[LaneRecord]) {
         let mut senders = self.senders.lock().unwrap_or_else(PoisonError::into_inner);
         for left in lanes.iter().filter(|record| !record.is_member()) {
@@ -127,11 +128,7 @@ impl JournalMirror {
             let sent = self.bring_up_to_date(&target, &peer, &mut commits, &mut batch);
             if let Err(reason) = sent.await {
                 batch.record_failure();
-                tracing::debug!(
-                    sibling = target.name,
-                    reason,
-                    "failed to replicate to a peer"
-                );
+                tracing::debug!(peer = target.name, reason, "failed to replicate to a peer");
             }
             self.clock.sleep(RETRY_DELAY).await;
         }

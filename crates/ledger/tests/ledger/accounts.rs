@@ -1,9 +1,9 @@
 //! Tests for customer account balances.
 
 use ledger::{ExceptionKind, Fact, Proposal};
-use model::{CartId, CustomerEvent, Event, Tender, account_key};
+use model::{CartId, CustomerEvent, Event, Tender, account_balance_key};
 
-use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, completed_fact, fixed_time, lane, receipt, usd};
 
 /// Returns a sale on account if `minor` is positive, or a payment to the account if it is negative.
 pub fn account_change(letter: char, customer: &str, minor: i64) -> Fact {
@@ -19,7 +19,7 @@ pub fn account_change(letter: char, customer: &str, minor: i64) -> Fact {
             amount: usd(-minor),
         }];
         receipt.lines[0].detail.account = customer;
-        return completed(receipt);
+        return completed_fact(receipt);
     }
     receipt.tenders = customer
         .into_iter()
@@ -28,7 +28,7 @@ pub fn account_change(letter: char, customer: &str, minor: i64) -> Fact {
             amount: usd(minor),
         })
         .collect();
-    completed(receipt)
+    completed_fact(receipt)
 }
 
 fn ingest(store: &mut TestStore, journal: &mut Journal, fact: Fact) {
@@ -37,14 +37,14 @@ fn ingest(store: &mut TestStore, journal: &mut Journal, fact: Fact) {
 }
 
 fn owed(store: &TestStore, customer: &str) -> Option<i64> {
-    let key = account_key(&customer.into());
+    let key = account_balance_key(&customer.into());
     store.view().credit_minor(&key).unwrap()
 }
 
 #[test]
 fn account_balance_is_purchases_minus_payments() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     ingest(&mut store, &mut a, account_change('a', "700", 500));
     ingest(&mut store, &mut b, account_change('b', "700", 300));
     ingest(&mut store, &mut b, account_change('b', "701", 100));
@@ -58,7 +58,7 @@ fn account_balance_is_purchases_minus_payments() {
         into: "700".into(),
         reason: "signed up twice".to_owned(),
         by: "103".into(),
-        at: at(),
+        at: fixed_time(),
     });
     let request = None;
     let event = merged;
@@ -79,8 +79,8 @@ fn exceeding_the_account_limit_raises_an_exception() {
         account_limit_minor: Some(500),
         ..catalog::Settings::default()
     };
-    store.change(vec![catalog::Record::Settings(settings)]);
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    store.change_records(vec![catalog::Record::Settings(settings)]);
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     ingest(&mut store, &mut a, account_change('a', "700", 500));
     assert_eq!(store.exceptions(), []);
     ingest(&mut store, &mut b, account_change('b', "700", 100));
@@ -92,12 +92,12 @@ fn exceeding_the_account_limit_raises_an_exception() {
 
 #[test]
 fn charging_an_erased_customer_raises_an_exception() {
-    let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::of('a'));
+    let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::for_lane('a'));
     let event = Event::Customer(CustomerEvent::CustomerErased {
         customer: "700".into(),
         reason: "asked for it".to_owned(),
         by: "101".into(),
-        at: at(),
+        at: fixed_time(),
     });
     ingest(
         &mut store,

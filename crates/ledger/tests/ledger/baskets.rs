@@ -1,5 +1,6 @@
-//! Sells a week of baskets with promotions on one lane and returns them in random parts and order on another.
-//! The refunds must always equal exactly what was paid and go to the original tenders.
+//! Sells a week's worth of baskets with promotions on one lane. Another lane then returns each basket a few
+//! items at a time, in random order. The refunds must always equal exactly what was paid and go to the
+//! original tenders.
 //!
 //! Baskets come from the directory named by `LANEMESH_DATA`, or are generated if it is unset.
 //! `LANEMESH_BASKETS` sets the sample size (a number or `all`). `LANEMESH_SEED` reproduces a run.
@@ -10,7 +11,7 @@ use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use catalog::{Customer, Item, ItemId, Record, Role, TaxCategory, TaxId};
-use ledger::{Entry, Fact, Proposal as StoreCommand, apply, computed_hash, stored_hash};
+use ledger::{Entry, Fact, Proposal as StoreCommand, apply, compute_hash, stored_hash};
 use model::{
     Command, CustomerCommand, Event, ItemCommand, LocalTime, PaymentMethod, Receipt, Refusal,
     Register, ReturnCommand, SessionCommand, TenderCommand,
@@ -19,9 +20,9 @@ use money::{Currency, Money, Rate};
 use promotions::workload::{self, Product, SplitMix};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{Context, Reservations, decide_without_fetching, evolve, handle_card_response};
-use testkit::syntax::terminal_response;
+use testkit::syntax::parse_terminal_response;
 
-use crate::fixtures::{Journal, STORE, TestStore, at, employee, item, usd};
+use crate::fixtures::{Journal, STORE, TestStore, employee, fixed_time, item, usd};
 
 /// The default number of baskets per run.
 const SAMPLE_SIZE: usize = 25;
@@ -35,7 +36,7 @@ const CUSTOMER: &str = "700";
 /// Products and their quantities.
 type Basket = Vec<(Product, i64)>;
 
-fn rows(path: &Path) -> Vec<csv::StringRecord> {
+fn read_rows(path: &Path) -> Vec<csv::StringRecord> {
     let packed = std::fs::File::open(path).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
     let mut text = String::new();
     let mut unpacked = flate2::read::MultiGzDecoder::new(packed);
@@ -45,7 +46,7 @@ fn rows(path: &Path) -> Vec<csv::StringRecord> {
 }
 
 fn load_baskets(dir: &Path) -> Vec<Basket> {
-    let products = rows(&dir.join("catalog.csv.gz"));
+    let products = read_rows(&dir.join("catalog.csv.gz"));
     let products = products.iter().map(|row| {
         let price = Money::parse(&row[7], Currency::USD).expect("a price");
         let product = Product {
@@ -58,7 +59,7 @@ fn load_baskets(dir: &Path) -> Vec<Basket> {
     });
     let products: BTreeMap<String, Product> = products.collect();
     let mut baskets: BTreeMap<String, Basket> = BTreeMap::new();
-    for row in rows(&dir.join("baskets-week20.csv.gz")) {
+    for row in read_rows(&dir.join("baskets-week20.csv.gz")) {
         let product = products.get(&row[4]).expect("an item of the catalog");
         let basket = baskets.entry(row[0].to_owned()).or_default();
         basket.push((product.clone(), row[5].parse().expect("pieces")));
@@ -127,7 +128,7 @@ struct Store {
 }
 
 impl Store {
-    fn selling(baskets: &[Basket], seed: u64) -> Store {
+    fn for_baskets(baskets: &[Basket], seed: u64) -> Store {
         let products: BTreeMap<&str, &Product> = baskets
             .iter()
             .flatten()
@@ -156,7 +157,7 @@ impl Store {
         ];
         records.extend(products.iter().map(|p| Record::Item(catalog_item(p))));
         let mut ledger = TestStore::with_lanes("ab");
-        ledger.change(records);
+        ledger.change_records(records);
         let text = workload::random_book(&products, &[], PROMOTIONS, seed);
         let file = PromotionFile::parse(&text).expect("promotions");
         let book = CompiledBook::compile(&file, Currency::USD).expect("promotions");
@@ -182,9 +183,9 @@ impl Lane {
     fn open(store: &mut Store, number: u32, letter: char) -> Lane {
         let mut lane = Lane {
             number,
-            journal: Journal::of(letter),
+            journal: Journal::for_lane(letter),
             register: Register::default(),
-            now: at(),
+            now: fixed_time(),
         };
         let sign_in = Command::Session(SessionCommand::SignIn {
             employee: MANAGER.into(),
@@ -194,9 +195,9 @@ impl Lane {
         lane
     }
 
-    fn with<T>(&self, store: &Store, look: impl FnOnce(&Context<'_>) -> T) -> T {
+    fn with_context<T>(&self, store: &Store, f: impl FnOnce(&Context<'_>) -> T) -> T {
         let view = store.ledger.view();
-        look(&Context {
+        f(&Context {
             reference: &view,
             book: &store.book,
             latest_book: &store.book,
@@ -218,13 +219,13 @@ impl Lane {
     /// Executes a command, approves any card request, and applies the resulting events to the ledger.
     fn submit(&mut self, store: &mut Store, command: &Command) -> Result<(), Refusal> {
         self.now.unix_ms += 1000;
-        let events = self.with(store, |context| {
+        let events = self.with_context(store, |context| {
             decide_without_fetching(&self.register, command, context)
         })?;
         self.record(store, events);
         if self.register.cards.in_flight.is_some() {
-            let (number, answer) = terminal_response(&self.register, "approves");
-            let events = self.with(store, |context| {
+            let (number, answer) = parse_terminal_response(&self.register, "approves");
+            let events = self.with_context(store, |context| {
                 handle_card_response(&self.register, number, &answer, context)
             })?;
             self.record(store, events);
@@ -289,10 +290,10 @@ fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, rng: &mut SplitMix)
     );
     for kind in ["card", "voucher", "account"] {
         let cart = lane.register.cart.as_ref().expect("the cart is still open");
-        let totals = lane.with(store, |context| {
-            sale::price(cart, context.book, context.now, Currency::USD)
+        let totals = lane.with_context(store, |context| {
+            sale::price_cart(cart, context.book, context.now, Currency::USD)
         });
-        // Limit each part to less than a third, so that something is left to pay.
+        // Limit each partial payment to less than a third of the total, so that some cash is still due.
         let part = totals.total.minor() * i64::try_from(rng.next_below(4)).unwrap_or(0) / 10;
         if part > 0 {
             let number = format!("V-{}", lane.register.receipts + 1);
@@ -321,17 +322,17 @@ fn refund(store: &mut Store, lane: &mut Lane) {
 fn totals_by_refund_method(receipt: &Receipt) -> BTreeMap<&'static str, i64> {
     let mut sums = BTreeMap::from([("cash", -receipt.change.minor())]);
     for tender in &receipt.tenders {
-        let way = match tender.kind() {
+        let method = match tender.kind() {
             "voucher" => "store-credit",
             kind => kind,
         };
-        *sums.entry(way).or_default() += tender.amount().minor();
+        *sums.entry(method).or_default() += tender.amount().minor();
     }
     sums.retain(|_, minor| *minor != 0);
     sums
 }
 
-/// Returns every item on a receipt and checks that the refunds equal the payments.
+/// Refunds every item on a receipt and checks that the refunds equal the payments.
 fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut SplitMix) {
     let mut left: Vec<(u32, i64)> = sold
         .lines
@@ -340,7 +341,7 @@ fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut Spli
         .collect();
     let back = |line: u32, pieces: i64| {
         Command::Return(ReturnCommand::Return {
-            receipt: sold.code(),
+            receipt: sold.full_code(),
             line,
             quantity: Some(pieces.to_string()),
             reason: "does not fit".to_owned(),
@@ -369,8 +370,8 @@ fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut Spli
             }
         }
         refund(store, lane);
-        for (way, minor) in totals_by_refund_method(lane.last_receipt()) {
-            *given.entry(way).or_default() -= minor;
+        for (method, minor) in totals_by_refund_method(lane.last_receipt()) {
+            *given.entry(method).or_default() -= minor;
         }
         let sum: i64 = given.values().sum();
         assert!(
@@ -399,7 +400,7 @@ fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
         None => generate_baskets(),
     };
     let baskets = sample(baskets, &mut rng);
-    let mut store = Store::selling(&baskets, seed);
+    let mut store = Store::for_baskets(&baskets, seed);
     let mut seller = Lane::open(&mut store, 1, 'a');
     let mut returns_lane = Lane::open(&mut store, 2, 'b');
     let (mut paid, mut off, mut returns) = (0, 0, 0);
@@ -418,7 +419,7 @@ fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
     );
     assert!(off > 0, "no promotion was applied");
     let tables = &store.ledger.tables;
-    assert_eq!(stored_hash(tables).unwrap(), computed_hash(tables).unwrap());
+    assert_eq!(stored_hash(tables).unwrap(), compute_hash(tables).unwrap());
     assert_eq!(store.ledger.exceptions(), []);
     // All items are back in stock, and net sales are zero.
     let view = store.ledger.view();
@@ -426,7 +427,7 @@ fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
     let missing = sold.filter(|(p, _)| view.stock_milli(&ItemId(p.id.clone())).unwrap() != 0);
     assert_eq!(missing.count(), 0);
     let taken: i64 = view
-        .totals()
+        .daily_totals()
         .unwrap()
         .iter()
         .map(|(_, _, day)| day.total)

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use crate::fixtures::{DAY, Journal, STORE, lane};
 
 fn journal() -> Journal {
-    let mut journal = Journal::of('a');
+    let mut journal = Journal::for_lane('a');
     journal.write(Fact::LaneStarted {
         name: "Lane 1".to_owned(),
         release: "0.1.0".to_owned(),
@@ -69,7 +69,7 @@ fn chain_errors_state_their_cause() {
     };
     check(STORE, late, &|_| {}, "expected entry 3");
     let forked = Head {
-        hash: EntryHash::of(b"another past"),
+        hash: EntryHash::compute(b"another past"),
         ..before
     };
     check(STORE, forked, &|_| {}, "previous hash does not match");
@@ -79,8 +79,8 @@ fn chain_errors_state_their_cause() {
 
 #[test]
 fn an_entry_of_a_later_release_can_be_chained_but_not_read() {
-    let mut journal = Journal::of('a');
-    let entry = journal.write_in(99, Fact::LaneClosed);
+    let mut journal = Journal::for_lane('a');
+    let entry = journal.write_with_version(99, Fact::LaneClosed);
     assert!(entry.check_follows(STORE, &Head::default()).is_ok());
     assert!(matches!(
         entry.body(),
@@ -121,7 +121,8 @@ fn merges_a_peer_timestamp_unless_it_is_too_far_ahead() {
     check((5, 3), (5, 3), 5, (5, 3));
     check((5, 3), (5, 4), 5, (5, 4));
     check((5, 3), (7, 0), 5, (7, 0));
-    // The limit is relative to the local wall clock, not to the local timestamp, which may itself be ahead.
+    // The limit on how far ahead a remote timestamp may be is measured from the local wall clock. It is not
+    // measured from the local timestamp, which may already be ahead of the wall clock.
     check((5, 3), (5 + AHEAD, 9), 5, (5 + AHEAD, 9));
     check((5, 3), (6 + AHEAD, 0), 5, (5, 3));
     check((7 + AHEAD, 0), (8 + AHEAD, 0), 5, (7 + AHEAD, 0));
@@ -142,7 +143,8 @@ proptest! {
         let bytes = &mut entries[which].bytes;
         let at = at.index(bytes.len());
         bytes[at] ^= 1_u8 << bit;
-        // The chain breaks at this entry or at the next one, which holds the original hash.
+        // The chain breaks either at the corrupted entry or at the next one, which still refers to the
+        // original hash.
         let broken = first_break(&entries);
         prop_assert!(broken == Some(which) || broken == Some(which + 1), "{:?}", broken);
     }
@@ -161,11 +163,11 @@ proptest! {
             store: STORE,
             lane: lane('a'),
             seq,
-            prev: EntryHash::of(name.as_bytes()),
+            prev: EntryHash::compute(name.as_bytes()),
             hlc: Hlc { wall_ms, counter },
             fact: Fact::LaneStarted { name, release: String::new(), supports: ledger::CLUSTER_VERSION },
         };
-        let entry = Entry::seal(&body);
+        let entry = Entry::from_body(&body);
         prop_assert_eq!(entry.timestamp().unwrap(), body.hlc);
         prop_assert_eq!(entry.body().unwrap(), body);
     }

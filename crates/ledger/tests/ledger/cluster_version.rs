@@ -3,14 +3,14 @@
 use ledger::{CLUSTER_VERSION, DepartureReason, ExceptionKind, Fact, Gate, Proposal};
 
 use crate::fixtures::{Journal, TestStore, invite, lane};
-use crate::membership::{admit, record, retire};
+use crate::membership::{admit, lane_record, retire};
 
 /// A gate that the next release might add.
 const LATER: Gate = Gate {
     since: CLUSTER_VERSION + 1,
 };
 
-fn started(supports: u16) -> Fact {
+fn lane_started(supports: u16) -> Fact {
     Fact::LaneStarted {
         name: "Lane".to_owned(),
         release: "0.1.0".to_owned(),
@@ -20,7 +20,7 @@ fn started(supports: u16) -> Fact {
 
 /// Starts a lane and returns the cluster version.
 fn start(store: &mut TestStore, journal: &mut Journal, supports: u16) -> u16 {
-    let entries = vec![journal.write(started(supports))];
+    let entries = vec![journal.write(lane_started(supports))];
     store.apply(&Proposal::Ingest { entries });
     store.view().cluster_version().unwrap()
 }
@@ -31,9 +31,9 @@ fn a_gate_opens_once_the_last_lane_is_updated() {
     let held_back = |store: &TestStore| store.view().lanes_blocking(LATER).unwrap();
     let both = "lane 1 (Lane 1), lane 2 (Lane 2)";
     assert_eq!(held_back(&store).as_deref(), Some(both));
-    start(&mut store, &mut Journal::of('b'), LATER.since);
+    start(&mut store, &mut Journal::for_lane('b'), LATER.since);
     assert_eq!(held_back(&store).as_deref(), Some("lane 1 (Lane 1)"));
-    start(&mut store, &mut Journal::of('a'), LATER.since);
+    start(&mut store, &mut Journal::for_lane('a'), LATER.since);
     assert_eq!(held_back(&store), None);
 }
 
@@ -42,11 +42,11 @@ fn cluster_version_is_the_highest_that_all_lanes_support() {
     let mut store = TestStore::with_lanes("abc");
     let now = CLUSTER_VERSION;
     let (a, b, c) = (
-        &mut Journal::of('a'),
-        &mut Journal::of('b'),
-        &mut Journal::of('c'),
+        &mut Journal::for_lane('a'),
+        &mut Journal::for_lane('b'),
+        &mut Journal::for_lane('c'),
     );
-    // Upgrading the last lane raises the version, and a later downgrade does not lower it.
+    // Upgrading the last lane raises the cluster version. Downgrading a lane afterward does not lower it.
     assert_eq!(start(&mut store, a, now + 1), now);
     assert_eq!(start(&mut store, b, now + 2), now);
     assert_eq!(start(&mut store, c, now + 1), now + 1);
@@ -55,7 +55,7 @@ fn cluster_version_is_the_highest_that_all_lanes_support() {
     // A new lane is assumed to support the current version. A retired lane no longer blocks an upgrade.
     store.apply(&invite(9, 1_000));
     store.apply(&admit(9, 'd', 0));
-    assert_eq!(record(&store, 'd').supports, now + 1);
+    assert_eq!(lane_record(&store, 'd').supports, now + 1);
     store.apply(&retire('c', DepartureReason::Retired));
     assert_eq!(store.view().cluster_version().unwrap(), now + 1);
     store.apply(&retire('d', DepartureReason::NeverStarted));
@@ -64,11 +64,11 @@ fn cluster_version_is_the_highest_that_all_lanes_support() {
 
 #[test]
 fn an_entry_above_the_cluster_version_stays_uncounted_after_an_upgrade() {
-    let mut store = TestStore::supporting(CLUSTER_VERSION - 1);
-    let mut journal = Journal::of('a');
+    let mut store = TestStore::with_version(CLUSTER_VERSION - 1);
+    let mut journal = Journal::for_lane('a');
     let entries = vec![
         journal.write(Fact::LaneClosed),
-        journal.write_in(CLUSTER_VERSION - 1, started(CLUSTER_VERSION)),
+        journal.write_with_version(CLUSTER_VERSION - 1, lane_started(CLUSTER_VERSION)),
         journal.write(Fact::LaneClosed),
     ];
     store.apply(&Proposal::Ingest { entries });

@@ -4,18 +4,22 @@ use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId, ItemId, Record, Tier};
 use ledger::{
-    Entry, ExceptionKind, Fact, Hlc, Proposal, ReceiptPosition, StoreView, computed_hash,
+    Entry, ExceptionKind, Fact, Hlc, Proposal, ReceiptPosition, StoreView, compute_hash,
     stored_hash,
 };
 use model::{BusinessDay, CartId, CustomerEvent, Event, PointsTotal, PromotionTotal, points_key};
 
 use testkit::syntax::fields;
 
-use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, line_total, receipt, usd};
+use crate::fixtures::{
+    DAY, Journal, TestStore, completed_fact, fixed_time, lane, line_total, receipt, usd,
+};
 
-/// Parses a step into a fact: `new 700 name=Ada`, `edit 700 phone=`, `700 is 701`, `forget 700` or `sell
-/// 700`. The last one sells two units of `tv` for 20.00 with a promotion also named `tv`.
-pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
+/// Parses a test step into a fact. The forms are `new 700 name=Ada`, `edit 700 phone=`, `700 is 701` (merge),
+/// `forget 700` (erase) and `sell 700`.
+///
+/// `sell` sells two units of the item `tv` for 20.00, with a promotion that is also named `tv`.
+pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
     let words: Vec<&str> = text.split(' ').collect();
     let by = "102".into();
     let event = match words.as_slice() {
@@ -25,20 +29,20 @@ pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
             created: *how == "new",
             fields: fields(rest),
             by,
-            at: at(),
+            at: fixed_time(),
         }),
         ["forget", id] => Event::Customer(CustomerEvent::CustomerErased {
             customer: (*id).into(),
             reason: "asked for it".to_owned(),
             by,
-            at: at(),
+            at: fixed_time(),
         }),
         [from, "is", into] => Event::Customer(CustomerEvent::CustomersMerged {
             from: (*from).into(),
             into: (*into).into(),
             reason: "twice".to_owned(),
             by,
-            at: at(),
+            at: fixed_time(),
         }),
         ["sell", id] => {
             let cart = CartId {
@@ -63,7 +67,7 @@ pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
                 times: 2,
                 funded_by: None,
             }];
-            return completed(sold);
+            return completed_fact(sold);
         }
         other => panic!("{other:?}"),
     };
@@ -76,13 +80,13 @@ pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
 /// Returns a store with lanes `a` and `b` and an imported customer 700.
 fn store() -> TestStore {
     let mut store = TestStore::with_lanes("ab");
-    store.change(records());
+    store.change_records(records());
     store
 }
 
 pub fn records() -> Vec<Record> {
     let mut grace = Customer::new("700".into());
-    grace.set(CustomerField::Name, "Grace").unwrap();
+    grace.set_field(CustomerField::Name, "Grace").unwrap();
     grace.tier = Tier::Gold;
     vec![Record::Customer(grace)]
 }
@@ -96,33 +100,33 @@ fn entries(steps: &[&str]) -> Vec<Entry> {
         let letter = letter.chars().next().unwrap();
         let journal = journals
             .entry(letter)
-            .or_insert_with(|| Journal::of(letter));
+            .or_insert_with(|| Journal::for_lane(letter));
         let hlc = Hlc {
             wall_ms: second.parse::<u64>().unwrap() * 1000,
             counter: 0,
         };
-        journal.write_at(hlc, fact(text, letter, journal.head.next_seq))
+        journal.write_at(hlc, parse_fact(text, letter, journal.head.next_seq))
     };
     steps.iter().map(entry).collect()
 }
 
 /// Returns the store after applying these steps in order.
-fn after(steps: &[&str]) -> TestStore {
-    let mut shop = store();
-    shop.apply(&Proposal::Ingest {
+fn store_after(steps: &[&str]) -> TestStore {
+    let mut test_store = store();
+    test_store.apply(&Proposal::Ingest {
         entries: entries(steps),
     });
-    let hash = stored_hash(&shop.tables).unwrap();
-    assert_eq!(computed_hash(&shop.tables).unwrap(), hash);
-    shop
+    let hash = stored_hash(&test_store.tables).unwrap();
+    assert_eq!(compute_hash(&test_store.tables).unwrap(), hash);
+    test_store
 }
 
 /// Formats the customer with this number, for example `700 name=Ada phone=1`.
 fn describe_customer(view: &StoreView<'_>, number: &str) -> String {
-    let Some(customer) = view.customer_of(&number.into()).unwrap() else {
+    let Some(customer) = view.resolve_customer(&number.into()).unwrap() else {
         return "nobody".to_owned();
     };
-    let fields = CustomerField::ALL.map(|field| (field.name(), customer.text(field)));
+    let fields = CustomerField::ALL.map(|field| (field.name(), customer.field_text(field)));
     let fields = fields.iter().filter(|(_, text)| !text.is_empty());
     let fields: String = fields
         .map(|(name, text)| format!(" {name}={text}"))
@@ -137,8 +141,8 @@ fn conflicts(store: &TestStore) -> usize {
         .count()
 }
 
-/// Checks that the customers and the number of conflicts are as expected, whichever lane's entries are
-/// applied first.
+/// Checks that these steps produce the expected customers and number of conflicts, regardless of which lane's
+/// entries are applied first.
 #[track_caller]
 fn check(steps: &[&str], expected: &[(&str, &str)], expected_conflicts: usize) {
     let (of_a, of_b): (Vec<&str>, Vec<&str>) = steps.iter().partition(|s| s.starts_with('a'));
@@ -148,7 +152,7 @@ fn check(steps: &[&str], expected: &[(&str, &str)], expected_conflicts: usize) {
         [of_b, of_a].concat(),
     ];
     for order in orders {
-        let store = after(&order);
+        let store = store_after(&order);
         for (number, text) in expected {
             assert_eq!(
                 describe_customer(&store.view(), number),
@@ -228,7 +232,7 @@ fn a_merged_number_is_a_permanent_alias() {
     );
     // Both lanes merge the same pair, possibly in opposite directions.
     for first in ["a 10: 700 is 800", "a 10: 800 is 700"] {
-        let store = after(&["a 5: new 800 name=G", first, "b 10: 800 is 700"]);
+        let store = store_after(&["a 5: new 800 name=G", first, "b 10: 800 is 700"]);
         assert_eq!(
             describe_customer(&store.view(), "700"),
             describe_customer(&store.view(), "800"),
@@ -237,7 +241,7 @@ fn a_merged_number_is_a_permanent_alias() {
         assert_eq!(conflicts(&store), 0);
     }
     // Merges are transitive.
-    let store = after(&[
+    let store = store_after(&[
         "a 1: new 800 name=A",
         "a 2: new 900 name=B",
         "a 3: 900 is 800",
@@ -267,8 +271,8 @@ fn counts(view: &StoreView<'_>, number: &str) -> [i64; 6] {
         small(history.receipts),
         history.spent_minor,
         small(given.times),
-        small(given.on(&DAY.parse::<BusinessDay>().unwrap())),
-        view.bought(&customer, &ItemId::from("tv")).unwrap(),
+        small(given.count_on(&DAY.parse::<BusinessDay>().unwrap())),
+        view.units_bought(&customer, &ItemId::from("tv")).unwrap(),
         view.credit_minor(&points_key(&customer))
             .unwrap()
             .unwrap_or(0),
@@ -278,7 +282,7 @@ fn counts(view: &StoreView<'_>, number: &str) -> [i64; 6] {
 #[test]
 fn merging_moves_the_purchase_history() {
     let check = |steps: &[&str], of_700: [i64; 6], of_800: [i64; 6]| {
-        let store = after(steps);
+        let store = store_after(steps);
         let view = store.view();
         assert_eq!(
             (counts(&view, "700"), counts(&view, "800")),
@@ -317,15 +321,15 @@ fn an_erased_customer_stays_erased() {
         &[("700", "700 name=Ada")],
         0,
     );
-    // The customer is erased through a merged number.
+    // Erasing a number that was merged into another customer erases that customer.
     check(
         &["a 5: new 800 name=G", "a 6: 800 is 700", "a 10: forget 800"],
         &[("700", "nobody"), ("800", "nobody")],
         0,
     );
-    // A later edit from a lane that has not seen the erasure is dropped in both orders. It raises an
-    // exception only if it is applied after the erasure.
-    let store = after(&["a 10: forget 700", "b 20: edit 700 phone=1"]);
+    // A lane that has not seen the erasure edits the customer afterward. The edit is always dropped, but it
+    // raises an exception only if the store applies the erasure first.
+    let store = store_after(&["a 10: forget 700", "b 20: edit 700 phone=1"]);
     assert_eq!(
         (
             describe_customer(&store.view(), "700").as_str(),
@@ -333,7 +337,7 @@ fn an_erased_customer_stays_erased() {
         ),
         ("nobody", 1)
     );
-    let store = after(&["b 20: edit 700 phone=1", "a 10: forget 700"]);
+    let store = store_after(&["b 20: edit 700 phone=1", "a 10: forget 700"]);
     assert_eq!(
         (
             describe_customer(&store.view(), "700").as_str(),
@@ -342,7 +346,7 @@ fn an_erased_customer_stays_erased() {
         ("nobody", 0)
     );
     // A merge into an erased customer.
-    let store = after(&[
+    let store = store_after(&[
         "a 5: new 800 name=G",
         "a 10: forget 700",
         "b 20: 800 is 700",
@@ -358,45 +362,45 @@ fn an_erased_customer_stays_erased() {
 
 #[test]
 fn an_import_replaces_earlier_edits() {
-    let mut shop = store();
-    let mut journal = Journal::of('a');
-    let mut apply_step = |shop: &mut TestStore, second: u64, text: &str| {
+    let mut test_store = store();
+    let mut journal = Journal::for_lane('a');
+    let mut apply_step = |test_store: &mut TestStore, second: u64, text: &str| {
         let hlc = Hlc {
             wall_ms: second * 1000,
             counter: 0,
         };
-        let entries = vec![journal.write_at(hlc, fact(text, 'a', 0))];
-        shop.apply(&Proposal::Ingest { entries });
+        let entries = vec![journal.write_at(hlc, parse_fact(text, 'a', 0))];
+        test_store.apply(&Proposal::Ingest { entries });
     };
-    let file = |shop: &mut TestStore, number: &str| {
+    let import = |test_store: &mut TestStore, number: &str| {
         let mut customer = Customer::new(number.into());
         customer.name = "Of the file".to_owned();
-        shop.change(vec![Record::Customer(customer)]);
+        test_store.change_records(vec![Record::Customer(customer)]);
     };
-    apply_step(&mut shop, 50, "edit 700 phone=1 name=Ada");
-    file(&mut shop, "700");
+    apply_step(&mut test_store, 50, "edit 700 phone=1 name=Ada");
+    import(&mut test_store, "700");
     assert_eq!(
-        describe_customer(&shop.view(), "700"),
+        describe_customer(&test_store.view(), "700"),
         "700 name=Of the file"
     );
     // An older edit that arrives after the import is still applied.
-    apply_step(&mut shop, 40, "edit 700 phone=2");
+    apply_step(&mut test_store, 40, "edit 700 phone=2");
     assert_eq!(
-        describe_customer(&shop.view(), "700"),
+        describe_customer(&test_store.view(), "700"),
         "700 name=Of the file phone=2"
     );
     // An import does not undo a merge or an erasure.
-    apply_step(&mut shop, 60, "new 800 name=G");
-    apply_step(&mut shop, 61, "800 is 700");
-    file(&mut shop, "800");
+    apply_step(&mut test_store, 60, "new 800 name=G");
+    apply_step(&mut test_store, 61, "800 is 700");
+    import(&mut test_store, "800");
     assert_eq!(
-        describe_customer(&shop.view(), "800"),
+        describe_customer(&test_store.view(), "800"),
         "700 name=Of the file phone=2"
     );
-    apply_step(&mut shop, 62, "forget 700");
-    file(&mut shop, "700");
-    assert_eq!(describe_customer(&shop.view(), "700"), "nobody");
-    assert_eq!(conflicts(&shop), 0);
+    apply_step(&mut test_store, 62, "forget 700");
+    import(&mut test_store, "700");
+    assert_eq!(describe_customer(&test_store.view(), "700"), "nobody");
+    assert_eq!(conflicts(&test_store), 0);
 }
 
 #[test]
@@ -420,16 +424,16 @@ fn receipts_are_listed_with_their_customer() {
             .map(|(place, global)| (place, number_of(global)))
             .unzip::<_, _, Vec<_>, Vec<_>>()
     };
-    let store = after(&sold);
+    let store = store_after(&sold);
     let (places, numbers) = listed(&store, "700", None, 10);
     assert_eq!(numbers, [3, 1, 1], "the newest first");
     assert_eq!(listed(&store, "700", Some(&places[0]), 1).1, [1]);
     assert_eq!(listed(&store, "700", Some(&places[2]), 10).1, [0; 0]);
     assert_eq!(listed(&store, "701", None, 10).1, [2]);
     assert_eq!(listed(&store, "70", None, 10).1, [0; 0]);
-    let merged = after(&[&sold[..], &["b 50: 701 is 700"]].concat());
+    let merged = store_after(&[&sold[..], &["b 50: 701 is 700"]].concat());
     assert_eq!(listed(&merged, "700", None, 10).1, [3, 2, 1, 1]);
     assert_eq!(listed(&merged, "701", None, 10).1, [0; 0]);
-    let erased = after(&[&sold[..], &["b 50: forget 700"]].concat());
+    let erased = store_after(&[&sold[..], &["b 50: forget 700"]].concat());
     assert_eq!(listed(&erased, "700", None, 10).1, [0; 0]);
 }

@@ -6,7 +6,7 @@ use model::{
     LaneDayStatus, SaleEvent,
 };
 
-use crate::fixtures::{DAY, Journal, TestStore, at, lane, usd};
+use crate::fixtures::{DAY, Journal, TestStore, fixed_time, lane, usd};
 
 fn fact(event: Event) -> Fact {
     Fact::Register {
@@ -27,7 +27,7 @@ fn cart(lane: LaneId) -> Cart {
         id: CartId { lane, number: 1 },
         book: catalog::BookVersion(1),
         day: DAY.parse().unwrap(),
-        opened_at: at(),
+        opened_at: fixed_time(),
         reference: None,
         lines: Vec::new(),
         customer: None,
@@ -43,34 +43,34 @@ fn cart(lane: LaneId) -> Cart {
     }
 }
 
-pub fn suspended(letter: char) -> Fact {
+pub fn suspended_fact(letter: char) -> Fact {
     fact(Event::Sale(SaleEvent::Suspended {
         ticket: "S1-1".to_owned(),
         open: Box::new(cart(lane(letter))),
         by: "101".into(),
-        at: at(),
+        at: fixed_time(),
     }))
 }
 
-pub fn resumed(letter: char) -> Fact {
+pub fn resumed_fact(letter: char) -> Fact {
     fact(Event::Sale(SaleEvent::Resumed {
         from: None,
         ticket: "S1-1".to_owned(),
         open: Box::new(cart(lane(letter))),
         by: "101".into(),
-        at: at(),
+        at: fixed_time(),
     }))
 }
 
 #[test]
 fn a_suspended_sale_is_available_until_it_is_resumed() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    ingest(&mut store, vec![a.write(suspended('a'))]);
-    let known = store.view().suspended("S1-1").unwrap().unwrap();
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    ingest(&mut store, vec![a.write(suspended_fact('a'))]);
+    let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!(known.open, Some(cart(lane('a'))));
-    ingest(&mut store, vec![b.write(resumed('a'))]);
-    let known = store.view().suspended("S1-1").unwrap().unwrap();
+    ingest(&mut store, vec![b.write(resumed_fact('a'))]);
+    let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!((known.open, known.resumed_on), (None, Some(lane('b'))));
     assert_eq!(store.exceptions(), []);
 }
@@ -78,22 +78,22 @@ fn a_suspended_sale_is_available_until_it_is_resumed() {
 #[test]
 fn a_sale_resumed_before_its_suspension_arrives_stays_resumed() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    ingest(&mut store, vec![b.write(resumed('a'))]);
-    ingest(&mut store, vec![a.write(suspended('a'))]);
-    let known = store.view().suspended("S1-1").unwrap().unwrap();
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    ingest(&mut store, vec![b.write(resumed_fact('a'))]);
+    ingest(&mut store, vec![a.write(suspended_fact('a'))]);
+    let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!((known.open, known.resumed_on), (None, Some(lane('b'))));
 }
 
 #[test]
 fn resuming_a_sale_on_two_lanes_raises_an_exception() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     ingest(
         &mut store,
-        vec![a.write(suspended('a')), b.write(resumed('a'))],
+        vec![a.write(suspended_fact('a')), b.write(resumed_fact('a'))],
     );
-    ingest(&mut store, vec![a.write(resumed('a'))]);
+    ingest(&mut store, vec![a.write(resumed_fact('a'))]);
     let expected = [(ExceptionKind::ResumedTwice, Some((lane('a'), 2)))];
     assert_eq!(store.exceptions(), expected);
 }
@@ -101,25 +101,25 @@ fn resuming_a_sale_on_two_lanes_raises_an_exception() {
 #[test]
 fn tracks_days_and_tallies_per_lane() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let day = "2026-11-26".parse::<BusinessDay>().unwrap();
     let by = || "103".into();
     let opened = a.write(fact(Event::Drawer(DrawerEvent::DayOpened {
         day,
         by: by(),
-        at: at(),
+        at: fixed_time(),
     })));
     let float = a.write(fact(Event::Drawer(DrawerEvent::DrawerOpened {
         float: usd(10_000),
         by: by(),
-        at: at(),
+        at: fixed_time(),
     })));
     let dropped = a.write(fact(Event::Drawer(DrawerEvent::CashMoved {
         movement: CashMovement::Drop,
         amount: usd(2_000),
         reason: String::new(),
         by: by(),
-        at: at(),
+        at: fixed_time(),
     })));
     let sold = a.sell("2026-11-26", &[("milk", 1000, 199)]);
     ingest(&mut store, vec![opened, float, dropped, sold]);
@@ -127,13 +127,13 @@ fn tracks_days_and_tallies_per_lane() {
     let voided = b.write(fact(Event::Drawer(DrawerEvent::NoSale {
         reason: "change".to_owned(),
         by: by(),
-        at: at(),
+        at: fixed_time(),
     })));
     ingest(&mut store, vec![voided]);
     let tallies = store.view().tallies(&day).unwrap();
     assert_eq!(tallies.len(), 1);
     assert_eq!(tallies[0].0, lane('a'));
-    assert_eq!(tallies[0].1.cash(), 10_000 - 2_000 + 199);
+    assert_eq!(tallies[0].1.expected_cash_minor(), 10_000 - 2_000 + 199);
     let today = DAY.parse::<BusinessDay>().unwrap();
     let tallies = store.view().tallies(&today).unwrap();
     assert_eq!(tallies.len(), 1);
@@ -145,14 +145,14 @@ fn tracks_days_and_tallies_per_lane() {
         day,
         unreplicated_receipts: 1,
         by: by(),
-        at: at(),
+        at: fixed_time(),
     })));
     ingest(&mut store, vec![closed]);
     let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (None, Some(day)));
 }
 
-pub fn store_closed(by: &str) -> Fact {
+pub fn store_closed_fact(by: &str) -> Fact {
     fact(Event::Drawer(DrawerEvent::StoreClosed {
         day: DAY.parse().unwrap(),
         lanes: vec![LaneAtClose {
@@ -162,14 +162,14 @@ pub fn store_closed(by: &str) -> Fact {
         }],
         unreplicated_receipts: 0,
         by: by.into(),
-        at: at(),
+        at: fixed_time(),
     }))
 }
 
 #[test]
 fn receipts_after_the_store_close_are_counted_and_marked_late() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let day = DAY.parse::<BusinessDay>().unwrap();
     let known = |store: &TestStore| store.view().store_day(&day).unwrap();
     let receipts = |store: &TestStore| -> Vec<u64> {
@@ -179,14 +179,14 @@ fn receipts_after_the_store_close_are_counted_and_marked_late() {
     let sold = a.sell(DAY, &[("milk", 1000, 199)]);
     ingest(&mut store, vec![sold]);
     assert_eq!(known(&store), None);
-    ingest(&mut store, vec![a.write(store_closed("103"))]);
+    ingest(&mut store, vec![a.write(store_closed_fact("103"))]);
     let closed = known(&store).unwrap();
     assert_eq!((closed.closed_on, closed.by.0.as_str()), (lane('a'), "103"));
     assert!(closed.late.is_empty());
-    // Lane b was missing, and another manager closed the day there.
+    // Lane b was unreachable when the day was closed, and another manager closed the same day on that lane.
     let sold = [
         b.sell(DAY, &[("milk", 2000, 398)]),
-        b.write(store_closed("104")),
+        b.write(store_closed_fact("104")),
     ];
     ingest(&mut store, sold.to_vec());
     let other_day = b.sell("2026-11-28", &[("milk", 1000, 199)]);

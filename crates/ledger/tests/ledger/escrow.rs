@@ -2,12 +2,13 @@
 
 use catalog::ResourceKind;
 use ledger::{
-    ExceptionKind, Fact, Grant, Outcome, Proposal, Settlement, ShareRequest, Wallet, fence_ms,
+    ExceptionKind, Fact, Grant, Outcome, Proposal, Settlement, ShareRequest, Wallet,
+    lease_expiry_ms,
 };
 use model::{LimitedResource, Reservation, Share, ShareId, Shortage};
 
-use crate::customers::fact;
-use crate::fixtures::{Journal, TestStore, at, lane};
+use crate::customers::parse_fact;
+use crate::fixtures::{Journal, TestStore, fixed_time, lane};
 
 fn id(number: u64) -> ShareId {
     ShareId { started: 1, number }
@@ -65,7 +66,7 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
     let mut store = TestStore::with_lanes("ab");
     claim(&mut store, 'b', 1, offer(), (50, 0));
     // Only the lane that owns a share can return it.
-    let entries = vec![Journal::of('a').write(Fact::SharesReturned {
+    let entries = vec![Journal::for_lane('a').write(Fact::SharesReturned {
         shares: vec![id(1)],
     })];
     store.apply(&Proposal::Ingest { entries });
@@ -88,7 +89,7 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
 
     let settlement = Settlement {
         by: "101".to_owned(),
-        at: at(),
+        at: fixed_time(),
         decision: "written off".to_owned(),
     };
     store.apply(&Proposal::Settle {
@@ -105,7 +106,7 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
 fn a_lease_ends_before_the_fence_despite_late_grants_and_clock_drift() {
     for resource in [offer(), LimitedResource::GiftCard("G".into())] {
         // The leader's clock is 5% fast and the holder's 5% slow.
-        let fence_at_holder_ms = fence_ms(resource.kind()) * 95 / 105;
+        let fence_at_holder_ms = lease_expiry_ms(resource.kind()) * 95 / 105;
         for answered_ms in [0, fence_at_holder_ms - 1] {
             let mut wallet = Wallet::new(1);
             let request = wallet.start_request(
@@ -123,8 +124,8 @@ fn a_lease_ends_before_the_fence_despite_late_grants_and_clock_drift() {
                 }),
                 answered_ms,
             );
-            assert_eq!(wallet.shares(fence_at_holder_ms - 1).len(), 1);
-            assert_eq!(wallet.shares(fence_at_holder_ms), []);
+            assert_eq!(wallet.spendable_shares(fence_at_holder_ms - 1).len(), 1);
+            assert_eq!(wallet.spendable_shares(fence_at_holder_ms), []);
         }
     }
 }
@@ -139,9 +140,12 @@ fn a_late_top_up_is_returned_thirty_seconds_after_the_last_sale() {
     let request = wallet.start_request(one, 0);
     let grant = claim(&mut store, 'a', 1, offer(), (1, 0));
     wallet.finish_request(&request, Some(&grant), 0);
-    wallet.spend(&wallet.shares(1_000), 1_000);
+    wallet.spend(&wallet.spendable_shares(1_000), 1_000);
 
-    let request = wallet.top_ups(&store.view(), 29_000).unwrap().remove(0);
+    let request = wallet
+        .start_top_ups(&store.view(), 29_000)
+        .unwrap()
+        .remove(0);
     let grant = claim(&mut store, 'a', 2, offer(), (0, request.prefetch));
     wallet.finish_request(&request, Some(&grant), 29_000);
     let mut returned = |now_ms| {
@@ -155,12 +159,12 @@ fn a_late_top_up_is_returned_thirty_seconds_after_the_last_sale() {
 
 #[test]
 fn held_points_stay_held_after_a_customer_merge() {
-    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::of('a'));
-    let mut happens = |store: &mut TestStore, text| {
-        let entries = vec![journal.write(fact(text, 'a', 1))];
+    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::for_lane('a'));
+    let mut apply_step = |store: &mut TestStore, text| {
+        let entries = vec![journal.write(parse_fact(text, 'a', 1))];
         store.apply(&Proposal::Ingest { entries });
     };
-    happens(&mut store, "sell 700");
+    apply_step(&mut store, "sell 700");
     assert_eq!(
         claim(
             &mut store,
@@ -172,7 +176,7 @@ fn held_points_stay_held_after_a_customer_merge() {
         .units,
         5
     );
-    happens(&mut store, "700 is 701");
+    apply_step(&mut store, "700 is 701");
     let grant = claim(
         &mut store,
         'b',

@@ -3,7 +3,7 @@
 use catalog::{BookVersion, Employee, EmployeeId, Item, ItemId, Record, Role, TaxId};
 use ledger::{
     CLUSTER_VERSION, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, LaneId, MemoryTables,
-    Outcome, Proposal, StoreId, StoreView, apply, computed_hash, stored_hash,
+    Outcome, Proposal, StoreId, StoreView, apply, compute_hash, stored_hash,
 };
 use model::{
     CartId, Event, Line, LineData, LineTax, LineTotal, LocalTime, Receipt, SaleEvent, Tender,
@@ -34,15 +34,15 @@ impl TestStore {
     /// Creates a store with one lane per letter. The first letter is the founding lane.
     pub fn with_lanes(letters: &str) -> TestStore {
         let mut store = TestStore::default();
-        for command in creation(letters) {
+        for command in creation_commands(letters) {
             store.apply(&command);
         }
         store
     }
 
     /// Creates a store with only lane `a`, which supports `version`.
-    pub fn supporting(version: u16) -> TestStore {
-        let mut commands = creation("a");
+    pub fn with_version(version: u16) -> TestStore {
+        let mut commands = creation_commands("a");
         let Proposal::CreateStore { supports, .. } = &mut commands[0] else {
             panic!("the first command creates the store");
         };
@@ -59,7 +59,7 @@ impl TestStore {
         let outcome = apply(&mut self.tables, self.index, &command).unwrap();
         assert_eq!(
             stored_hash(&self.tables).unwrap(),
-            computed_hash(&self.tables).unwrap(),
+            compute_hash(&self.tables).unwrap(),
             "the running hash matches the computed hash"
         );
         Outcome::decode(&outcome.encode()).unwrap()
@@ -70,7 +70,7 @@ impl TestStore {
     }
 
     /// Changes reference data and returns the new price book version.
-    pub fn change(&mut self, records: Vec<Record>) -> BookVersion {
+    pub fn change_records(&mut self, records: Vec<Record>) -> BookVersion {
         let author = "test".to_owned();
         match self.apply(&Proposal::Reference {
             at_ms: 0,
@@ -91,7 +91,7 @@ impl TestStore {
 }
 
 /// Returns the commands that create a store with one lane per letter.
-pub fn creation(letters: &str) -> Vec<Proposal> {
+pub fn creation_commands(letters: &str) -> Vec<Proposal> {
     let mut commands = Vec::new();
     for (number, letter) in (1..).zip(letters.chars()) {
         let (lane, lane_name) = (lane(letter), format!("Lane {number}"));
@@ -128,7 +128,6 @@ pub fn invite(invitation: u32, expires_ms: u64) -> Proposal {
     }
 }
 
-/// The journal of one lane.
 #[derive(Clone)]
 pub struct Journal {
     pub store: StoreId,
@@ -138,7 +137,7 @@ pub struct Journal {
 }
 
 impl Journal {
-    pub fn of(letter: char) -> Journal {
+    pub fn for_lane(letter: char) -> Journal {
         Journal {
             store: STORE,
             lane: lane(letter),
@@ -148,11 +147,11 @@ impl Journal {
     }
 
     pub fn write(&mut self, fact: Fact) -> Entry {
-        self.write_in(CLUSTER_VERSION, fact)
+        self.write_with_version(CLUSTER_VERSION, fact)
     }
 
-    /// Writes a fact with the cluster version `v`.
-    pub fn write_in(&mut self, v: u16, fact: Fact) -> Entry {
+    /// Writes a fact using cluster version `v`.
+    pub fn write_with_version(&mut self, v: u16, fact: Fact) -> Entry {
         let hlc = Hlc {
             wall_ms: 1_795_773_600_000 + self.head.next_seq,
             counter: 0,
@@ -166,7 +165,7 @@ impl Journal {
     }
 
     fn seal(&mut self, v: u16, hlc: Hlc, fact: Fact) -> Entry {
-        let entry = Entry::seal(&EntryBody {
+        let entry = Entry::from_body(&EntryBody {
             v,
             store: self.store,
             lane: self.lane,
@@ -194,11 +193,11 @@ impl Journal {
             day,
             lines,
         );
-        self.write(completed(receipt))
+        self.write(completed_fact(receipt))
     }
 }
 
-pub fn completed(receipt: Receipt) -> Fact {
+pub fn completed_fact(receipt: Receipt) -> Fact {
     Fact::Register {
         event: Event::Sale(SaleEvent::Completed {
             cart: receipt.cart,
@@ -208,7 +207,7 @@ pub fn completed(receipt: Receipt) -> Fact {
     }
 }
 
-pub fn at() -> LocalTime {
+pub fn fixed_time() -> LocalTime {
     LocalTime {
         unix_ms: 1_795_773_600_000,
         offset_minutes: -300,
@@ -227,7 +226,7 @@ pub fn line(number: u32, item: &str, milli: i64, unit_price: Money) -> Line {
         quantity: if whole {
             Quantity::each(milli / 1000)
         } else {
-            Quantity::grams(milli)
+            Quantity::from_grams(milli)
         },
         unit_price,
         deposit: None,
@@ -271,8 +270,8 @@ pub fn receipt(cart: CartId, day: &str, lines: &[(&str, i64, i64)]) -> Receipt {
         cashier_name: "Ada".to_owned(),
         customer: None,
         day: day.parse().unwrap(),
-        opened_at: at(),
-        priced_at: at(),
+        opened_at: fixed_time(),
+        priced_at: fixed_time(),
         book: BookVersion(1),
         reference: None,
         lines: (1..)

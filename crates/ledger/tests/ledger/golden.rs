@@ -9,21 +9,21 @@ use catalog::{
 use expect_test::expect_file;
 use ledger::{CommandError, DepartureReason, Entry, Epoch, Fact, Incarnation, Outcome, Proposal};
 use money::Rate;
-use testkit::golden::{assert_complete, line, variant};
+use testkit::golden::{assert_all_variants, format_line, variant_name};
 
-use crate::fixtures::{creation, employee, invite, item, lane, usd};
+use crate::fixtures::{creation_commands, employee, invite, item, lane, usd};
 use crate::samples;
 
 #[test]
 fn entries() {
-    assert_complete(&samples::facts());
-    assert_complete(&samples::events());
-    assert_complete(&samples::tenders());
-    assert_complete(&samples::returners());
-    assert_complete(&samples::card_operations());
-    assert_complete(&samples::card_responses());
-    assert_complete(&samples::signings());
-    assert_complete(&samples::stock_operations());
+    assert_all_variants(&samples::facts());
+    assert_all_variants(&samples::events());
+    assert_all_variants(&samples::tenders());
+    assert_all_variants(&samples::returners());
+    assert_all_variants(&samples::card_operations());
+    assert_all_variants(&samples::card_responses());
+    assert_all_variants(&samples::signings());
+    assert_all_variants(&samples::stock_operations());
     let read = |bytes: &[u8]| {
         let entry = Entry {
             lane: lane('a'),
@@ -34,31 +34,31 @@ fn entries() {
     };
     let lines = (1..).zip(samples::facts()).map(|(seq, fact)| {
         let name = match &fact {
-            Fact::Register { event, .. } => variant(event),
-            fact => variant(fact),
+            Fact::Register { event, .. } => variant_name(event),
+            fact => variant_name(fact),
         };
         let body = samples::body(seq, fact);
-        line(&name, &body, |body| Entry::seal(body).bytes, read)
+        format_line(&name, &body, |body| Entry::from_body(body).bytes, read)
     });
     expect_file!["../golden/entries.txt"].assert_eq(&lines.collect::<String>());
 }
 
 #[test]
 fn commands() {
-    assert_complete(&records());
+    assert_all_variants(&records());
     let commands = all_commands();
-    assert_complete(&commands);
+    assert_all_variants(&commands);
     let read = |bytes: &[u8]| Proposal::decode(bytes).unwrap();
     let lines = commands
         .iter()
-        .map(|command| line(&variant(command), command, Proposal::encode, read));
+        .map(|command| format_line(&variant_name(command), command, Proposal::encode, read));
     expect_file!["../golden/commands.txt"].assert_eq(&lines.collect::<String>());
 }
 
 fn all_commands() -> Vec<Proposal> {
     let now_ms = 1_795_773_600_000;
     let by = || "102".to_owned();
-    let mut commands = creation("ab");
+    let mut commands = creation_commands("ab");
     commands.extend([
         Proposal::Ingest {
             entries: vec![Entry {
@@ -124,7 +124,7 @@ fn all_commands() -> Vec<Proposal> {
 }
 
 fn reservation_commands() -> [Proposal; 3] {
-    assert_complete(&samples::limited_resources());
+    assert_all_variants(&samples::limited_resources());
     let wants = samples::shares()
         .into_iter()
         .map(|share| ledger::ShareRequest { share, prefetch: 3 });
@@ -241,7 +241,7 @@ fn records() -> Vec<Record> {
             money::Currency::USD,
             Box::new(str::to_owned),
         )
-        .next_row()
+        .next_row_record()
         .unwrap()
         .unwrap(),
         Record::Recall(Recall {

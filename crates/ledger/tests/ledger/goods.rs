@@ -9,11 +9,11 @@ use model::{
 use money::Money;
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, at, completed, lane, line, line_total, receipt, usd,
+    DAY, Journal, TestStore, completed_fact, fixed_time, lane, line, line_total, receipt, usd,
 };
 
-/// Returns a line that refunds one milk without a receipt.
-fn unreceipted(from: Returner, amount: Money, restock: bool) -> Line {
+/// Builds a line that refunds one milk without a receipt.
+fn unreceipted_line(from: Returner, amount: Money, restock: bool) -> Line {
     let mut line = line(1, "milk", 1000, amount);
     line.detail.returned = Some(Box::new(ReturnOrigin {
         basis: ReturnBasis::Unreceipted(UnreceiptedReturn {
@@ -35,7 +35,7 @@ fn document() -> Returner {
     }
 }
 
-pub fn grace() -> Returner {
+pub fn customer_returner() -> Returner {
     Returner::Customer {
         customer: "700".into(),
     }
@@ -48,7 +48,7 @@ pub fn unreceipted_return(number: u64, day: &str, from: Returner, minor: i64) ->
         number,
     };
     let mut receipt = receipt(cart, day, &[]);
-    receipt.lines = vec![unreceipted(from, usd(minor), true)];
+    receipt.lines = vec![unreceipted_line(from, usd(minor), true)];
     receipt
 }
 
@@ -59,17 +59,27 @@ fn ingest(store: &mut TestStore, entries: Vec<Entry>) {
 #[test]
 fn counts_returns_without_a_receipt_by_person_and_day() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let entries = [
-        a.write(completed(unreceipted_return(1, DAY, grace(), 4000))),
-        b.write(completed(unreceipted_return(2, DAY, grace(), 2000))),
-        b.write(completed(unreceipted_return(
+        a.write(completed_fact(unreceipted_return(
+            1,
+            DAY,
+            customer_returner(),
+            4000,
+        ))),
+        b.write(completed_fact(unreceipted_return(
+            2,
+            DAY,
+            customer_returner(),
+            2000,
+        ))),
+        b.write(completed_fact(unreceipted_return(
             3,
             "2026-11-28",
-            grace(),
+            customer_returner(),
             3000,
         ))),
-        b.write(completed(unreceipted_return(4, DAY, document(), 500))),
+        b.write(completed_fact(unreceipted_return(4, DAY, document(), 500))),
     ];
     for entry in entries {
         ingest(&mut store, vec![entry]);
@@ -79,8 +89,8 @@ fn counts_returns_without_a_receipt_by_person_and_day() {
         let sum = store.view().unreceipted_minor(&day, &from.key());
         assert_eq!(sum.unwrap(), expected, "{day} {from:?}");
     };
-    check(DAY, grace(), 6000);
-    check("2026-11-28", grace(), 3000);
+    check(DAY, customer_returner(), 6000);
+    check("2026-11-28", customer_returner(), 3000);
     check(DAY, document(), 500);
     let other_writing = Returner::Document {
         note: "PASSPORT c01x-0006h".to_owned(),
@@ -109,11 +119,26 @@ fn exceeding_the_daily_return_limit_raises_one_exception() {
         })],
     });
     // The two lanes are partitioned from each other.
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let entries = [
-        a.write(completed(unreceipted_return(1, DAY, grace(), 5000))),
-        b.write(completed(unreceipted_return(2, DAY, grace(), 1))),
-        b.write(completed(unreceipted_return(3, DAY, grace(), 1))),
+        a.write(completed_fact(unreceipted_return(
+            1,
+            DAY,
+            customer_returner(),
+            5000,
+        ))),
+        b.write(completed_fact(unreceipted_return(
+            2,
+            DAY,
+            customer_returner(),
+            1,
+        ))),
+        b.write(completed_fact(unreceipted_return(
+            3,
+            DAY,
+            customer_returner(),
+            1,
+        ))),
     ];
     for entry in entries {
         ingest(&mut store, vec![entry]);
@@ -129,7 +154,7 @@ fn exceeding_the_daily_return_limit_raises_one_exception() {
     );
 }
 
-fn moved(operation: StockOperation, milli: i64) -> Event {
+fn stock_moved(operation: StockOperation, milli: i64) -> Event {
     Event::Stock(StockEvent::StockMoved {
         item: "milk".into(),
         code: "4006381333931".to_owned(),
@@ -138,7 +163,7 @@ fn moved(operation: StockOperation, milli: i64) -> Event {
         before_milli: Some(2000),
         lot: None,
         by: "102".into(),
-        at: at(),
+        at: fixed_time(),
     })
 }
 
@@ -160,12 +185,15 @@ fn stock_movements_commute() {
     let movements: Vec<Event> = stock_operations()
         .into_iter()
         .zip([10_000, -500, -2000, 3000, -1000])
-        .map(|(work, milli)| moved(work, milli))
+        .map(|(operation, milli)| stock_moved(operation, milli))
         .collect();
     let stock_after = |movements: &mut dyn Iterator<Item = &Event>| {
         let mut store = TestStore::with_lanes("a");
-        let mut a = Journal::of('a');
-        assert_eq!(store.view().stock_known(&"milk".into()).unwrap(), None);
+        let mut a = Journal::for_lane('a');
+        assert_eq!(
+            store.view().tracked_stock_milli(&"milk".into()).unwrap(),
+            None
+        );
         for event in movements {
             let (event, request) = (event.clone(), None);
             let entry = a.write(ledger::Fact::Register { event, request });
@@ -198,22 +226,28 @@ fn training() -> Vec<Event> {
     let receipt = Box::new(receipt);
     let event = Box::new(Event::Sale(SaleEvent::Completed { cart, receipt }));
     vec![
-        Event::Training(TrainingEvent::TrainingStarted { by: by(), at: at() }),
+        Event::Training(TrainingEvent::TrainingStarted {
+            by: by(),
+            at: fixed_time(),
+        }),
         Event::Training(TrainingEvent::Training { event }),
-        Event::Training(TrainingEvent::TrainingEnded { by: by(), at: at() }),
+        Event::Training(TrainingEvent::TrainingEnded {
+            by: by(),
+            at: fixed_time(),
+        }),
     ]
 }
 
 #[test]
 fn training_does_not_change_the_ledger() {
     let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::of('a');
+    let mut a = Journal::for_lane('a');
     ingest(&mut store, vec![a.sell(DAY, &[("milk", 1000, 99)])]);
     let summary = |store: &TestStore| {
         let view = store.view();
         let day = DAY.parse::<model::BusinessDay>().unwrap();
         (
-            view.totals().unwrap(),
+            view.daily_totals().unwrap(),
             view.tallies(&day).unwrap(),
             view.stock_after(None, 10).unwrap(),
             view.receipt("T1-000001").unwrap(),
@@ -233,9 +267,9 @@ fn training_does_not_change_the_ledger() {
 #[test]
 fn tracks_stock_by_lot_for_lot_tracked_items() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let received = |lot: &str, milli| {
-        let mut event = moved(StockOperation::Receive { reference: None }, milli);
+        let mut event = stock_moved(StockOperation::Receive { reference: None }, milli);
         if let Event::Stock(StockEvent::StockMoved { lot: of, .. }) = &mut event {
             *of = Some(lot.to_owned());
         }
@@ -252,7 +286,7 @@ fn tracks_stock_by_lot_for_lot_tracked_items() {
         let mut receipt = receipt(cart, DAY, &[("milk", milli, 99)]);
         receipt.lines[0].detail.marks.lot = Some(lot.to_owned());
         receipt.lines[0].detail.by_lot = by_lot;
-        completed(receipt)
+        completed_fact(receipt)
     };
     let entries = vec![
         a.write(received("L1", 5000)),
@@ -275,7 +309,7 @@ fn tracks_stock_by_lot_for_lot_tracked_items() {
 
 #[test]
 fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
-    let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::of('a'));
+    let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::for_lane('a'));
     let mut back = unreceipted_return(1, DAY, document(), 100);
     back.lines[0].detail.marks.serial = Some("u1".to_owned());
     let piece = model::LimitedResource::Serial {
@@ -286,10 +320,10 @@ fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
         sale::StoreQueries::is_serial_returned(&store.view(), &piece, receipt)
     };
     assert!(!is_back(&store, None));
-    ingest(&mut store, vec![a.write(completed(back))]);
+    ingest(&mut store, vec![a.write(completed_fact(back))]);
     assert!(is_back(&store, None));
     assert_eq!(store.view().supply(&piece).unwrap(), 1);
-    // Once the unit is sold again, it can be returned only with the new receipt.
+    // Once the unit is sold again, it can only be returned with the new receipt.
     let mut sold = receipt(
         CartId {
             lane: lane('a'),
@@ -299,6 +333,6 @@ fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
         &[("milk", 1000, 100)],
     );
     (sold.id, sold.lines[0].detail.marks.serial) = ("1-000002".into(), Some("U1".to_owned()));
-    ingest(&mut store, vec![a.write(completed(sold))]);
+    ingest(&mut store, vec![a.write(completed_fact(sold))]);
     assert!(is_back(&store, Some("1-000000")) && !is_back(&store, Some("1-000002")));
 }

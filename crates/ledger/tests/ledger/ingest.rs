@@ -1,4 +1,4 @@
-//! Tests that journal entries are ingested exactly once and in order, whichever lane offers them.
+//! Tests that journal entries are ingested exactly once and in order, regardless of which lane submits them.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +10,11 @@ use model::{BusinessDay, CartId};
 use money::{Currency, Money};
 use proptest::prelude::*;
 
-use crate::fixtures::{DAY, Journal, TestStore, completed, lane, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, completed_fact, lane, receipt, usd};
 
 /// Returns a journal of nine sales on lane `letter`.
 fn journal(letter: char) -> Journal {
-    let mut journal = Journal::of(letter);
+    let mut journal = Journal::for_lane(letter);
     for n in 1..=9 {
         journal.sell(DAY, &[("1", 1000, 100 + n)]);
     }
@@ -23,7 +23,7 @@ fn journal(letter: char) -> Journal {
 
 /// Parses a token into an entry. `a3` is the third entry of lane `a`. The suffix `!` corrupts a byte, `?`
 /// gives the entry a different history, and `$` makes it belong to another store.
-fn offered(token: &str) -> Entry {
+fn parse_entry(token: &str) -> Entry {
     let letter = token.chars().next().unwrap();
     let seq: usize = token[1..2].parse().unwrap();
     let mut journal = journal(letter);
@@ -39,7 +39,7 @@ fn offered(token: &str) -> Entry {
             journal.write(Fact::LaneClosed)
         }
         "$" => {
-            let mut foreign = Journal::of(letter);
+            let mut foreign = Journal::for_lane(letter);
             foreign.store = StoreId([9; 16]);
             (0..seq)
                 .map(|_| foreign.write(Fact::LaneClosed))
@@ -50,12 +50,15 @@ fn offered(token: &str) -> Entry {
     }
 }
 
-/// Offers entries to a store with lanes `a` and `b`, as one command per `|`-separated group. Checks which
-/// entries are applied, in order, and which are reported as broken.
+/// Submits entries to a store with lanes `a` and `b`. Each `|`-separated group in `offers` is sent as one
+/// command.
+///
+/// `applied` lists the entries that should be applied, in order. `broken` lists the entries that should be
+/// reported as breaking their chain.
 fn check(offers: &str, applied: &str, broken: &str) {
     let mut store = TestStore::with_lanes("ab");
     for command in offers.split('|') {
-        let entries: Vec<Entry> = command.split_whitespace().map(offered).collect();
+        let entries: Vec<Entry> = command.split_whitespace().map(parse_entry).collect();
         let offered_lanes: Vec<LaneId> = entries.iter().map(|e| e.lane).collect();
         let outcome = store.apply(&Proposal::Ingest { entries });
         let Outcome::Ingested { next } = outcome else {
@@ -86,7 +89,7 @@ fn check(offers: &str, applied: &str, broken: &str) {
     assert_eq!(got.join(" "), broken, "{offers}");
     let receipts: u64 = store
         .view()
-        .totals()
+        .daily_totals()
         .unwrap()
         .iter()
         .map(|t| t.2.receipts)
@@ -128,14 +131,14 @@ fn rejects_a_broken_chain_and_reports_it_once() {
     check("a1 a2! b1 b2! b3", "a1 b1", "a2 b2");
     // The genuine entry is still applied when it is offered later.
     check("a1 a2? | a2 a3", "a1 a2 a3", "a2");
-    // Damage is not reported for an entry that is already applied or not yet expected.
+    // A corrupt entry is reported only if it has the next expected sequence number.
     check("a1 | a1! | a3!", "a1", "");
 }
 
 #[test]
 fn refuses_entries_before_the_store_exists() {
     let mut store = TestStore::default();
-    let entries = vec![offered("a1")];
+    let entries = vec![parse_entry("a1")];
     let outcome = store.apply(&Proposal::Ingest { entries });
     assert!(matches!(outcome, Outcome::Refused { .. }), "{outcome:?}");
     assert_eq!(store.view().entry_count().unwrap(), 0);
@@ -144,7 +147,7 @@ fn refuses_entries_before_the_store_exists() {
 #[test]
 fn totals_and_stock_match_the_receipts() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let entries = vec![
         a.write(Fact::LaneClosed),
         a.sell(DAY, &[("milk", 2000, 198), ("ham", 455, 250)]),
@@ -164,7 +167,7 @@ fn totals_and_stock_match_the_receipts() {
     };
     let day = |text: &str| text.parse::<BusinessDay>().unwrap();
     assert_eq!(
-        store.view().totals().unwrap(),
+        store.view().daily_totals().unwrap(),
         [
             (day("2026-11-26"), lane('b'), total(1, 1, 99)),
             (day(DAY), lane('a'), total(2, 3, 547)),
@@ -180,9 +183,9 @@ fn totals_and_stock_match_the_receipts() {
 #[test]
 fn an_entry_of_a_later_release_is_kept_and_reported() {
     let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::of('a');
+    let mut a = Journal::for_lane('a');
     let entries = vec![
-        a.write_in(99, Fact::LaneClosed),
+        a.write_with_version(99, Fact::LaneClosed),
         a.sell(DAY, &[("1", 1000, 100)]),
     ];
     store.apply(&Proposal::Ingest { entries });
@@ -202,14 +205,14 @@ fn an_entry_of_a_later_release_is_kept_and_reported() {
     ] {
         assert!(message.contains(words), "{message}");
     }
-    assert_eq!(store.view().totals().unwrap()[0].2.receipts, 1);
+    assert_eq!(store.view().daily_totals().unwrap()[0].2.receipts, 1);
 }
 
 #[test]
 fn an_uncountable_receipt_does_not_block_others() {
     let check = |spoil: &dyn Fn(&mut model::Receipt), expected: &str| {
         let mut store = TestStore::with_lanes("a");
-        let mut a = Journal::of('a');
+        let mut a = Journal::for_lane('a');
         let number = 2;
         let mut spoiled = receipt(
             CartId {
@@ -222,7 +225,7 @@ fn an_uncountable_receipt_does_not_block_others() {
         spoil(&mut spoiled);
         let entries = vec![
             a.sell(DAY, &[("1", 1000, 100)]),
-            a.write(completed(spoiled)),
+            a.write(completed_fact(spoiled)),
             a.sell(DAY, &[("1", 1000, 100)]),
         ];
         store.apply(&Proposal::Ingest { entries });
@@ -233,7 +236,7 @@ fn an_uncountable_receipt_does_not_block_others() {
             exceptions[0].message.to_string().contains(expected),
             "{exceptions:?}"
         );
-        let total = &store.view().totals().unwrap()[0].2;
+        let total = &store.view().daily_totals().unwrap()[0].2;
         assert_eq!((total.receipts, total.total), (2, 200));
     };
     let eur = Money::from_minor(7, Currency::EUR);
@@ -273,8 +276,8 @@ fn adding_totals_is_atomic() {
 }
 
 proptest! {
-    /// After any sequence of partial or repeated offers, followed by the complete journals, each lane's
-    /// entries have been applied exactly once and in order.
+    /// Submits arbitrary and possibly overlapping parts of the journals, followed by the complete journals.
+    /// Each lane's entries must be applied exactly once and in order.
     #[test]
     fn any_sequence_of_offers_applies_each_entry_once_and_in_order(
         offers in prop::collection::vec((0..3_usize, 0..9_usize, 1..6_usize), 0..40),
@@ -304,7 +307,7 @@ proptest! {
             prop_assert_eq!(&applied[&journal.lane], &journal.entries);
         }
         prop_assert!(store.exceptions().is_empty());
-        let total: i64 = store.view().totals().unwrap().iter().map(|t| t.2.total).sum();
+        let total: i64 = store.view().daily_totals().unwrap().iter().map(|t| t.2.total).sum();
         prop_assert_eq!(total, 3 * (101..=109).sum::<i64>());
     }
 }

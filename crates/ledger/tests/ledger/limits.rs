@@ -1,9 +1,10 @@
-//! Tests for redemption counts of limited promotions by store, business day and customer, net of returns.
+//! Tests that redemptions of limited promotions are counted per store, per business day and per customer, and
+//! that returns are subtracted.
 
 use ledger::{Proposal, REDEMPTION_DAYS_KEPT};
 use model::{BusinessDay, CartId, LineTotal, PromotionTotal, Receipt, ReturnBasis, ReturnOrigin};
 
-use crate::fixtures::{self, Journal, TestStore, completed, lane, receipt, usd};
+use crate::fixtures::{self, Journal, TestStore, completed_fact, lane, receipt, usd};
 
 fn part(promotion: &str, times: u32) -> PromotionTotal {
     PromotionTotal {
@@ -24,10 +25,11 @@ fn line_total(line: u32, promotion: Option<&str>) -> LineTotal {
 
 /// Parses a test step into a receipt:
 ///
-/// * `3 tv` sells three units, each with the promotion `tv`. `3 tv given 2` applies the promotion to only
-///   two.
-/// * The prefix `free` sells without a reservation. The suffix `points` awards points instead of a discount.
-/// * `back 2 of a-1` returns two units of line 1 of receipt `a-1`.
+/// * `3 tv` sells three units, each with the promotion `tv`.
+/// * `3 tv given 2` applies the promotion to only two of the units.
+/// * The prefix `free` sells without a reservation.
+/// * The suffix `points` awards points instead of a discount.
+/// * `back 2 of a-1` returns two units from line 1 of receipt `a-1`.
 /// * ` for 700` and ` on 2026-11-28` set the customer and the business day.
 pub fn parse_receipt(id: &str, text: &str) -> Receipt {
     let words: Vec<&str> = text.split(' ').collect();
@@ -85,7 +87,7 @@ impl Fixture {
     fn new() -> Fixture {
         Fixture {
             store: TestStore::with_lanes("ab"),
-            journals: ['a', 'b'].map(Journal::of),
+            journals: ['a', 'b'].map(Journal::for_lane),
         }
     }
 
@@ -93,13 +95,18 @@ impl Fixture {
     fn step(&mut self, step: &str) {
         let (id, text) = step.split_once(": ").unwrap();
         let journal = usize::from(id.starts_with('b'));
-        let entry = self.journals[journal].write(completed(parse_receipt(id, text)));
+        let entry = self.journals[journal].write(completed_fact(parse_receipt(id, text)));
         let entries = vec![entry];
         self.store.apply(&Proposal::Ingest { entries });
     }
 
-    /// Returns the redemption counts for the store, the store on 2026-11-27, customer 700, that customer on
-    /// that day, and that customer's purchase history.
+    /// Returns five redemption counts:
+    ///
+    /// * the store's total
+    /// * the store's count on 2026-11-27
+    /// * the total for customer 700
+    /// * the count for customer 700 on 2026-11-27
+    /// * the count in that customer's purchase history
     fn counts(&self) -> [u64; 5] {
         let (view, day) = (
             self.store.view(),
@@ -112,9 +119,9 @@ impl Fixture {
         let in_history = history.redemptions.get("tv").copied().unwrap_or(0);
         [
             of_store.times,
-            of_store.on(&day),
+            of_store.count_on(&day),
             of_customer.times,
-            of_customer.on(&day),
+            of_customer.count_on(&day),
             u64::from(in_history),
         ]
     }
@@ -155,7 +162,8 @@ fn a_return_releases_its_redemptions() {
     // Two partitioned lanes both accepted the return, so more was returned than sold.
     let again = ["b-1: back 3 of a-1", "a-2: back 3 of a-1"];
     check(&[sold, again[0], again[1]], [0, 0, 0, 0, 0]);
-    // If only some units had the promotion, it is released proportionally, rounded down.
+    // If the promotion applied to only some of the units, a return releases a proportional number of
+    // redemptions, rounded down.
     let some = "a-1: 3 tv given 2 for 700";
     check(&[some, "b-1: back 1 of a-1"], [2, 2, 2, 2, 2]);
     check(&[some, "b-1: back 2 of a-1"], [1, 1, 1, 1, 1]);

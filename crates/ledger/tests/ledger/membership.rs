@@ -1,11 +1,11 @@
-//! Creating the store, inviting and admitting lanes, and head office's cursor.
+//! Tests for creating the store, managing its lanes, and advancing the head office cursor.
 
 use ledger::{
     DepartureReason, Entry, Epoch, ExceptionKind, FENCED_INCARNATIONS_KEPT, Fact, Incarnation,
     InvitationId, LaneRecord, Outcome, Proposal,
 };
 
-use crate::fixtures::{DAY, Journal, STORE, TestStore, creation, invite, lane};
+use crate::fixtures::{DAY, Journal, STORE, TestStore, creation_commands, invite, lane};
 
 pub fn admit(invitation: InvitationId, letter: char, now_ms: u64) -> Proposal {
     Proposal::Admit {
@@ -27,15 +27,15 @@ fn assert_refused(outcome: &Outcome, expected: &str) {
 
 #[test]
 fn a_store_is_created_once() {
-    let mut shop = TestStore::default();
-    assert!(shop.view().store().unwrap().is_none());
-    let create = &creation("a")[0];
+    let mut fixture = TestStore::default();
+    assert!(fixture.view().store().unwrap().is_none());
+    let create = &creation_commands("a")[0];
     let admitted = Outcome::Admitted { node: 1, number: 1 };
-    assert_eq!(shop.apply(create), admitted);
-    let store = shop.view().store().unwrap().unwrap();
+    assert_eq!(fixture.apply(create), admitted);
+    let store = fixture.view().store().unwrap().unwrap();
     assert_eq!((store.store, store.epoch), (STORE, 1));
-    assert_refused(&shop.apply(create), "already exists");
-    assert_eq!(shop.view().lanes().unwrap().len(), 1);
+    assert_refused(&fixture.apply(create), "already exists");
+    assert_eq!(fixture.view().lanes().unwrap().len(), 1);
 }
 
 #[test]
@@ -54,11 +54,12 @@ fn an_invitation_admits_one_lane_until_it_expires() {
     let record = store.view().invitation(7).unwrap().unwrap();
     assert_eq!(record.used_by, Some(lane('b')));
 
-    // After a lost response the same lane retries, even though the invitation has expired.
+    // The response was lost, so the same lane retries. The retry succeeds even though the invitation has
+    // expired.
     assert_eq!(store.apply(&admit(7, 'b', 5_000)), outcome);
     assert_refused(&store.apply(&admit(7, 'c', 0)), "already been used");
     assert_refused(&store.apply(&admit(8, 'c', 1_001)), "has expired");
-    // An existing member keeps its membership, whichever invitation it uses.
+    // A lane that is already a member gets the same outcome even if it uses a different invitation.
     assert_eq!(store.apply(&admit(8, 'b', 0)), outcome);
     let stranger = Proposal::Admit {
         invitation: 8,
@@ -81,7 +82,7 @@ fn an_invitation_admits_one_lane_until_it_expires() {
 #[test]
 fn the_head_office_cursor_never_decreases() {
     let mut store = TestStore::with_lanes("a");
-    let mut journal = Journal::of('a');
+    let mut journal = Journal::for_lane('a');
     let entries = (0..5).map(|_| journal.write(Fact::LaneClosed)).collect();
     store.apply(&Proposal::Ingest { entries });
     for (cursor, expected, after) in [
@@ -99,12 +100,12 @@ fn the_head_office_cursor_never_decreases() {
     assert_eq!(store.view().hq_cursor().unwrap(), 5);
 }
 
-pub fn record(store: &TestStore, letter: char) -> LaneRecord {
+pub fn lane_record(store: &TestStore, letter: char) -> LaneRecord {
     store.view().lane(lane(letter)).unwrap().unwrap()
 }
 
-fn left(store: &TestStore, letter: char) -> Option<DepartureReason> {
-    record(store, letter).departure.map(|left| left.reason)
+fn departure_reason(store: &TestStore, letter: char) -> Option<DepartureReason> {
+    lane_record(store, letter).departure.map(|left| left.reason)
 }
 
 pub fn retire(letter: char, reason: DepartureReason) -> Proposal {
@@ -135,7 +136,7 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
     assert_eq!(second, Outcome::Admitted { node, number });
     assert_ne!(first, second, "node ids and lane numbers are never reused");
     assert_eq!(
-        left(&store, 'b'),
+        departure_reason(&store, 'b'),
         Some(DepartureReason::Replaced { by: lane('c') })
     );
     // The machine starts over again with a different invitation.
@@ -143,10 +144,10 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
     let (node, number) = (store.index, 4);
     assert_eq!(third, Outcome::Admitted { node, number });
     assert_eq!(
-        left(&store, 'c'),
+        departure_reason(&store, 'c'),
         Some(DepartureReason::Replaced { by: lane('d') })
     );
-    assert_eq!(left(&store, 'd'), None);
+    assert_eq!(departure_reason(&store, 'd'), None);
     assert_refused(&store.apply(&begin('b', 8)), "has left the store");
     assert_refused(&store.apply(&admit(7, 'x', 0)), "already been used");
 }
@@ -158,7 +159,7 @@ fn retirement_is_permanent_but_entries_are_still_ingested() {
         &store.apply(&retire('x', DepartureReason::Retired)),
         "no such lane",
     );
-    let mut journal = Journal::of('b');
+    let mut journal = Journal::for_lane('b');
     let entries = vec![journal.write(Fact::LaneClosed)];
     store.apply(&Proposal::Ingest { entries });
     assert_refused(
@@ -178,20 +179,23 @@ fn retirement_is_permanent_but_entries_are_still_ingested() {
         store.apply(&retire('c', DepartureReason::Retired)),
         Outcome::Done
     );
-    assert_eq!(left(&store, 'c'), Some(DepartureReason::NeverStarted));
+    assert_eq!(
+        departure_reason(&store, 'c'),
+        Some(DepartureReason::NeverStarted)
+    );
     assert_refused(
         &store.apply(&retire('a', DepartureReason::Retired)),
         "last lane",
     );
     let entries = vec![journal.write(Fact::LaneClosed)];
     store.apply(&Proposal::Ingest { entries });
-    assert_eq!(record(&store, 'b').head.next_seq, 3);
+    assert_eq!(lane_record(&store, 'b').head.next_seq, 3);
 }
 
 #[test]
 fn a_lane_is_marked_closed_until_its_next_start() {
     let mut store = TestStore::with_lanes("a");
-    let mut journal = Journal::of('a');
+    let mut journal = Journal::for_lane('a');
     let started = Fact::LaneStarted {
         name: "Lane 1".to_owned(),
         release: "0.1.0".to_owned(),
@@ -204,7 +208,7 @@ fn a_lane_is_marked_closed_until_its_next_start() {
     ] {
         let entries = vec![journal.write(fact)];
         store.apply(&Proposal::Ingest { entries });
-        assert_eq!(record(&store, 'a').closed, closed);
+        assert_eq!(lane_record(&store, 'a').closed, closed);
     }
 }
 
@@ -221,15 +225,19 @@ fn recovery_keeps_one_lane_and_marks_the_others_missing() {
     assert_refused(&store.apply(&recover(3, 7)), "cannot be recovered");
     assert_eq!(store.apply(&recover(2, 7)), Outcome::Done);
     assert_eq!(store.apply(&recover(2, 7)), Outcome::Done);
-    // An independent recovery into the same epoch number is treated as a different store.
+    // A second, independent attempt to recover into epoch 2 is refused, because it carries a different random
+    // value.
     assert_refused(&store.apply(&recover(2, 8)), "cannot be recovered");
     let epoch = store.view().store().unwrap().unwrap().epoch();
     assert_eq!(epoch, Epoch { number: 2, mark: 7 });
     let missing = Some(DepartureReason::Missing { epoch: 2 });
-    assert_eq!(left(&store, 'a'), missing);
-    assert_eq!(left(&store, 'b'), None);
-    assert_eq!(left(&store, 'c'), missing);
-    assert_eq!(left(&store, 'd'), Some(DepartureReason::Retired));
+    assert_eq!(departure_reason(&store, 'a'), missing);
+    assert_eq!(departure_reason(&store, 'b'), None);
+    assert_eq!(departure_reason(&store, 'c'), missing);
+    assert_eq!(
+        departure_reason(&store, 'd'),
+        Some(DepartureReason::Retired)
+    );
     let kinds: Vec<ExceptionKind> = store
         .exceptions()
         .into_iter()
@@ -237,7 +245,7 @@ fn recovery_keeps_one_lane_and_marks_the_others_missing() {
         .collect();
     assert_eq!(kinds, [ExceptionKind::LaneMissing; 2]);
     // A missing lane's entries are ingested exactly once when its machine returns.
-    let mut journal = Journal::of('a');
+    let mut journal = Journal::for_lane('a');
     let entries: Vec<_> = (0..3).map(|_| journal.write(Fact::LaneClosed)).collect();
     for _ in 0..2 {
         let entries = entries.clone();
@@ -256,7 +264,8 @@ fn the_first_confirmed_incarnation_stays_active() {
     };
     assert_eq!(store.apply(&fence(1, 2)), Outcome::Done);
     assert_eq!(store.apply(&fence(1, 2)), Outcome::Done);
-    // Another lane saw the incarnations in the opposite order, or reported the same incarnation twice.
+    // These reports are refused. They either conflict with the first report or name the same incarnation as
+    // both active and fenced.
     for (active, fenced) in [(2, 1), (3, 1), (2, 3), (4, 4)] {
         assert_refused(
             &store.apply(&fence(active, fenced)),
@@ -264,7 +273,10 @@ fn the_first_confirmed_incarnation_stays_active() {
         );
     }
     assert_eq!(store.apply(&fence(1, 5)), Outcome::Done);
-    assert_eq!(record(&store, 'a').fenced, [Incarnation(2), Incarnation(5)]);
+    assert_eq!(
+        lane_record(&store, 'a').fenced,
+        [Incarnation(2), Incarnation(5)]
+    );
     let kinds: Vec<ExceptionKind> = store
         .exceptions()
         .into_iter()
@@ -274,14 +286,17 @@ fn the_first_confirmed_incarnation_stays_active() {
     for run in 100..200 {
         store.apply(&fence(1, run));
     }
-    assert_eq!(record(&store, 'a').fenced.len(), FENCED_INCARNATIONS_KEPT);
-    assert_eq!(record(&store, 'a').confirmed, [Incarnation(1)]);
+    assert_eq!(
+        lane_record(&store, 'a').fenced.len(),
+        FENCED_INCARNATIONS_KEPT
+    );
+    assert_eq!(lane_record(&store, 'a').confirmed, [Incarnation(1)]);
 }
 
 #[test]
 fn a_sale_on_a_clone_raises_one_exception_and_is_not_counted() {
     let mut store = TestStore::with_lanes("abc");
-    let mut original = Journal::of('a');
+    let mut original = Journal::for_lane('a');
     original.sell(DAY, &[("1", 1000, 100)]);
     // The journals fork here.
     let mut copy = original.clone();
@@ -290,10 +305,10 @@ fn a_sale_on_a_clone_raises_one_exception_and_is_not_counted() {
     original.sell(DAY, &[("1", 1000, 250)]);
     let entries = original.entries.clone();
     store.apply(&Proposal::Ingest { entries });
-    let totals = store.view().totals().unwrap();
-    // Two lanes hold the forked entries, and each salvages one of them twice.
+    let totals = store.view().daily_totals().unwrap();
+    // Lanes b and c both salvage the clone's entries. Each of them salvages the clone's sale twice.
     for letter in ['b', 'c'] {
-        let mut journal = Journal::of(letter);
+        let mut journal = Journal::for_lane(letter);
         let branch = copy.entries[1..].iter().chain(&copy.entries[2..]);
         for entry in branch.cloned() {
             journal.write(Fact::Salvaged { entry });
@@ -301,7 +316,7 @@ fn a_sale_on_a_clone_raises_one_exception_and_is_not_counted() {
         let entries = journal.entries;
         store.apply(&Proposal::Ingest { entries });
     }
-    assert_eq!(store.view().totals().unwrap(), totals);
+    assert_eq!(store.view().daily_totals().unwrap(), totals);
     let salvaged = (ExceptionKind::SoldOnClone, Some((lane('b'), 2)));
     assert_eq!(store.exceptions(), [salvaged]);
     let message = store.view().exception_list().unwrap()[0]

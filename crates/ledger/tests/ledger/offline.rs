@@ -6,7 +6,7 @@ use model::{
     OfflineCardPayment, Receipt, Tender,
 };
 
-use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, completed_fact, fixed_time, lane, receipt, usd};
 
 pub fn approval(minor: i64, id: &str, charge_at: Option<&str>) -> CardApproval {
     CardApproval {
@@ -29,7 +29,7 @@ pub fn approval(minor: i64, id: &str, charge_at: Option<&str>) -> CardApproval {
 }
 
 /// Returns a receipt for 1.98 paid with an offline card payment.
-pub fn paid_offline() -> Receipt {
+pub fn offline_receipt() -> Receipt {
     let cart = CartId {
         lane: lane('a'),
         number: 1,
@@ -49,15 +49,15 @@ pub fn paid_offline() -> Receipt {
     receipt
 }
 
-pub fn charged(stored: OfflineCardPayment, response: CardResponse) -> Event {
+pub fn charged_event(stored: OfflineCardPayment, response: CardResponse) -> Event {
     Event::Card(CardEvent::CardCharged {
         payment: Box::new(stored),
         response,
-        at: at(),
+        at: fixed_time(),
     })
 }
 
-pub fn charge(minor: i64) -> CardResponse {
+pub fn approved_response(minor: i64) -> CardResponse {
     CardResponse::Approved {
         approval: Box::new(approval(minor, "12", None)),
     }
@@ -69,14 +69,14 @@ fn an_offline_card_is_charged_once_or_raises_an_exception() {
     let declined = || CardResponse::Declined { reason: reason() };
     let doubtful = || CardResponse::Unknown { reason: reason() };
     // Both lanes report each terminal response.
-    let check = |answers: &[CardResponse], waits: bool, messages: &[&str]| {
+    let check = |responses: &[CardResponse], waits: bool, messages: &[&str]| {
         let mut store = TestStore::with_lanes("ab");
-        let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-        let receipt = paid_offline();
+        let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+        let receipt = offline_receipt();
         let stored = receipt.offline_card_payments().next().unwrap();
-        let mut entries = vec![a.write(completed(receipt))];
-        for answer in answers {
-            let event = charged(stored.clone(), answer.clone());
+        let mut entries = vec![a.write(completed_fact(receipt))];
+        for response in responses {
+            let event = charged_event(stored.clone(), response.clone());
             for journal in [&mut b, &mut a] {
                 let (event, request) = (event.clone(), None);
                 entries.push(journal.write(Fact::Register { event, request }));
@@ -84,10 +84,10 @@ fn an_offline_card_is_charged_once_or_raises_an_exception() {
         }
         store.apply(&Proposal::Ingest { entries });
         let waiting = store.view().offline_cards().unwrap();
-        assert_eq!(!waiting.is_empty(), waits, "{answers:?}");
+        assert_eq!(!waiting.is_empty(), waits, "{responses:?}");
         assert!(waiting.iter().all(|record| record.lane == lane('a')));
         let list = store.view().exception_list().unwrap();
-        assert_eq!(list.len(), messages.len(), "{answers:?}: {list:?}");
+        assert_eq!(list.len(), messages.len(), "{responses:?}: {list:?}");
         for (exception, words) in list.iter().zip(messages) {
             assert_eq!(exception.kind, ExceptionKind::CardUnpaid);
             assert!(
@@ -100,9 +100,15 @@ fn an_offline_card_is_charged_once_or_raises_an_exception() {
         record.charged.get(&1).map(|charge| charge.id.clone())
     };
     assert_eq!(check(&[], true, &[]), None);
-    assert_eq!(check(&[charge(198)], false, &[]), Some("12".to_owned()));
+    assert_eq!(
+        check(&[approved_response(198)], false, &[]),
+        Some("12".to_owned())
+    );
     let part = "VISA **** 0119 while the card processor could not be reached. The card has now been charged 1.00 of 1.98.";
-    assert_eq!(check(&[charge(100)], false, &[part]), Some("12".to_owned()));
+    assert_eq!(
+        check(&[approved_response(100)], false, &[part]),
+        Some("12".to_owned())
+    );
     let no = "The card has now been declined for 1.98 (no funds). Ask the customer";
     assert_eq!(check(&[declined()], false, &[no]), None);
     let long = "The charge of 1.98 has been failing for a day (no funds)";

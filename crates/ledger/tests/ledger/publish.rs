@@ -35,18 +35,22 @@ fn applies_each_publication_once_and_in_order() {
     let mut check = |number, after, cents, applied: bool, last: u64| {
         let before = stored_hash(&store.tables).unwrap();
         let outcome = store.apply(&publication(number, after, vec![milk(cents)]));
-        let what = format!("{number} after {after}");
+        let label = format!("{number} after {after}");
         assert_eq!(
             matches!(outcome, Outcome::Changed { .. }),
             applied,
-            "{what}"
+            "{label}"
         );
         let is_same = stored_hash(&store.tables).unwrap() == before;
         assert_eq!(
             is_same, !applied,
-            "{what}: a refused publication changes nothing"
+            "{label}: a refused publication changes nothing"
         );
-        assert_eq!(store.view().published().unwrap().last, last, "{what}");
+        assert_eq!(
+            store.view().applied_publications().unwrap().last,
+            last,
+            "{label}"
+        );
         price(&store, "milk")
     };
     assert_eq!(check(2, 1, 100, false, 0), None, "a gap");
@@ -63,12 +67,12 @@ fn applies_each_publication_once_and_in_order() {
 #[test]
 fn the_later_change_in_the_log_wins_by_default() {
     let mut store = TestStore::with_lanes("a");
-    store.change(vec![milk(100)]);
+    store.change_records(vec![milk(100)]);
     store.apply(&publication(1, 0, vec![milk(90)]));
     assert_eq!(price(&store, "milk"), Some(90));
-    assert_eq!(store.change(vec![milk(95)]), BookVersion(3));
+    assert_eq!(store.change_records(vec![milk(95)]), BookVersion(3));
     assert_eq!(price(&store, "milk"), Some(95));
-    let recent = store.view().published().unwrap().recent;
+    let recent = store.view().applied_publications().unwrap().recent;
     let version = BookVersion(2);
     assert_eq!(recent, [AppliedPublication { number: 1, version }]);
 }
@@ -106,13 +110,13 @@ fn remembers_a_bounded_number_of_publications() {
     for number in 1..=all {
         store.apply(&publication(number, number - 1, vec![milk(number as i64)]));
     }
-    let published = store.view().published().unwrap();
+    let published = store.view().applied_publications().unwrap();
     assert_eq!(published.last, all);
     let kept = published.recent.iter().map(|applied| applied.number);
     assert!(kept.eq(4..=all));
 }
 
-fn changed_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
+fn change_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
     store.apply(&Proposal::Reference {
         author: "101".to_owned(),
         at_ms,
@@ -120,8 +124,8 @@ fn changed_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
     });
 }
 
-fn published_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
-    let after = store.view().published().unwrap().last;
+fn publish_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
+    let after = store.view().applied_publications().unwrap().last;
     let (number, author, skipped) = (after + 1, String::new(), Vec::new());
     store.apply(&Proposal::Publish {
         number,
@@ -136,7 +140,7 @@ fn published_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
 fn accept_published(store: &mut TestStore) -> Outcome {
     let settlement = ledger::Settlement {
         by: "101".to_owned(),
-        at: crate::fixtures::at(),
+        at: crate::fixtures::fixed_time(),
         decision: "theirs".to_owned(),
     };
     store.apply(&Proposal::Settle {
@@ -149,27 +153,28 @@ fn accept_published(store: &mut TestStore) -> Outcome {
 fn with_rule(kind: RecordKind, rule: ConflictRule) -> TestStore {
     let mut store = TestStore::with_lanes("a");
     let conflicts = [(kind, rule)].into();
-    store.change(vec![Record::Settings(catalog::Settings {
+    store.change_records(vec![Record::Settings(catalog::Settings {
         conflicts,
         ..Default::default()
     })]);
     store
 }
 
-/// A record kind, a function that builds version `n` of such a record, and a function that reads the store's
-/// current version.
+/// A test case for one record type: the type, a function that builds version `n` of a record, and a function
+/// that reads the store's current version.
 type Versioned = (RecordKind, fn(i64) -> Record, fn(&TestStore) -> String);
 
 const KINDS: [Versioned; 4] = [
-    (RecordKind::Prices, milk, |shop| {
-        price(shop, "milk").unwrap().to_string()
+    (RecordKind::Prices, milk, |fixture| {
+        price(fixture, "milk").unwrap().to_string()
     }),
     (
         RecordKind::Promotions,
         |n| Record::Promotions(n.to_string()),
-        |shop| {
-            shop.view()
-                .promotions_at(shop.view().version())
+        |fixture| {
+            fixture
+                .view()
+                .promotions_at(fixture.view().version())
                 .unwrap()
                 .unwrap()
         },
@@ -182,7 +187,7 @@ const KINDS: [Versioned; 4] = [
                 ..crate::fixtures::employee("7")
             })
         },
-        |shop| shop.view().employee(&"7".into()).unwrap().name,
+        |fixture| fixture.view().employee(&"7".into()).unwrap().name,
     ),
     (
         RecordKind::Customers,
@@ -192,7 +197,7 @@ const KINDS: [Versioned; 4] = [
                 ..catalog::Customer::new("7".into())
             })
         },
-        |shop| shop.view().customer(&"7".into()).unwrap().name,
+        |fixture| fixture.view().customer(&"7".into()).unwrap().name,
     ),
 ];
 
@@ -214,8 +219,8 @@ fn each_kind_of_record_follows_its_rule() {
     for (kind, record, version) in KINDS {
         for (rule, at_ms, winner, exceptions, open) in cases {
             let mut store = with_rule(kind, rule);
-            changed_at(&mut store, 100, vec![record(1)]);
-            published_at(&mut store, at_ms, vec![record(2)]);
+            change_at(&mut store, 100, vec![record(1)]);
+            publish_at(&mut store, at_ms, vec![record(2)]);
             let found = (
                 version(&store),
                 store.exceptions().len(),
@@ -234,10 +239,10 @@ fn each_kind_of_record_follows_its_rule() {
 fn a_manager_can_accept_a_held_back_record_unless_it_changed_again() {
     for (kind, record, version) in KINDS {
         let mut store = with_rule(kind, ConflictRule::Ask);
-        changed_at(&mut store, 100, vec![record(1)]);
-        published_at(&mut store, 150, vec![record(2)]);
+        change_at(&mut store, 100, vec![record(1)]);
+        publish_at(&mut store, 150, vec![record(2)]);
         let mut changed_again = store.clone();
-        changed_at(&mut changed_again, 200, vec![record(9)]);
+        change_at(&mut changed_again, 200, vec![record(9)]);
         assert!(matches!(
             accept_published(&mut changed_again),
             Outcome::Refused { .. }
@@ -249,8 +254,8 @@ fn a_manager_can_accept_a_held_back_record_unless_it_changed_again() {
             [Outcome::Done, Outcome::Done]
         );
         assert_eq!(version(&store), "2", "{kind:?}");
-        // The record is no longer locally modified, so the next publication applies without a conflict.
-        published_at(&mut store, 250, vec![record(3)]);
+        // The store's own edit has been replaced, so the next publication applies without a conflict.
+        publish_at(&mut store, 250, vec![record(3)]);
         assert_eq!(
             (version(&store).as_str(), store.exceptions().len()),
             ("3", 1),
@@ -266,18 +271,18 @@ fn accepting_settings_in_another_currency_is_refused_and_leaves_the_exception_op
         currency: money::Currency::EUR,
         ..Default::default()
     };
-    published_at(&mut store, 50, vec![Record::Settings(in_euros)]);
-    changed_at(&mut store, 100, vec![milk(100)]);
+    publish_at(&mut store, 50, vec![Record::Settings(in_euros)]);
+    change_at(&mut store, 100, vec![milk(100)]);
 
     let Outcome::Refused { reason } = accept_published(&mut store) else {
         panic!("dollars and euros were mixed");
     };
     assert!(reason.contains("prices are in USD"), "{reason}");
     assert_eq!(store.view().open_exception_count().unwrap(), 1);
-    assert_eq!(store.view().held_back(1).unwrap().len(), 1);
+    assert_eq!(store.view().held_back_records(1).unwrap().len(), 1);
 }
 
-/// Without a manager, anyone could make changes.
+/// If the store had no manager, anyone could make changes.
 #[test]
 fn refuses_to_remove_the_last_manager() {
     let person = |id, role| {
@@ -295,7 +300,7 @@ fn refuses_to_remove_the_last_manager() {
         )
     };
     let mut store = TestStore::with_lanes("a");
-    store.change(vec![person("1", manager)]);
+    store.change_records(vec![person("1", manager)]);
     let import = Proposal::Reference {
         author: "1".to_owned(),
         at_ms: 0,

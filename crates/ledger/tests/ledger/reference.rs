@@ -9,50 +9,57 @@ use money::{Currency, Money, Rate};
 
 use crate::fixtures::{TestStore, employee, item, usd};
 
-fn shop() -> TestStore {
+fn fixture() -> TestStore {
     TestStore::with_lanes("a")
 }
 
-fn stored(shop: &TestStore, id: &str) -> Item {
-    shop.view().item(&ItemId::from(id)).unwrap()
+fn stored_item(fixture: &TestStore, id: &str) -> Item {
+    fixture.view().item(&ItemId::from(id)).unwrap()
 }
 
 #[test]
 fn each_change_creates_one_version() {
-    let mut shop = shop();
-    assert_eq!(shop.view().version(), BookVersion(0));
-    assert_eq!(shop.change(vec![]), BookVersion(1));
+    let mut fixture = fixture();
+    assert_eq!(fixture.view().version(), BookVersion(0));
+    assert_eq!(fixture.change_records(vec![]), BookVersion(1));
     let records = vec![
         Record::Item(item("1", 100, &[])),
         Record::Item(item("2", 100, &[])),
         Record::Item(item("1", 110, &[])),
     ];
-    assert_eq!(shop.change(records), BookVersion(2));
-    assert_eq!(shop.view().version(), BookVersion(2));
-    assert_eq!(shop.view().item_count().unwrap(), 2, "an item counts once");
-    assert_eq!(stored(&shop, "1").price_at(BookVersion(2)), usd(110));
+    assert_eq!(fixture.change_records(records), BookVersion(2));
+    assert_eq!(fixture.view().version(), BookVersion(2));
+    assert_eq!(
+        fixture.view().item_count().unwrap(),
+        2,
+        "an item counts once"
+    );
+    assert_eq!(
+        stored_item(&fixture, "1").price_at(BookVersion(2)),
+        usd(110)
+    );
 }
 
 #[test]
 fn the_store_name_defaults_to_the_name_at_creation() {
-    let mut shop = shop();
-    let named = |shop: &TestStore| shop.view().settings().store_name.clone();
-    assert_eq!(named(&shop), "Corner shop");
+    let mut fixture = fixture();
+    let named = |fixture: &TestStore| fixture.view().settings().store_name.clone();
+    assert_eq!(named(&fixture), "Corner shop");
     let settings = |name: &str| {
         Record::Settings(Settings {
             store_name: name.to_owned(),
             ..Settings::default()
         })
     };
-    shop.change(vec![settings("Corner Shop, Mill Lane")]);
-    assert_eq!(named(&shop), "Corner Shop, Mill Lane");
-    shop.change(vec![settings("")]);
-    assert_eq!(named(&shop), "Corner shop");
+    fixture.change_records(vec![settings("Corner Shop, Mill Lane")]);
+    assert_eq!(named(&fixture), "Corner Shop, Mill Lane");
+    fixture.change_records(vec![settings("")]);
+    assert_eq!(named(&fixture), "Corner shop");
 }
 
 #[test]
 fn each_kind_of_record_can_be_read_and_replaced() {
-    let mut shop = shop();
+    let mut fixture = fixture();
     let (grocery, standard) = ("grocery".into(), "standard".into());
     let (ada, grace) = ("101".into(), CustomerId::from("700"));
     for (name, rate, tier) in [("Old", 5, Tier::Basic), ("New", 8, Tier::Gold)] {
@@ -78,36 +85,36 @@ fn each_kind_of_record_can_be_read_and_replaced() {
             store_name: name.to_owned(),
             ..Settings::default()
         };
-        shop.change(vec![
+        fixture.change_records(vec![
             Record::Department(department.clone()),
             Record::Tax(tax.clone()),
             Record::Employee(employee("101")),
             Record::Customer(customer.clone()),
             Record::Settings(settings.clone()),
         ]);
-        let view = shop.view();
+        let view = fixture.view();
         assert_eq!(view.department(&grocery), Some(department.clone()));
         assert_eq!(view.departments().unwrap(), [department]);
         assert_eq!(view.tax(&standard), Some(tax));
         assert_eq!(view.employee(&ada), Some(employee("101")));
         assert_eq!(view.customer(&grace), Some(customer));
         assert_eq!(*view.settings(), settings);
-        view.check().unwrap();
+        view.check_read_errors().unwrap();
     }
-    let view = shop.view();
+    let view = fixture.view();
     assert_eq!(view.item(&ItemId::from("nothing")), None);
     assert_eq!(view.customer(&"nobody".into()), None);
-    view.check().unwrap();
+    view.check_read_errors().unwrap();
 }
 
 #[test]
 fn a_cart_keeps_the_price_of_its_version() {
-    let mut shop = shop();
-    shop.change(vec![]);
+    let mut fixture = fixture();
+    fixture.change_records(vec![]);
     for minor in [100, 100, 120, 90] {
-        shop.change(vec![Record::Item(item("1", minor, &[]))]);
+        fixture.change_records(vec![Record::Item(item("1", minor, &[]))]);
     }
-    let item = stored(&shop, "1");
+    let item = stored_item(&fixture, "1");
     for (version, minor) in [
         (0, 100),
         (1, 100),
@@ -127,27 +134,27 @@ fn a_cart_keeps_the_price_of_its_version() {
 
 #[test]
 fn ignores_price_history_in_imports() {
-    let mut shop = shop();
+    let mut fixture = fixture();
     let mut forged = item("1", 100, &[]);
     forged.price_since = BookVersion(77);
     forged.earlier_prices = vec![catalog::PriceSince {
         since: BookVersion(0),
         price: usd(1),
     }];
-    shop.change(vec![Record::Item(forged)]);
-    let item = stored(&shop, "1");
+    fixture.change_records(vec![Record::Item(forged)]);
+    let item = stored_item(&fixture, "1");
     assert_eq!(item.price_since, BookVersion(1));
     assert!(item.earlier_prices.is_empty());
 }
 
 #[test]
 fn only_the_last_prices_are_kept() {
-    let mut shop = shop();
+    let mut fixture = fixture();
     for minor in 1..=20 {
-        shop.change(vec![Record::Item(item("1", minor, &[]))]);
+        fixture.change_records(vec![Record::Item(item("1", minor, &[]))]);
     }
-    let item = stored(&shop, "1");
-    assert_eq!(item.earlier_prices.len(), Item::PRICES_KEPT);
+    let item = stored_item(&fixture, "1");
+    assert_eq!(item.earlier_prices.len(), Item::EARLIER_PRICES_MAX);
     for version in 12..=20 {
         assert_eq!(item.price_at(BookVersion(version)), usd(version as i64));
     }
@@ -155,14 +162,14 @@ fn only_the_last_prices_are_kept() {
     assert_eq!(item.price_at(BookVersion(3)), usd(12));
 }
 
-/// Imports items in order, where `1:4011,4012` means item 1 with two codes. Then checks which item each code
-/// resolves to and how many codes moved.
+/// Imports items in order, then checks which item each code resolves to and how many codes moved to another
+/// item. In `imports`, `1:4011,4012` means item 1 with the codes 4011 and 4012.
 fn check_codes(imports: &str, expected: &str, moved: usize) {
-    let mut shop = shop();
+    let mut fixture = fixture();
     for import in imports.split_whitespace() {
         let (id, codes) = import.split_once(':').unwrap();
         let codes: Vec<&str> = codes.split(',').filter(|code| !code.is_empty()).collect();
-        shop.change(vec![Record::Item(item(id, 100, &codes))]);
+        fixture.change_records(vec![Record::Item(item(id, 100, &codes))]);
     }
     for found in expected.split_whitespace() {
         let (code, id) = found.split_once('=').unwrap();
@@ -170,11 +177,11 @@ fn check_codes(imports: &str, expected: &str, moved: usize) {
             Some(number) => ItemCode::Internal(number.to_owned()),
             None => ItemCode::parse(code).unwrap(),
         };
-        let got = shop.view().item_by_code(&code);
+        let got = fixture.view().item_by_code(&code);
         let got = got.map_or("-".to_owned(), |item| item.id.0);
         assert_eq!(got, id, "{found} after {imports}");
     }
-    let exceptions = shop.exceptions();
+    let exceptions = fixture.exceptions();
     assert!(exceptions.iter().all(|e| e.0 == ExceptionKind::CodeMoved));
     assert_eq!(exceptions.len(), moved, "{imports}");
 }
@@ -198,16 +205,16 @@ fn codes_resolve_to_their_items() {
 
 #[test]
 fn promotions_are_kept_for_carts_that_pinned_them() {
-    let mut shop = shop();
-    assert_eq!(shop.view().promotions_at(BookVersion(9)).unwrap(), None);
+    let mut fixture = fixture();
+    assert_eq!(fixture.view().promotions_at(BookVersion(9)).unwrap(), None);
     for version in 1..=20 {
         let records = match version {
             3 => vec![],
             _ => vec![Record::Promotions(format!("file {version}"))],
         };
-        shop.change(records);
+        fixture.change_records(records);
     }
-    let at = |version| shop.view().promotions_at(BookVersion(version)).unwrap();
+    let at = |version| fixture.view().promotions_at(BookVersion(version)).unwrap();
     for version in 5..=20 {
         assert_eq!(at(version), Some(format!("file {version}")));
     }
@@ -217,17 +224,17 @@ fn promotions_are_kept_for_carts_that_pinned_them() {
 
 #[test]
 fn a_promotion_file_applies_until_it_is_replaced() {
-    let mut shop = shop();
-    shop.change(vec![Record::Promotions("first".to_owned())]);
-    shop.change(vec![]);
-    shop.change(vec![Record::Promotions("second".to_owned())]);
+    let mut fixture = fixture();
+    fixture.change_records(vec![Record::Promotions("first".to_owned())]);
+    fixture.change_records(vec![]);
+    fixture.change_records(vec![Record::Promotions("second".to_owned())]);
     for (version, expected) in [
         (0, None),
         (1, Some("first")),
         (2, Some("first")),
         (3, Some("second")),
     ] {
-        let got = shop.view().promotions_at(BookVersion(version)).unwrap();
+        let got = fixture.view().promotions_at(BookVersion(version)).unwrap();
         assert_eq!(got.as_deref(), expected, "at version {version}");
     }
 }
@@ -251,10 +258,10 @@ fn a_store_has_one_currency() {
         })
     };
     let check = |before: Vec<Record>, records: Vec<Record>, refused: Option<&str>| {
-        let mut shop = shop();
-        shop.change(before);
+        let mut fixture = fixture();
+        fixture.change_records(before);
         let author = "test".to_owned();
-        let outcome = shop.apply(&Proposal::Reference {
+        let outcome = fixture.apply(&Proposal::Reference {
             at_ms: 0,
             author,
             records,
@@ -263,7 +270,11 @@ fn a_store_has_one_currency() {
             (Outcome::Changed { .. }, None) => {}
             (Outcome::Refused { reason }, Some(part)) => {
                 assert!(reason.contains(part), "{reason}");
-                assert_eq!(shop.view().version(), BookVersion(1), "nothing was changed");
+                assert_eq!(
+                    fixture.view().version(),
+                    BookVersion(1),
+                    "nothing was changed"
+                );
             }
             _ => panic!("{outcome:?}"),
         }
@@ -292,13 +303,13 @@ fn a_store_has_one_currency() {
 
 #[test]
 fn the_catalog_is_read_page_by_page() {
-    let mut shop = shop();
+    let mut fixture = fixture();
     let records = (0..10).map(|n| Record::Item(item(&format!("{n}"), 100, &[])));
-    shop.change(records.collect());
+    fixture.change_records(records.collect());
     let mut pages = Vec::new();
     let mut after: Option<ItemId> = None;
     loop {
-        let page = shop.view().items_after(after.as_ref(), 4).unwrap();
+        let page = fixture.view().items_after(after.as_ref(), 4).unwrap();
         let Some(last) = page.last() else { break };
         after = Some(last.id.clone());
         pages.push(
@@ -312,7 +323,7 @@ fn the_catalog_is_read_page_by_page() {
 
 #[test]
 fn recalls_can_be_issued_and_lifted() {
-    let mut shop = TestStore::with_lanes("a");
+    let mut fixture = TestStore::with_lanes("a");
     let recall = |all_lots: bool, lots: &[&str]| {
         Record::Recall(catalog::Recall {
             item: "1".into(),
@@ -322,9 +333,9 @@ fn recalls_can_be_issued_and_lifted() {
         })
     };
     let mut check = |record: Record, lot: Option<&str>, expected: Option<bool>| {
-        shop.change(vec![record]);
-        let found = shop.view().recall(&"1".into());
-        assert_eq!(found.map(|recall| recall.covers(lot)), expected);
+        fixture.change_records(vec![record]);
+        let found = fixture.view().recall(&"1".into());
+        assert_eq!(found.map(|recall| recall.covers_lot(lot)), expected);
     };
     check(recall(false, &["L7"]), Some("L7"), Some(true));
     check(recall(false, &["L7"]), Some("L8"), Some(false));

@@ -3,16 +3,16 @@
 use catalog::Record;
 use expect_test::expect;
 use ledger::{
-    Entry, Fact, HASHES_KEPT, Outcome, Proposal, Row, Table, Tables, hash_history, stored_hash,
+    Entry, Fact, HASHES_KEPT, Outcome, Proposal, Row, Table, Tables, recent_hashes, stored_hash,
 };
 use proptest::prelude::*;
 
-use crate::fixtures::{DAY, Journal, TestStore, creation, invite, item};
+use crate::fixtures::{DAY, Journal, TestStore, creation_commands, invite, item};
 
 /// Returns a sample log with a variety of commands.
 fn history() -> Vec<Proposal> {
-    let mut commands = creation("abc");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let mut commands = creation_commands("abc");
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let reference = |records| Proposal::Reference {
         at_ms: 0,
         author: "test".to_owned(),
@@ -28,7 +28,7 @@ fn history() -> Vec<Proposal> {
     commands.push(reference(vec![Record::Item(item("2", 260, &["4011"]))]));
     let entries = vec![
         b.sell(DAY, &[("2", 1000, 250)]),
-        b.write_in(99, Fact::LaneClosed),
+        b.write_with_version(99, Fact::LaneClosed),
     ];
     commands.push(Proposal::Ingest { entries });
     commands.push(Proposal::HqCursor { cursor: 3 });
@@ -54,9 +54,9 @@ fn two_replicas_have_the_same_hash_at_every_index() {
         assert_eq!(two.apply(command), outcome);
     }
     assert_eq!(one.tables, two.tables);
-    let hashes = hash_history(&one.tables).unwrap();
+    let hashes = recent_hashes(&one.tables).unwrap();
     assert_eq!(hashes.len(), history().len());
-    assert_eq!(hashes, hash_history(&two.tables).unwrap());
+    assert_eq!(hashes, recent_hashes(&two.tables).unwrap());
     assert_eq!(hashes[&one.index], stored_hash(&one.tables).unwrap());
 }
 
@@ -78,14 +78,15 @@ fn detects_a_replica_that_missed_a_command() {
             }
         }
         let same = stored_hash(&incomplete.tables).unwrap() == expected;
-        // A refused command changes nothing, so missing it changes nothing either.
+        // A refused command has no effect, so a lane that skips it still reaches the same state.
         let refused = history[missed] == Proposal::HqCursor { cursor: 99 };
         assert_eq!(same, refused, "without {:?}", history[missed]);
     }
 }
 
-/// If this hash changes, this release computes a different state from the same log than earlier releases do,
-/// and their lanes would report each other as diverged. Update it only if that is intended.
+/// This test fails if the current release computes a different state than earlier releases did from the same
+/// log. Lanes on different releases would then report each other as diverged. Update the expected hash only
+/// if that is intended.
 #[test]
 fn the_state_hash_of_a_fixed_log_is_stable() {
     let mut store = TestStore::default();
@@ -103,7 +104,7 @@ fn only_the_latest_hashes_are_kept() {
     for _ in 0..HASHES_KEPT + 5 {
         store.apply(&Proposal::HqCursor { cursor: 0 });
     }
-    let hashes = hash_history(&store.tables).unwrap();
+    let hashes = recent_hashes(&store.tables).unwrap();
     let newest: Vec<u64> = hashes
         .keys()
         .rev()
@@ -112,8 +113,8 @@ fn only_the_latest_hashes_are_kept() {
         .collect();
     assert_eq!(newest.first(), Some(&store.index));
     assert_eq!(newest.last(), Some(&(store.index - HASHES_KEPT + 1)));
-    // The hash of the first index also remains, because this test skipped the index that would have removed
-    // it.
+    // The hash for the first index is also still there, because this test skipped the index at which it would
+    // have been removed.
     assert_eq!(hashes.len() as u64, HASHES_KEPT + 1);
 }
 
@@ -121,7 +122,7 @@ proptest! {
     /// The way entries are split into commands affects only the hash history, not the rest of the state.
     #[test]
     fn batching_does_not_matter(cuts in prop::collection::vec(any::<bool>(), 12)) {
-        let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+        let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
         let entries: Vec<Entry> = (0..6)
             .flat_map(|n| {
                 [a.sell(DAY, &[("1", 1000, 100 + n)]), b.sell(DAY, &[("2", 250, 30 + n)])]

@@ -7,7 +7,9 @@ use model::{
     ReturnBasis, ReturnOrigin, Tender, gift_card_key, points_key, voucher_key,
 };
 
-use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, line_total, receipt, usd};
+use crate::fixtures::{
+    DAY, Journal, TestStore, completed_fact, fixed_time, lane, line_total, receipt, usd,
+};
 
 /// Returns a receipt for two milks on lane `a`.
 fn sold(id: &str) -> Receipt {
@@ -20,8 +22,9 @@ fn sold(id: &str) -> Receipt {
     receipt
 }
 
-/// Returns a receipt that refunds `milli` thousandths of the milk on receipt 1-000001.
-fn back(id: &str, milli: i64, restock: bool) -> Receipt {
+/// Returns a receipt that refunds some of the milk on receipt 1-000001. `milli` is the quantity in
+/// thousandths.
+fn return_receipt(id: &str, milli: i64, restock: bool) -> Receipt {
     let cart = CartId {
         lane: lane('b'),
         number: 1,
@@ -53,17 +56,17 @@ fn stock(store: &TestStore) -> i64 {
 #[test]
 fn stock_and_returns_follow_the_receipts() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    ingest(&mut store, vec![a.write(completed(sold("1-000001")))]);
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    ingest(&mut store, vec![a.write(completed_fact(sold("1-000001")))]);
     assert_eq!(stock(&store), -2000);
     ingest(
         &mut store,
-        vec![b.write(completed(back("2-000001", 1000, true)))],
+        vec![b.write(completed_fact(return_receipt("2-000001", 1000, true)))],
     );
     assert_eq!(stock(&store), -1000);
     ingest(
         &mut store,
-        vec![b.write(completed(back("2-000002", 1000, false)))],
+        vec![b.write(completed_fact(return_receipt("2-000002", 1000, false)))],
     );
     assert_eq!(stock(&store), -1000);
     let record = store.view().receipt("1-000001").unwrap().unwrap();
@@ -74,7 +77,7 @@ fn stock_and_returns_follow_the_receipts() {
 #[test]
 fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let part = |item: &str, milli| catalog::KitPart {
         item: item.into(),
         milli,
@@ -83,15 +86,15 @@ fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
     let mut receipt = sold("1-000001");
     receipt.lines[0].item = "hamper".into();
     receipt.lines[0].detail.kit.clone_from(&kit);
-    let mut steps = vec![(a.write(completed(receipt)), [0, -4000, -1000])];
+    let mut steps = vec![(a.write(completed_fact(receipt)), [0, -4000, -1000])];
     for (id, restock, expected) in [
         ("2-000001", true, [0, -2000, -500]),
         ("2-000002", false, [0, -2000, -500]),
     ] {
-        let mut receipt = back(id, 1000, restock);
+        let mut receipt = return_receipt(id, 1000, restock);
         receipt.lines[0].item = "hamper".into();
         receipt.lines[0].detail.kit.clone_from(&kit);
-        steps.push((b.write(completed(receipt)), expected));
+        steps.push((b.write(completed_fact(receipt)), expected));
     }
     for (entry, expected) in steps {
         ingest(&mut store, vec![entry]);
@@ -104,15 +107,15 @@ fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
 #[test]
 fn returning_an_item_on_two_lanes_raises_an_exception() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    ingest(&mut store, vec![a.write(completed(sold("1-000001")))]);
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    ingest(&mut store, vec![a.write(completed_fact(sold("1-000001")))]);
     ingest(
         &mut store,
-        vec![b.write(completed(back("2-000001", 2000, true)))],
+        vec![b.write(completed_fact(return_receipt("2-000001", 2000, true)))],
     );
     ingest(
         &mut store,
-        vec![a.write(completed(back("1-000002", 1000, true)))],
+        vec![a.write(completed_fact(return_receipt("1-000002", 1000, true)))],
     );
     let expected = [(ExceptionKind::ReturnedTwice, Some((lane('a'), 2)))];
     assert_eq!(store.exceptions(), expected);
@@ -122,13 +125,13 @@ fn returning_an_item_on_two_lanes_raises_an_exception() {
 fn a_return_may_be_applied_before_its_sale() {
     let check = |milli: i64, expected: usize| {
         let mut store = TestStore::with_lanes("ab");
-        let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+        let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
         ingest(
             &mut store,
-            vec![b.write(completed(back("2-000001", milli, true)))],
+            vec![b.write(completed_fact(return_receipt("2-000001", milli, true)))],
         );
         assert_eq!(store.exceptions(), []);
-        ingest(&mut store, vec![a.write(completed(sold("1-000001")))]);
+        ingest(&mut store, vec![a.write(completed_fact(sold("1-000001")))]);
         assert_eq!(store.exceptions().len(), expected, "{milli}");
         assert_eq!(stock(&store), milli - 2000);
     };
@@ -140,14 +143,14 @@ fn a_return_may_be_applied_before_its_sale() {
 #[test]
 fn store_credit_is_issued_and_spent() {
     let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::of('a');
+    let mut a = Journal::for_lane('a');
     let mut credit = |store: &mut TestStore, minor: i64| {
         let mut receipt = sold("1-000001");
         receipt.tenders = vec![Tender::StoreCredit {
             number: "C1-1".into(),
             amount: usd(minor),
         }];
-        ingest(store, vec![a.write(completed(receipt))]);
+        ingest(store, vec![a.write(completed_fact(receipt))]);
         store.view().credit_minor("C1-1").unwrap()
     };
     assert_eq!(store.view().credit_minor("C1-1").unwrap(), None);
@@ -157,14 +160,14 @@ fn store_credit_is_issued_and_spent() {
     assert_eq!(credit(&mut store, 300), Some(-100));
     let expected = [(ExceptionKind::CreditOverspent, Some((lane('a'), 3)))];
     assert_eq!(store.exceptions(), expected);
-    // Only a damaged receipt could contain this amount.
+    // Only a corrupt receipt could contain this amount.
     assert_eq!(credit(&mut store, i64::MIN), Some(i64::MAX - 100));
 }
 
 #[test]
 fn gift_cards_are_loaded_and_spent() {
     let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::of('a');
+    let mut a = Journal::for_lane('a');
     let mut pay = |store: &mut TestStore, number: &str, minor: i64| {
         let mut receipt = sold("1-000001");
         receipt.tenders = vec![Tender::GiftCard {
@@ -172,15 +175,15 @@ fn gift_cards_are_loaded_and_spent() {
             amount: usd(minor),
             balance: usd(0),
         }];
-        ingest(store, vec![a.write(completed(receipt))]);
+        ingest(store, vec![a.write(completed_fact(receipt))]);
         let key = gift_card_key(&number.into());
         store.view().credit_minor(&key).unwrap()
     };
     let mut receipt = sold("1-000001");
     receipt.lines[0].detail.gift_card = Some("G-1".into());
     let loaded = receipt.lines[0].unit_price.minor();
-    let mut b = Journal::of('b');
-    ingest(&mut store, vec![b.write(completed(receipt))]);
+    let mut b = Journal::for_lane('b');
+    ingest(&mut store, vec![b.write(completed_fact(receipt))]);
     assert_eq!(pay(&mut store, "G-1", loaded - 1), Some(1));
     assert_eq!(pay(&mut store, "G-1", -1), Some(2));
     assert_eq!(store.view().credit_minor("G-1").unwrap(), None);
@@ -197,8 +200,8 @@ fn gift_cards_are_loaded_and_spent() {
     );
 }
 
-fn refunded(id: &str, tender: u32, minor: i64) -> Receipt {
-    let mut receipt = back(id, 500, true);
+fn card_refund_receipt(id: &str, tender: u32, minor: i64) -> Receipt {
+    let mut receipt = return_receipt(id, 500, true);
     receipt.tenders = vec![Tender::Card {
         amount: usd(-minor),
         card: Box::new(CardPayment {
@@ -238,8 +241,8 @@ fn transaction() -> CardTransaction {
 #[test]
 fn counts_refunds_by_tender() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    let mut otherwise = back("2-000004", 500, true);
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut otherwise = return_receipt("2-000004", 500, true);
     let refund = |tender, minor| Refund {
         receipt: "1-000001".into(),
         tender,
@@ -248,11 +251,11 @@ fn counts_refunds_by_tender() {
     otherwise.detail.refunds = vec![refund(2, 5), refund(3, 25)];
     // A refund may be applied before the original receipt.
     let steps = [
-        b.write(completed(refunded("2-000001", 1, 40))),
-        a.write(completed(sold("1-000001"))),
-        b.write(completed(refunded("2-000002", 1, 9))),
-        b.write(completed(refunded("2-000003", 2, 50))),
-        b.write(completed(otherwise)),
+        b.write(completed_fact(card_refund_receipt("2-000001", 1, 40))),
+        a.write(completed_fact(sold("1-000001"))),
+        b.write(completed_fact(card_refund_receipt("2-000002", 1, 9))),
+        b.write(completed_fact(card_refund_receipt("2-000003", 2, 50))),
+        b.write(completed_fact(otherwise)),
     ];
     for entry in steps {
         ingest(&mut store, vec![entry]);
@@ -286,7 +289,8 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
         source: None,
     };
     let approved = || {
-        let Tender::Card { card, .. } = refunded("2-000001", 1, 1300).tenders.remove(0) else {
+        let Tender::Card { card, .. } = card_refund_receipt("2-000001", 1, 1300).tenders.remove(0)
+        else {
             unreachable!("the tender was built as a card payment")
         };
         let approval = Box::new(card.approval);
@@ -294,71 +298,73 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
     };
     let reason = || "no answer".to_owned();
     let declined = || CardResponse::Declined { reason: reason() };
-    let check = |work: &CardOperation, left: &str, approved_says: &str, declined_says: &str| {
-        let mut store = TestStore::with_lanes("a");
-        let mut a = Journal::of('a');
-        let ask = Box::new(CardRequest {
-            inherited: None,
-            route: None,
-            number: 7,
-            cart: CartId {
-                lane: lane('a'),
-                number: 1,
-            },
-            terminal: "POI-1".to_owned(),
-            operation: work.clone(),
-            by: "101".into(),
-            at: at(),
-        });
-        let answered = |response, late| {
-            Event::Card(CardEvent::CardResponded {
-                request: ask.clone(),
-                response,
-                late,
-                at: at(),
-            })
+    let check =
+        |operation: &CardOperation, left: &str, approved_text: &str, declined_text: &str| {
+            let mut store = TestStore::with_lanes("a");
+            let mut a = Journal::for_lane('a');
+            let request_box = Box::new(CardRequest {
+                inherited: None,
+                route: None,
+                number: 7,
+                cart: CartId {
+                    lane: lane('a'),
+                    number: 1,
+                },
+                terminal: "POI-1".to_owned(),
+                operation: operation.clone(),
+                by: "101".into(),
+                at: fixed_time(),
+            });
+            let answered = |response, late| {
+                Event::Card(CardEvent::CardResponded {
+                    request: request_box.clone(),
+                    response,
+                    late,
+                    at: fixed_time(),
+                })
+            };
+            let doubtful = CardResponse::Unknown { reason: reason() };
+            let events = [
+                Event::Card(CardEvent::CardRequested {
+                    request: request_box.clone(),
+                }),
+                // A response that arrives in time raises no exception. An approved payment appears on the
+                // receipt, and any other response has no effect.
+                answered(approved(), false),
+                answered(declined(), false),
+                answered(doubtful.clone(), false),
+                Event::Card(CardEvent::CardDeferred {
+                    request: request_box.clone(),
+                    unknown_reason: reason(),
+                    reason: "closing time".to_owned(),
+                    by: "102".into(),
+                    at: fixed_time(),
+                }),
+                answered(doubtful, true),
+                answered(approved(), true),
+                answered(declined(), true),
+            ];
+            let entries = events.into_iter().map(|event| {
+                let request = None;
+                a.write(Fact::Register { event, request })
+            });
+            ingest(&mut store, entries.collect());
+            let told = |seq| Some((lane('a'), seq));
+            let expected = [
+                (ExceptionKind::CardInDoubt, told(5)),
+                (ExceptionKind::CardResolved, told(7)),
+                (ExceptionKind::CardResolved, told(8)),
+            ];
+            assert_eq!(store.exceptions(), expected);
+            let list = store.view().exception_list().unwrap();
+            for (exception, words) in list.iter().zip([left, approved_text, declined_text]) {
+                assert!(
+                    exception.message.to_string().contains(words),
+                    "{}",
+                    exception.message
+                );
+            }
         };
-        let doubtful = CardResponse::Unknown { reason: reason() };
-        let events = [
-            Event::Card(CardEvent::CardRequested {
-                request: ask.clone(),
-            }),
-            // A timely response raises no exception: it either appears on the receipt or has no effect.
-            answered(approved(), false),
-            answered(declined(), false),
-            answered(doubtful.clone(), false),
-            Event::Card(CardEvent::CardDeferred {
-                request: ask.clone(),
-                unknown_reason: reason(),
-                reason: "closing time".to_owned(),
-                by: "102".into(),
-                at: at(),
-            }),
-            answered(doubtful, true),
-            answered(approved(), true),
-            answered(declined(), true),
-        ];
-        let entries = events.into_iter().map(|event| {
-            let request = None;
-            a.write(Fact::Register { event, request })
-        });
-        ingest(&mut store, entries.collect());
-        let told = |seq| Some((lane('a'), seq));
-        let expected = [
-            (ExceptionKind::CardInDoubt, told(5)),
-            (ExceptionKind::CardResolved, told(7)),
-            (ExceptionKind::CardResolved, told(8)),
-        ];
-        assert_eq!(store.exceptions(), expected);
-        let list = store.view().exception_list().unwrap();
-        for (exception, words) in list.iter().zip([left, approved_says, declined_says]) {
-            assert!(
-                exception.message.to_string().contains(words),
-                "{}",
-                exception.message
-            );
-        }
-    };
     check(
         &pay,
         "whether a card was charged 12.00 and a tip of 1.00. Cause: no answer.",
@@ -382,7 +388,7 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
 #[test]
 fn a_serialized_coupon_can_be_used_only_once() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let used = |id: &str, serial: Option<&str>| {
         let mut receipt = sold(id);
         receipt.detail.coupons_used = vec![PresentedCoupon {
@@ -390,7 +396,7 @@ fn a_serialized_coupon_can_be_used_only_once() {
             serial: serial.map(str::to_owned),
             requirements: None,
         }];
-        completed(receipt)
+        completed_fact(receipt)
     };
     ingest(&mut store, vec![a.write(used("1-000001", Some("7")))]);
     ingest(&mut store, vec![b.write(used("2-000001", None))]);
@@ -399,14 +405,14 @@ fn a_serialized_coupon_can_be_used_only_once() {
     ingest(&mut store, vec![b.write(used("2-000003", Some("7")))]);
     let expected = [(ExceptionKind::CouponUsedTwice, Some((lane('b'), 3)))];
     assert_eq!(store.exceptions(), expected);
-    let first = store.view().coupon_used("SPRING:7").unwrap();
+    let first = store.view().coupon_receipt_id("SPRING:7").unwrap();
     assert_eq!(first.as_deref(), Some("1-000001"));
 }
 
 #[test]
 fn a_voucher_can_be_used_only_once() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     ingest(
         &mut store,
         vec![a.write(paid_by_voucher("1-000001", "V-1"))],
@@ -424,7 +430,7 @@ fn a_voucher_can_be_used_only_once() {
     assert_eq!(store.exceptions(), expected);
     let first = store
         .view()
-        .coupon_used(&voucher_key(&"V-1".into()))
+        .coupon_receipt_id(&voucher_key(&"V-1".into()))
         .unwrap();
     assert_eq!(first.as_deref(), Some("1-000001"));
 }
@@ -437,13 +443,13 @@ fn paid_by_voucher(id: &str, number: &str) -> Fact {
         amount: usd(198),
     }];
     receipt.change = usd(0);
-    completed(receipt)
+    completed_fact(receipt)
 }
 
 #[test]
 fn records_purchase_history() {
     let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::of('a');
+    let mut a = Journal::for_lane('a');
     let mut buy = |times: u32| {
         let mut receipt = sold("1-000001");
         receipt.customer = Some("700".into());
@@ -454,7 +460,7 @@ fn records_purchase_history() {
             times,
             funded_by: None,
         }];
-        ingest(&mut store, vec![a.write(completed(receipt))]);
+        ingest(&mut store, vec![a.write(completed_fact(receipt))]);
         let history = store.view().history(&"700".into()).unwrap();
         let given = history.redemptions.get("tv").copied();
         (history.receipts, history.spent_minor, given)
@@ -467,17 +473,22 @@ fn records_purchase_history() {
 #[test]
 fn counts_purchases_by_item() {
     let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::of('a');
+    let mut a = Journal::for_lane('a');
     let bought = |store: &mut TestStore, a: &mut Journal, mut receipt: Receipt, customer: &str| {
         receipt.customer = Some(customer.into());
-        ingest(store, vec![a.write(completed(receipt))]);
+        ingest(store, vec![a.write(completed_fact(receipt))]);
         let view = store.view();
-        ["700", "701"].map(|customer| view.bought(&customer.into(), &"milk".into()).unwrap())
+        ["700", "701"].map(|customer| view.units_bought(&customer.into(), &"milk".into()).unwrap())
     };
     assert_eq!(bought(&mut store, &mut a, sold("1-000001"), "700"), [2, 0]);
     assert_eq!(bought(&mut store, &mut a, sold("1-000003"), "701"), [2, 2]);
     assert_eq!(
-        bought(&mut store, &mut a, back("1-000004", 1000, true), "700"),
+        bought(
+            &mut store,
+            &mut a,
+            return_receipt("1-000004", 1000, true),
+            "700"
+        ),
         [1, 2]
     );
     assert_eq!(store.exceptions(), []);
@@ -486,9 +497,9 @@ fn counts_purchases_by_item() {
 /// Returns the points of customer 700 after lane `a` writes these receipts.
 fn points_after(receipts: &[Receipt]) -> Option<i64> {
     let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::of('a');
+    let mut a = Journal::for_lane('a');
     for receipt in receipts {
-        ingest(&mut store, vec![a.write(completed(receipt.clone()))]);
+        ingest(&mut store, vec![a.write(completed_fact(receipt.clone()))]);
     }
     let key = points_key(&"700".into());
     store.view().credit_minor(&key).unwrap()
@@ -562,7 +573,8 @@ fn points_are_earned_spent_and_reversed() {
 
 #[test]
 fn points_are_refunded_to_the_customer_who_spent_them() {
-    // Eight points are refunded to customer 700 in a sale whose own customer earns five.
+    // The receipt refunds eight points to customer 700. It also awards five points to the receipt's customer,
+    // who may be someone else.
     let points = |customer: Option<&str>| {
         let mut store = TestStore::with_lanes("a");
         let mut receipt = sold("1-000001");
@@ -578,7 +590,10 @@ fn points_are_refunded_to_the_customer_who_spent_them() {
             amount: usd(-100),
             balance: 8,
         }];
-        ingest(&mut store, vec![Journal::of('a').write(completed(receipt))]);
+        ingest(
+            &mut store,
+            vec![Journal::for_lane('a').write(completed_fact(receipt))],
+        );
         let held = |customer: &str| store.view().credit_minor(&points_key(&customer.into()));
         ["700", "701"].map(|customer| held(customer).unwrap())
     };
@@ -592,21 +607,27 @@ fn m24_a_return_is_deducted_from_the_original_buyer_in_any_order() {
     for bearer in [None, Some("700"), Some("701")] {
         for order in [[0, 1], [1, 0]] {
             let mut store = TestStore::with_lanes("ab");
-            let (mut sale, mut refund) = (sold("1-000001"), back("2-000001", 2000, true));
+            let (mut sale, mut refund) = (sold("1-000001"), return_receipt("2-000001", 2000, true));
             (sale.customer, refund.customer) = (Some("700".into()), bearer.map(Into::into));
             sale.totals.lines = vec![line_total(1, usd(198))];
             refund.totals.lines = vec![line_total(1, usd(-198))];
             refund.totals.total = usd(-198);
             let entries = [
-                Journal::of('a').write(completed(sale)),
-                Journal::of('b').write(completed(refund)),
+                Journal::for_lane('a').write(completed_fact(sale)),
+                Journal::for_lane('b').write(completed_fact(refund)),
             ];
             for at in order {
                 ingest(&mut store, vec![entries[at].clone()]);
             }
             for customer in ["700".into(), "701".into()] {
                 assert_eq!(store.view().history(&customer).unwrap(), Default::default());
-                assert_eq!(store.view().bought(&customer, &"milk".into()).unwrap(), 0);
+                assert_eq!(
+                    store
+                        .view()
+                        .units_bought(&customer, &"milk".into())
+                        .unwrap(),
+                    0
+                );
             }
         }
     }

@@ -18,7 +18,7 @@ use model::{
 use money::{Money, Quantity, Rate, Unit};
 use promotions::PricedUnits;
 
-use crate::fixtures::{DAY, STORE, at, lane, line, line_total, receipt, usd};
+use crate::fixtures::{DAY, STORE, fixed_time, lane, line, line_total, receipt, usd};
 
 fn cart() -> CartId {
     CartId {
@@ -111,7 +111,7 @@ fn reservations_held() -> Event {
     })
 }
 
-/// Returns terms with every pricing input other than the lines.
+/// Returns pricing terms with all fields set.
 fn terms() -> Terms {
     let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
     let discount = |value| CartDiscount {
@@ -166,7 +166,7 @@ fn terms() -> Terms {
         discounts: offs.map(discount).into(),
         tender: Some("account".to_owned()),
         remaining_uses: [("tv".to_owned(), 2)].into(),
-        as_of: Some(at()),
+        as_of: Some(fixed_time()),
     }
 }
 
@@ -239,7 +239,7 @@ fn full_line() -> Line {
         gift_card: None,
         attributes: Attributes::parse("organic=yes size=xl").unwrap(),
         fee: true,
-        package_quantity: Some(Quantity::grams(754)),
+        package_quantity: Some(Quantity::from_grams(754)),
         by_lot: true,
         account: None,
     };
@@ -272,7 +272,7 @@ fn special_lines() -> Vec<Line> {
         line
     };
     let mut grapes = line(3, "grapes", 1000, usd(299));
-    grapes.quantity = Quantity::thousandths(1230, Unit::Pound);
+    grapes.quantity = Quantity::from_milli(1230, Unit::Pound);
     let mut lines = vec![
         with(1, |detail| detail.gift_card = Some("G-1".into())),
         with(2, |detail| detail.account = Some("700".into())),
@@ -418,7 +418,7 @@ pub fn card_responses() -> [CardResponse; 3] {
 }
 
 fn card_events() -> Vec<Event> {
-    let ask = |operation| {
+    let new_request = |operation| {
         Box::new(CardRequest {
             route: Some("L1/POI-1@10.0.0.20:10000".to_owned()),
             inherited: Some(model::InheritedCardRequest {
@@ -430,21 +430,21 @@ fn card_events() -> Vec<Event> {
             terminal: "POI-1".to_owned(),
             operation,
             by: "101".into(),
-            at: at(),
+            at: fixed_time(),
         })
     };
     let [pay, ..] = card_operations();
-    let asked = card_operations().map(|operation| {
+    let requested = card_operations().map(|operation| {
         Event::Card(CardEvent::CardRequested {
-            request: ask(operation),
+            request: new_request(operation),
         })
     });
-    let answered = card_responses().map(|response| {
+    let responded = card_responses().map(|response| {
         Event::Card(CardEvent::CardResponded {
-            request: ask(pay.clone()),
+            request: new_request(pay.clone()),
             late: matches!(response, CardResponse::Declined { .. }),
             response,
-            at: at(),
+            at: fixed_time(),
         })
     });
     let [approved, ..] = card_responses();
@@ -452,27 +452,31 @@ fn card_events() -> Vec<Event> {
         Event::Card(CardEvent::CardCanceled {
             number: 7,
             by: by(),
-            at: at(),
+            at: fixed_time(),
         }),
         Event::Card(CardEvent::CardDeferred {
-            request: ask(pay),
+            request: new_request(pay),
             unknown_reason: "no answer".to_owned(),
             reason: "closing time".to_owned(),
             by: by(),
-            at: at(),
+            at: fixed_time(),
         }),
         Event::Card(CardEvent::CardCharged {
             payment: Box::new(OfflineCardPayment {
                 source: card_source(),
                 card: card_payment(),
-                at: at(),
+                at: fixed_time(),
                 reported: true,
             }),
             response: approved,
-            at: at(),
+            at: fixed_time(),
         }),
     ];
-    asked.into_iter().chain(answered).chain(others).collect()
+    requested
+        .into_iter()
+        .chain(responded)
+        .chain(others)
+        .collect()
 }
 
 /// Returns a cart with all fields set.
@@ -484,7 +488,7 @@ pub fn full_cart(phase: CartPhase) -> Cart {
         id: cart(),
         book: BookVersion(7),
         day: day(),
-        opened_at: at(),
+        opened_at: fixed_time(),
         reference: Some("basket 9".to_owned()),
         lines: vec![full_line()],
         customer: Some(("700".into(), "Grace".to_owned(), Tier::Gold)),
@@ -604,7 +608,7 @@ fn sale_events() -> Vec<Event> {
             cart,
             book: BookVersion(7),
             day: day(),
-            at: at(),
+            at: fixed_time(),
             reference: Some("basket 9".to_owned()),
             place: terms().place,
             voids: Some(Box::new(voids())),
@@ -616,7 +620,7 @@ fn sale_events() -> Vec<Event> {
         Event::Cart(CartEvent::QuantityChanged {
             cart,
             line: 1,
-            quantity: Quantity::grams(500),
+            quantity: Quantity::from_grams(500),
             reason: Some(Box::new(reason("weighed again"))),
         }),
         Event::Cart(CartEvent::PriceOverridden {
@@ -656,9 +660,9 @@ fn sale_events() -> Vec<Event> {
     events.extend(price_events());
     events.push(Event::Cart(CartEvent::TenderStarted {
         cart,
-        at: at(),
+        at: fixed_time(),
         due: usd(1234),
-        as_of: Some(at()),
+        as_of: Some(fixed_time()),
     }));
     let tendered = |tender| Event::Cart(CartEvent::Tendered { cart, tender });
     events.extend(tenders().into_iter().map(tendered));
@@ -674,7 +678,7 @@ fn sale_events() -> Vec<Event> {
         Event::Sale(SaleEvent::CartVoided {
             cart,
             reason: "left the shop".to_owned(),
-            at: at(),
+            at: fixed_time(),
         }),
     ]);
     events
@@ -703,7 +707,7 @@ fn price_events() -> Vec<Event> {
             prices: [(1, usd(280)), (3, usd(99))].into(),
             before: usd(640),
             due: usd(579),
-            as_of: Some(at()),
+            as_of: Some(fixed_time()),
         }),
         Event::Cart(CartEvent::LimitsUpdated {
             cart,
@@ -726,7 +730,7 @@ fn session_events() -> Vec<Event> {
     let reason = || "the shelf label says so".to_owned();
     let selling = full_cart(CartPhase::Selling);
     let paying = full_cart(CartPhase::Paying {
-        at: at(),
+        at: fixed_time(),
         due: usd(409),
     });
     vec![
@@ -734,20 +738,20 @@ fn session_events() -> Vec<Event> {
             employee: "101".into(),
             name: "Ada".to_owned(),
             role: Role::Supervisor,
-            at: at(),
+            at: fixed_time(),
         }),
         Event::Session(SessionEvent::SignInFailed {
             employee: "101".into(),
-            at: at(),
+            at: fixed_time(),
         }),
-        Event::Session(SessionEvent::SignedOut { at: at() }),
+        Event::Session(SessionEvent::SignedOut { at: fixed_time() }),
         Event::Session(SessionEvent::Approved {
             by: by(),
             name: name(),
             role: Role::Supervisor,
             requested_by: "101".into(),
             command: command(),
-            at: at(),
+            at: fixed_time(),
             reason: reason(),
             lane: Some(2),
         }),
@@ -759,13 +763,13 @@ fn session_events() -> Vec<Event> {
             requested_by: "101".into(),
             command: command(),
             reason: reason(),
-            at: at(),
+            at: fixed_time(),
         }),
         Event::Sale(SaleEvent::Suspended {
             ticket: "S1-1".to_owned(),
             open: Box::new(selling),
             by: by(),
-            at: at(),
+            at: fixed_time(),
         }),
         Event::Sale(SaleEvent::Resumed {
             ticket: "S1-1".to_owned(),
@@ -777,12 +781,12 @@ fn session_events() -> Vec<Event> {
                 has_card: true,
             }),
             by: by(),
-            at: at(),
+            at: fixed_time(),
         }),
         Event::Sale(SaleEvent::Surrendered {
             open: Box::new(paying),
             to: 2,
-            at: at(),
+            at: fixed_time(),
         }),
         reservations_held(),
     ]
@@ -790,7 +794,7 @@ fn session_events() -> Vec<Event> {
 
 /// Returns the events for business days, drawers and reports.
 fn day_events() -> Vec<Event> {
-    let (by, at) = (by, at());
+    let (by, at) = (by, fixed_time());
     let mut report = Tally::default();
     report.add(&completed(full_receipt()));
     let moved = [
@@ -907,7 +911,7 @@ pub fn signings() -> [SigningEvent; 3] {
 
 /// Returns the events for stock, customers, training and signatures.
 fn other_events() -> Vec<Event> {
-    let (by, at) = (by, at());
+    let (by, at) = (by, fixed_time());
     let moved = stock_operations().map(|operation| {
         Event::Stock(StockEvent::StockMoved {
             item: "milk".into(),
@@ -921,13 +925,13 @@ fn other_events() -> Vec<Event> {
         })
     });
     let signed = signings().map(|event| Event::Fiscal(FiscalEvent::Signing { event, at }));
-    let said = CustomerField::ALL.map(|field| (field, format!("{} said", field.name())));
+    let values = CustomerField::ALL.map(|field| (field, format!("{} said", field.name())));
     let others = [
         Event::Customer(CustomerEvent::CustomerSaved {
             customer: "700".into(),
             created: true,
             base: [(CustomerField::Name, "Grace H.".to_owned())].into(),
-            fields: said.into(),
+            fields: values.into(),
             by: by(),
             at,
         }),
@@ -958,7 +962,7 @@ fn other_events() -> Vec<Event> {
     moved.into_iter().chain(signed).chain(others).collect()
 }
 
-/// Returns every event, including each distinct form of it.
+/// Returns a sample of every event variant, with extra samples for variants that have several forms.
 pub fn events() -> Vec<Event> {
     let mut events = session_events();
     events.extend(sale_events());
@@ -974,7 +978,7 @@ pub fn facts() -> Vec<Fact> {
         release: "0.1.0".to_owned(),
         supports: 1,
     };
-    let entry = Entry::seal(&body(1, started.clone()));
+    let entry = Entry::from_body(&body(1, started.clone()));
     let events = events().into_iter();
     let mut facts = vec![
         started,
@@ -984,7 +988,7 @@ pub fn facts() -> Vec<Fact> {
         },
         Fact::ClockCorrected {
             machine_ms: 1_577_836_800_000,
-            now_ms: at().unix_ms,
+            now_ms: fixed_time().unix_ms,
         },
         Fact::Audit {
             by: "102".to_owned(),
@@ -1009,7 +1013,7 @@ pub fn body(seq: u64, fact: Fact) -> EntryBody {
         store: STORE,
         lane: lane('a'),
         seq,
-        prev: EntryHash::of(&seq.to_be_bytes()),
+        prev: EntryHash::compute(&seq.to_be_bytes()),
         hlc: Hlc {
             wall_ms: 1_795_773_600_000,
             counter: 3,

@@ -6,7 +6,7 @@ use model::{
 };
 use money::Rate;
 
-use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, completed_fact, fixed_time, lane, receipt, usd};
 
 fn event_of(entry: &Entry) -> Event {
     match entry.body().unwrap().fact {
@@ -24,7 +24,7 @@ fn register_fact(event: Event) -> Fact {
 
 #[test]
 fn the_signed_text_describes_the_sale_and_chains_to_the_previous_code() {
-    let mut journal = Journal::of('a');
+    let mut journal = Journal::for_lane('a');
     let cart = CartId {
         lane: lane('a'),
         number: 2,
@@ -41,11 +41,11 @@ fn the_signed_text_describes_the_sale_and_chains_to_the_previous_code() {
         parts: Vec::new(),
     };
     sold.totals.taxes = vec![tax("7", 13), tax("19.5", 196)];
-    let first = journal.write(completed(sold));
+    let first = journal.write(completed_fact(sold));
     let voided = Event::Sale(SaleEvent::CartVoided {
         cart,
         reason: "no money".to_owned(),
-        at: at(),
+        at: fixed_time(),
     });
     let second = journal.write(register_fact(voided));
 
@@ -78,7 +78,7 @@ fn the_signed_text_describes_the_sale_and_chains_to_the_previous_code() {
     assert_eq!(
         text_to_sign(
             &started,
-            &Event::Session(SessionEvent::SignedOut { at: at() }),
+            &Event::Session(SessionEvent::SignedOut { at: fixed_time() }),
             None
         ),
         None
@@ -88,7 +88,7 @@ fn the_signed_text_describes_the_sale_and_chains_to_the_previous_code() {
 #[test]
 fn records_which_entry_holds_a_signature() {
     let mut store = TestStore::with_lanes("a");
-    let mut journal = Journal::of('a');
+    let mut journal = Journal::for_lane('a');
     let entry = journal.sell(DAY, &[("milk", 1000, 199)]);
     let signed = |number, receipt: &str| {
         let link = Box::new(SignatureLink {
@@ -99,7 +99,10 @@ fn records_which_entry_holds_a_signature() {
             signature: "s".to_owned(),
         });
         let event = SigningEvent::Signed { link };
-        register_fact(Event::Fiscal(FiscalEvent::Signing { event, at: at() }))
+        register_fact(Event::Fiscal(FiscalEvent::Signing {
+            event,
+            at: fixed_time(),
+        }))
     };
     let entries = vec![
         entry,

@@ -6,7 +6,7 @@ use model::{
     InheritedCardRequest, SaleEvent, TakeoverSource, Tender,
 };
 
-use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, completed_fact, fixed_time, lane, receipt, usd};
 use crate::offline::approval;
 use crate::samples::full_cart;
 
@@ -44,7 +44,10 @@ fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
     })
 }
 
-fn ask(operation: CardOperation, inherited: Option<InheritedCardRequest>) -> Box<CardRequest> {
+fn card_request(
+    operation: CardOperation,
+    inherited: Option<InheritedCardRequest>,
+) -> Box<CardRequest> {
     Box::new(CardRequest {
         number: 8,
         cart: cart(0, "").id,
@@ -53,7 +56,7 @@ fn ask(operation: CardOperation, inherited: Option<InheritedCardRequest>) -> Box
         inherited,
         operation,
         by: "101".into(),
-        at: at(),
+        at: fixed_time(),
     })
 }
 
@@ -70,10 +73,10 @@ fn declined() -> CardResponse {
 }
 
 impl Sale {
-    fn after(steps: &str) -> Sale {
+    fn from_steps(steps: &str) -> Sale {
         let mut sale = Sale {
             store: TestStore::with_lanes("abc"),
-            journals: ['a', 'b', 'c'].map(Journal::of),
+            journals: ['a', 'b', 'c'].map(Journal::for_lane),
         };
         steps.split(" / ").for_each(|step| sale.step(step));
         sale
@@ -89,8 +92,8 @@ impl Sale {
 
     /// Applies one step. A `?` among the tenders is a pending card request that moves with the sale.
     fn step(&mut self, step: &str) {
-        let (what, paid) = step.split_once(':').unwrap_or((step, ""));
-        let takes = |from: u32| {
+        let (action, paid) = step.split_once(':').unwrap_or((step, ""));
+        let takeover = |from: u32| {
             Event::Sale(SaleEvent::Resumed {
                 ticket: cart(from, "").takeover_id(),
                 open: cart(from + 1, &paid.replace('?', "")),
@@ -101,41 +104,41 @@ impl Sale {
                     has_card: paid.contains('?'),
                 }),
                 by: "101".into(),
-                at: at(),
+                at: fixed_time(),
             })
         };
         let inherited = InheritedCardRequest {
             number: 7,
             takeover_id: cart(0, "").takeover_id(),
         };
-        let request = ask(
+        let request = card_request(
             CardOperation::Pay {
                 amount: usd(500),
                 tip: None,
             },
             Some(inherited),
         );
-        let hears = |response| {
+        let responded = |response| {
             Event::Card(CardEvent::CardResponded {
                 request: request.clone(),
                 response,
                 late: false,
-                at: at(),
+                at: fixed_time(),
             })
         };
         let (unknown_reason, reason) = ("no answer".to_owned(), "a queue".to_owned());
-        let (lane, event) = match what {
+        let (lane, event) = match action {
             "a gives up" => (
                 0,
                 Event::Sale(SaleEvent::Surrendered {
                     open: cart(0, paid),
                     to: 2,
-                    at: at(),
+                    at: fixed_time(),
                 }),
             ),
-            "b takes" => (1, takes(0)),
-            "b hears of" => (1, hears(approved(paid))),
-            "b hears of none" => (1, hears(declined())),
+            "b takes" => (1, takeover(0)),
+            "b hears of" => (1, responded(approved(paid))),
+            "b hears of none" => (1, responded(declined())),
             "b leaves it" => (
                 1,
                 Event::Card(CardEvent::CardDeferred {
@@ -143,29 +146,29 @@ impl Sale {
                     unknown_reason,
                     reason,
                     by: "101".into(),
-                    at: at(),
+                    at: fixed_time(),
                 }),
             ),
-            "c takes from a" => (2, takes(0)),
-            "c takes from b" => (2, takes(1)),
+            "c takes from a" => (2, takeover(0)),
+            "c takes from b" => (2, takeover(1)),
             _ => panic!("there is no step {step:?}"),
         };
         self.write(lane, event);
     }
 
-    /// Makes lane `a` request its next pending reversal and receive this response. Returns the id of the
-    /// charge.
-    fn reverses(&mut self, response: CardResponse) -> Option<String> {
+    /// Makes lane `a` request the reversal of its next stray charge and receive `response`. Returns the id of
+    /// the charge.
+    fn reverse_next_charge(&mut self, response: CardResponse) -> Option<String> {
         let original = self
             .store
             .view()
-            .stray_charge(lane('a'))
+            .next_stray_charge(lane('a'))
             .unwrap()?
             .card
             .approval
             .transaction;
         let charge = original.id.clone();
-        let request = ask(
+        let request = card_request(
             CardOperation::Reverse {
                 amount: usd(500),
                 original,
@@ -186,13 +189,13 @@ impl Sale {
                 request,
                 response,
                 late: true,
-                at: at(),
+                at: fixed_time(),
             }),
         );
         Some(charge)
     }
 
-    fn open(&self) -> Vec<(ExceptionKind, String)> {
+    fn open_exceptions(&self) -> Vec<(ExceptionKind, String)> {
         let list = self.store.view().exception_list().unwrap().into_iter();
         list.filter(|one| one.settled.is_none())
             .map(|one| (one.kind, one.message.to_string()))
@@ -209,7 +212,7 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
         ("b takes:x / a gives up:xyz", "yz", false),
         ("b takes / a gives up:$x", "x", true),
         ("b takes / a gives up:r", "", false),
-        // The old lane replaced one card by another, so the customer has paid once.
+        // The old lane replaced one card payment with another, so the customer has paid only once.
         ("b takes:x / a gives up:y", "", false),
         ("b takes:x / a gives up", "", true),
         ("b takes:? / a gives up:x", "", false),
@@ -227,11 +230,11 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
         ),
     ];
     for (steps, reversed, differs) in cases {
-        let mut sale = Sale::after(steps);
-        let all: String = std::iter::from_fn(|| sale.reverses(approved("back")))
+        let mut sale = Sale::from_steps(steps);
+        let all: String = std::iter::from_fn(|| sale.reverse_next_charge(approved("back")))
             .take(5)
             .collect();
-        let open = sale.open();
+        let open = sale.open_exceptions();
         let has = |kind| open.iter().any(|(open, _)| *open == kind);
         assert_eq!(
             (all.as_str(), has(ExceptionKind::PaymentsDiffer)),
@@ -248,25 +251,25 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
 #[test]
 fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
     let told = |sale: &Sale, words: &str| {
-        let open = sale.open();
+        let open = sale.open_exceptions();
         assert!(
             matches!(&open[..], [(ExceptionKind::StrayCharge, told)] if told.contains(words)),
             "{open:?}"
         );
     };
-    let mut sale = Sale::after("b takes / a gives up:x");
+    let mut sale = Sale::from_steps("b takes / a gives up:x");
     told(
         &sale,
         "Register 1 charged a card 5.00 for a sale that register 2 had taken over",
     );
-    sale.reverses(declined());
+    sale.reverse_next_charge(declined());
     told(&sale, "The terminal could not reverse the charge (unknown)");
-    assert_eq!(sale.reverses(declined()), None);
+    assert_eq!(sale.reverse_next_charge(declined()), None);
 
-    let mut sale = Sale::after("b takes / a gives up:x");
+    let mut sale = Sale::from_steps("b takes / a gives up:x");
     let settlement = Settlement {
         by: "101".to_owned(),
-        at: at(),
+        at: fixed_time(),
         decision: "paid back in cash".to_owned(),
     };
     sale.store.apply(&Proposal::Settle {
@@ -274,7 +277,7 @@ fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
         settlement,
         accept_published: false,
     });
-    assert_eq!(sale.reverses(approved("back")), None);
+    assert_eq!(sale.reverse_next_charge(approved("back")), None);
 }
 
 #[test]
@@ -294,10 +297,10 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
     ];
     let mut sale = Sale {
         store: TestStore::with_lanes("abc"),
-        journals: ['a', 'b', 'c'].map(Journal::of),
+        journals: ['a', 'b', 'c'].map(Journal::for_lane),
     };
     let finish = |sale: &mut Sale, lane: usize, receipt| {
-        let entries = vec![sale.journals[lane].write(completed(receipt))];
+        let entries = vec![sale.journals[lane].write(completed_fact(receipt))];
         sale.store.apply(&Proposal::Ingest { entries });
     };
     let mut loaded = receipt(
@@ -328,7 +331,7 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
             open,
             from: Some(from),
             by: "101".into(),
-            at: at(),
+            at: fixed_time(),
         }),
     );
     for (lane, id) in [(1, "2-000001"), (0, "1-000001")] {
@@ -336,6 +339,6 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
         (one.id, one.tenders) = (id.into(), paid.clone());
         finish(&mut sale, lane, one);
     }
-    let kinds = Vec::from_iter(sale.open().into_iter().map(|(kind, _)| kind));
+    let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
     assert_eq!(kinds, [ExceptionKind::FinishedTwice]);
 }

@@ -10,13 +10,13 @@ use ledger::{
 };
 use model::{
     BusinessDay, CardResponse, DrawerEvent, Event, FiscalEvent, PresentedCoupon, Receipt,
-    SaleEvent, SignatureLink, SigningEvent, StockEvent, StockOperation, Tender, account_key,
-    gift_card_key, points_key, voucher_key,
+    SaleEvent, SignatureLink, SigningEvent, StockEvent, StockOperation, Tender,
+    account_balance_key, gift_card_key, points_key, voucher_key,
 };
 use proptest::prelude::*;
 use sale::StoreQueries;
 
-use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, usd};
+use crate::fixtures::{DAY, Journal, TestStore, completed_fact, fixed_time, lane, usd};
 use crate::{accounts, customers, day, goods, limits, offline, voids};
 
 const LANES: [char; 3] = ['a', 'b', 'c'];
@@ -26,7 +26,7 @@ const LANES: [char; 3] = ['a', 'b', 'c'];
 struct LocalJournals(BTreeMap<(LaneId, Seq), Entry>);
 
 impl LocalJournals {
-    fn of(entries: &[Entry]) -> LocalJournals {
+    fn from_entries(entries: &[Entry]) -> LocalJournals {
         let entries = entries.iter().cloned();
         LocalJournals(entries.map(|e| ((e.lane, e.seq), e)).collect())
     }
@@ -43,13 +43,13 @@ fn register_fact(event: Event) -> Fact {
     Fact::Register { event, request }
 }
 
-/// Returns the fact that lane `letter` writes as entry `seq`. `kind` selects the type of fact, and `which`
-/// selects one of three customers, receipts and so on.
+/// Returns the fact that lane `letter` writes as entry `seq`. `kind` selects the type of fact. `which`
+/// selects one of three subjects for the fact, such as a customer or a receipt.
 fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
     let id = format!("{letter}-{seq}");
     let from = LANES[which as usize % LANES.len()];
-    let sell = |text: &str| completed(limits::parse_receipt(&id, text));
-    let customer = |text: &str| customers::fact(text, letter, seq);
+    let sell = |text: &str| completed_fact(limits::parse_receipt(&id, text));
+    let customer = |text: &str| customers::parse_fact(text, letter, seq);
     let paid = |tender: Tender| {
         let mut receipt = limits::parse_receipt(&id, "1 tv");
         receipt.tenders = vec![tender];
@@ -73,7 +73,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
         8 => {
             let number = format!("C1-{which}").into();
             let amount = usd(100 - 75 * (seq % 3) as i64);
-            return completed(paid(Tender::StoreCredit { number, amount }));
+            return completed_fact(paid(Tender::StoreCredit { number, amount }));
         }
         9 => {
             let (number, amount) = ("G-1".into(), usd(100 - 75 * which as i64));
@@ -83,7 +83,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
                 amount,
                 balance,
             };
-            return completed(paid(tender));
+            return completed_fact(paid(tender));
         }
         10 => {
             let mut receipt = limits::parse_receipt(&id, "1 tv");
@@ -92,34 +92,41 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
                 serial: Some(which.to_string()),
                 requirements: None,
             }];
-            return completed(receipt);
+            return completed_fact(receipt);
         }
-        11 => return completed(voids::sold()),
-        12 => return completed(voids::void()),
-        13 => return completed(goods::unreceipted_return(seq, DAY, goods::grace(), 4000)),
-        14 => return completed(offline::paid_offline()),
+        11 => return completed_fact(voids::sale_receipt()),
+        12 => return completed_fact(voids::void_receipt()),
+        13 => {
+            return completed_fact(goods::unreceipted_return(
+                seq,
+                DAY,
+                goods::customer_returner(),
+                4000,
+            ));
+        }
+        14 => return completed_fact(offline::offline_receipt()),
         15 => {
-            let stored = offline::paid_offline()
+            let stored = offline::offline_receipt()
                 .offline_card_payments()
                 .next()
                 .unwrap();
             let reason = "no funds".to_owned();
             let query_results = [
-                offline::charge(198),
+                offline::approved_response(198),
                 CardResponse::Declined {
                     reason: reason.clone(),
                 },
                 CardResponse::Unknown { reason },
             ];
-            offline::charged(stored, query_results[which as usize].clone())
+            offline::charged_event(stored, query_results[which as usize].clone())
         }
-        16 => return day::suspended(letter),
-        17 => return day::resumed(letter),
-        18 => return day::store_closed("103"),
+        16 => return day::suspended_fact(letter),
+        17 => return day::resumed_fact(letter),
+        18 => return day::store_closed_fact("103"),
         19 => Event::Drawer(DrawerEvent::DayOpened {
             day: format!("2026-11-2{}", 6 + which).parse().unwrap(),
             by: "103".into(),
-            at: at(),
+            at: fixed_time(),
         }),
         20 => Event::Stock(StockEvent::StockMoved {
             item: "tv".into(),
@@ -129,7 +136,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             before_milli: None,
             lot: Some(format!("L{which}")),
             by: "103".into(),
-            at: at(),
+            at: fixed_time(),
         }),
         21 => {
             let link = Box::new(SignatureLink {
@@ -139,10 +146,10 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
                 text: "text".to_owned(),
                 signature: id,
             });
-            let what = SigningEvent::Signed { link };
+            let signing = SigningEvent::Signed { link };
             Event::Fiscal(FiscalEvent::Signing {
-                event: what,
-                at: at(),
+                event: signing,
+                at: fixed_time(),
             })
         }
         _ => return Fact::LaneClosed,
@@ -154,8 +161,8 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
 fn query_results(store: &StoreView<'_>) -> String {
     let queries: &dyn StoreQueries = store;
     let mut output = String::new();
-    let mut record = |what: &str, answer: &dyn std::fmt::Debug| {
-        writeln!(output, "{what}: {answer:?}").unwrap();
+    let mut record = |label: &str, answer: &dyn std::fmt::Debug| {
+        writeln!(output, "{label}: {answer:?}").unwrap();
     };
     let days = ["2026-11-26", DAY, "2026-11-28"].map(|day| day.parse::<BusinessDay>().unwrap());
     let customers = ["700", "701", "702"].map(CustomerId::from);
@@ -167,25 +174,25 @@ fn query_results(store: &StoreView<'_>) -> String {
         record(&id, &queries.receipt(&id));
     }
     for day in &days {
-        record("closed", &queries.store_closed(day));
+        record("closed", &queries.is_store_closed(day));
         record("closed how", &store.store_day(day).unwrap());
-        record("lanes", &queries.lanes(day));
+        record("lanes", &queries.lane_day_statuses(day));
         record("sums", &store.tallies(day).unwrap());
         let given = queries.promotion_uses(&["tv", "other"], day, Some(&customers[0]));
         record("given", &given);
-        let returner = goods::grace().key();
+        let returner = goods::customer_returner().key();
         record("unreceipted", &queries.unreceipted_minor(day, &returner));
     }
     for id in &customers {
-        record("customer", &store.customer_of(id).unwrap());
-        record("history", &queries.history(id));
+        record("customer", &store.resolve_customer(id).unwrap());
+        record("history", &queries.purchase_history(id));
         record("points", &queries.credit_minor(&points_key(id)));
-        record("owed", &queries.credit_minor(&account_key(id)));
-        record("bought", &queries.bought(id, &["tv".into()].into()));
-        let newest = store.receipts_of(id, None, 3).unwrap();
+        record("owed", &queries.credit_minor(&account_balance_key(id)));
+        record("bought", &queries.units_bought(id, &["tv".into()].into()));
+        let newest = store.customer_receipts(id, None, 3).unwrap();
         let first = newest.iter().flatten().next();
         let after = first.map(|receipt: &Receipt| receipt.id.as_str());
-        record("behind", &store.receipts_of(id, after, 9).unwrap());
+        record("behind", &store.customer_receipts(id, after, 9).unwrap());
         record("newest", &newest);
     }
     record("customers", &store.customers_after(None, 9).unwrap());
@@ -198,17 +205,17 @@ fn query_results(store: &StoreView<'_>) -> String {
         "SPRING:2",
         &voucher_key(&"V-1".into()),
     ] {
-        record(once, &queries.coupon_used(once));
+        record(once, &queries.coupon_redeemed_on(once));
     }
-    record("S1-1", &queries.suspended("S1-1"));
-    record("slips", &store.suspended_after(None, 9).unwrap());
+    record("S1-1", &queries.suspended_sale("S1-1"));
+    record("slips", &store.suspended_sales_after(None, 9).unwrap());
     record("stock", &queries.stock_milli(&"tv".into()));
     record("lot", &queries.lot_milli(&"tv".into(), "L1"));
     record("lots", &store.lots(&"tv".into(), 9).unwrap());
     record("stocks", &store.stock_after(None, 9).unwrap());
     record("cards", &store.offline_cards().unwrap());
-    record("totals", &store.totals().unwrap());
-    store.check().unwrap();
+    record("totals", &store.daily_totals().unwrap());
+    store.check_read_errors().unwrap();
     output
 }
 
@@ -219,7 +226,7 @@ fn apply(store: &mut TestStore, entries: &[Entry]) {
 
 fn store() -> TestStore {
     let mut store = TestStore::with_lanes("abc");
-    store.change(customers::records());
+    store.change_records(customers::records());
     store
 }
 
@@ -242,87 +249,91 @@ fn totals(store: &StoreView<'_>) -> String {
     let credit = ["C1-0", "C1-1", "C1-2", &gift_card_key(&"G-1".into())];
     let credit = credit.map(|number| store.credit_minor(number).unwrap());
     let stock = (
-        store.stock_known(&"tv".into()).unwrap(),
+        store.tracked_stock_milli(&"tv".into()).unwrap(),
         store.lots(&"tv".into(), 9).unwrap(),
     );
-    format!("{credit:?} {stock:?} {:?}", store.totals().unwrap())
+    format!("{credit:?} {stock:?} {:?}", store.daily_totals().unwrap())
 }
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
 
-    /// This must hold no matter how many entries are already committed or when they were added to the
-    /// tentative state.
+    /// The states must match regardless of how many entries are already committed and when those entries were
+    /// added to the tentative state.
     #[test]
     fn tentative_state_matches_the_committed_state(
         steps in prop::collection::vec((0..3_usize, 0..23_usize, 0..3_u64), 1..30),
         cuts in (0..30_usize, 0..30_usize),
     ) {
-        let mut journals = LANES.map(Journal::of);
+        let mut journals = LANES.map(Journal::for_lane);
         let write = |(lane, kind, which): &(usize, usize, u64)| {
             let seq = journals[*lane].head.next_seq;
             journals[*lane].write(fact(LANES[*lane], seq, *kind, *which))
         };
         let entries: Vec<Entry> = steps.iter().map(write).collect();
-        let held = LocalJournals::of(&entries);
+        let held = LocalJournals::from_entries(&entries);
         let before = store();
         let mut after = before.clone();
         apply(&mut after, &entries);
         let expected = query_results(&after.view());
         let (applied, taken) = (cuts.0.min(entries.len()), cuts.1.min(entries.len()));
         let pending = receipts(&entries[applied..]);
-        let mut shop = before.clone();
-        apply(&mut shop, &entries[..applied]);
+        let mut fixture = before.clone();
+        apply(&mut fixture, &entries[..applied]);
 
         // Pending entries on top of an up-to-date committed state.
-        let mut state = TentativeState::of(&shop.tables).unwrap();
-        state.apply(&shop.tables, &held, &entries[applied..]).unwrap();
-        let tables = state.over(&shop.tables, &held);
+        let mut state = TentativeState::new(&fixture.tables).unwrap();
+        state.apply(&fixture.tables, &held, &entries[applied..]).unwrap();
+        let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(query_results(&StoreView::new(&tables)), expected.clone());
         prop_assert_eq!(unreplicated(&tables), pending);
 
-        // The committed state advances, but only by entries that are already in the tentative state.
-        let mut state = TentativeState::of(&before.tables).unwrap();
+        // The committed state advances, but every newly committed entry is already in the tentative state.
+        let mut state = TentativeState::new(&before.tables).unwrap();
         let (first, rest) = entries.split_at(applied.max(taken));
         state.apply(&before.tables, &held, first).unwrap();
-        state.apply(&shop.tables, &held, rest).unwrap();
-        let tables = state.over(&shop.tables, &held);
+        state.apply(&fixture.tables, &held, rest).unwrap();
+        let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(query_results(&StoreView::new(&tables)), expected);
         prop_assert_eq!(unreplicated(&tables), pending);
 
-        // The committed state advances, possibly by entries that are not yet in the tentative state.
-        let mut state = TentativeState::of(&before.tables).unwrap();
+        // The committed state advances, and some newly committed entries may not be in the tentative state
+        // yet.
+        let mut state = TentativeState::new(&before.tables).unwrap();
         let (first, rest) = entries.split_at(taken);
         state.apply(&before.tables, &held, first).unwrap();
-        state.apply(&shop.tables, &held, rest).unwrap();
-        let tables = state.over(&shop.tables, &held);
+        state.apply(&fixture.tables, &held, rest).unwrap();
+        let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(totals(&StoreView::new(&tables)), totals(&after.view()));
         prop_assert_eq!(unreplicated(&tables), pending);
     }
 }
 
-/// Regression test: when lanes computed this from their own journals, this customer had 77 points and one
-/// receipt.
+/// Regression test: lanes used to compute balances from their own journals, which wrongly left the customer
+/// in this test with 77 points and one receipt.
 #[test]
 fn points_and_receipts_match_after_a_full_return_and_a_merge() {
-    let mut a = Journal::of('a');
+    let mut a = Journal::for_lane('a');
     let entries = [
-        a.write(customers::fact("sell 700", 'a', 1)),
-        a.write(customers::fact("sell 701", 'a', 2)),
-        a.write(completed(limits::parse_receipt(
+        a.write(customers::parse_fact("sell 700", 'a', 1)),
+        a.write(customers::parse_fact("sell 701", 'a', 2)),
+        a.write(completed_fact(limits::parse_receipt(
             "a-3",
             "back 2 of a-1 for 700",
         ))),
-        a.write(customers::fact("700 is 701", 'a', 4)),
+        a.write(customers::parse_fact("700 is 701", 'a', 4)),
     ];
-    let (before, held) = (store(), LocalJournals::of(&entries));
-    let mut state = TentativeState::of(&before.tables).unwrap();
+    let (before, held) = (store(), LocalJournals::from_entries(&entries));
+    let mut state = TentativeState::new(&before.tables).unwrap();
     state.apply(&before.tables, &held, &entries).unwrap();
     let mut after = before.clone();
     apply(&mut after, &entries);
     let check = |store: &StoreView<'_>| {
-        let known = store.customer_of(&"700".into()).unwrap().unwrap().id;
-        let receipts = store.receipts_of(&"700".into(), None, 9).unwrap().unwrap();
+        let known = store.resolve_customer(&"700".into()).unwrap().unwrap().id;
+        let receipts = store
+            .customer_receipts(&"700".into(), None, 9)
+            .unwrap()
+            .unwrap();
         let points = store.credit_minor(&points_key(&known)).unwrap();
         assert_eq!(
             (known.0.as_str(), receipts.len(), points),
@@ -330,19 +341,19 @@ fn points_and_receipts_match_after_a_full_return_and_a_merge() {
         );
     };
     check(&after.view());
-    check(&StoreView::new(&state.over(&before.tables, &held)));
+    check(&StoreView::new(&state.as_tables(&before.tables, &held)));
 }
 
 #[test]
 fn a_conflict_raises_an_exception_only_once_committed() {
-    let mut a = Journal::of('a');
+    let mut a = Journal::for_lane('a');
     let entries = [a.write(fact('a', 1, 9, 2)), a.write(fact('a', 2, 9, 2))];
     let spent = [3, 4].map(|seq| fact('a', seq, 9, 0));
     let mut spent = spent.map(|fact| a.write(fact)).to_vec();
     spent.splice(..0, entries);
-    let (mut shop, held) = (store(), LocalJournals::of(&spent));
-    let mut state = TentativeState::of(&shop.tables).unwrap();
-    state.apply(&shop.tables, &held, &spent).unwrap();
+    let (mut fixture, held) = (store(), LocalJournals::from_entries(&spent));
+    let mut state = TentativeState::new(&fixture.tables).unwrap();
+    state.apply(&fixture.tables, &held, &spent).unwrap();
     let count = |store: &StoreView<'_>| {
         (
             store.exception_count().unwrap(),
@@ -350,34 +361,34 @@ fn a_conflict_raises_an_exception_only_once_committed() {
         )
     };
     assert_eq!(
-        count(&StoreView::new(&state.over(&shop.tables, &held))),
+        count(&StoreView::new(&state.as_tables(&fixture.tables, &held))),
         (0, 0)
     );
-    apply(&mut shop, &spent);
-    assert_ne!(count(&shop.view()), (0, 0));
+    apply(&mut fixture, &spent);
+    assert_ne!(count(&fixture.view()), (0, 0));
 }
 
-/// Entries are ignored if their journal has forked from the store's, or if the store does not know their
-/// lane.
+/// Entries are ignored if their journal has forked from the store's copy, or if they come from a lane that
+/// the store does not know.
 #[test]
 fn ignores_forked_and_unknown_journals() {
-    let (mut a, mut copied) = (Journal::of('a'), Journal::of('a'));
-    let mut shop = store();
-    apply(&mut shop, &[a.sell(DAY, &[("tv", 1000, 100)])]);
+    let (mut a, mut copied) = (Journal::for_lane('a'), Journal::for_lane('a'));
+    let mut fixture = store();
+    apply(&mut fixture, &[a.sell(DAY, &[("tv", 1000, 100)])]);
     copied.sell(DAY, &[("tv", 2000, 200)]);
     let foreign = copied.sell(DAY, &[("tv", 1000, 100)]);
-    let unknown = Journal::of('z').sell(DAY, &[("tv", 1000, 100)]);
+    let unknown = Journal::for_lane('z').sell(DAY, &[("tv", 1000, 100)]);
     let held = LocalJournals::default();
-    let mut state = TentativeState::of(&shop.tables).unwrap();
+    let mut state = TentativeState::new(&fixture.tables).unwrap();
     assert_eq!(
         (state.next(lane('a')), state.next(lane('z'))),
         (Some(2), None)
     );
     state
-        .apply(&shop.tables, &held, &[foreign, unknown])
+        .apply(&fixture.tables, &held, &[foreign, unknown])
         .unwrap();
     assert_eq!((state.next(lane('a')), state.next(lane('z'))), (None, None));
-    let tables = state.over(&shop.tables, &held);
+    let tables = state.as_tables(&fixture.tables, &held);
     assert_eq!(
         StoreView::new(&tables).stock_milli(&"tv".into()).unwrap(),
         -1000

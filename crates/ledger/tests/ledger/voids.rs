@@ -6,10 +6,10 @@ use model::{
     Tender, voucher_key,
 };
 
-use crate::fixtures::{DAY, Journal, TestStore, completed, lane, line_total, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, completed_fact, lane, line_total, receipt, usd};
 
 /// Returns a receipt for two milks totaling 1.98, paid with voucher V-1.
-pub fn sold() -> Receipt {
+pub fn sale_receipt() -> Receipt {
     let cart = CartId {
         lane: lane('a'),
         number: 1,
@@ -30,9 +30,9 @@ fn voucher(minor: i64) -> Tender {
     }
 }
 
-/// Returns a receipt from another lane that voids [`sold`].
-pub fn void() -> Receipt {
-    let mut void = sold();
+/// Returns a receipt from another lane that voids [`sale_receipt`].
+pub fn void_receipt() -> Receipt {
+    let mut void = sale_receipt();
     void.id = "2-000001".into();
     void.cart.lane = lane('b');
     void.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
@@ -65,8 +65,11 @@ pub fn void() -> Receipt {
 
 #[test]
 fn a_void_fully_reverses_its_receipt_in_either_order() {
-    let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    let (sold, void) = (a.write(completed(sold())), b.write(completed(void())));
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let (sold, void) = (
+        a.write(completed_fact(sale_receipt())),
+        b.write(completed_fact(void_receipt())),
+    );
     let check = |entries: [&Entry; 2]| {
         let mut store = TestStore::with_lanes("ab");
         for entry in entries {
@@ -77,7 +80,10 @@ fn a_void_fully_reverses_its_receipt_in_either_order() {
         let record = view.receipt("1-000001").unwrap().unwrap();
         assert_eq!(record.voided_by.as_deref(), Some("2-000001"));
         assert_eq!(view.stock_milli(&"milk".into()).unwrap(), 0);
-        assert_eq!(view.coupon_used(&voucher_key(&"V-1".into())).unwrap(), None);
+        assert_eq!(
+            view.coupon_receipt_id(&voucher_key(&"V-1".into())).unwrap(),
+            None
+        );
         assert_eq!(store.exceptions(), []);
     };
     check([&sold, &void]);
@@ -87,11 +93,11 @@ fn a_void_fully_reverses_its_receipt_in_either_order() {
 #[test]
 fn reports_list_voids_separately_from_sales() {
     let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::of('a');
-    let mut back = void();
+    let mut a = Journal::for_lane('a');
+    let mut back = void_receipt();
     back.cart.lane = lane('a');
-    for receipt in [sold(), back] {
-        let entries = vec![a.write(completed(receipt))];
+    for receipt in [sale_receipt(), back] {
+        let entries = vec![a.write(completed_fact(receipt))];
         store.apply(&Proposal::Ingest { entries });
     }
     let day = DAY.parse::<BusinessDay>().unwrap();

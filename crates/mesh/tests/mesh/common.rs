@@ -11,10 +11,10 @@ use providers::{FrameStream, Incoming, Network, PeerId, Random, StreamClass};
 /// The timeout for every wait, so that a failing test terminates. It is far longer than any step takes.
 const WAIT_MAX: Duration = Duration::from_secs(30);
 
-pub async fn within<T>(what: &str, work: impl Future<Output = T>) -> T {
+pub async fn within<T>(description: &str, work: impl Future<Output = T>) -> T {
     tokio::time::timeout(WAIT_MAX, work)
         .await
-        .unwrap_or_else(|_| panic!("waited too long for: {what}"))
+        .unwrap_or_else(|_| panic!("waited too long for: {description}"))
 }
 
 struct Seed(u8);
@@ -30,10 +30,10 @@ pub fn key(number: u8) -> LaneKey {
 }
 
 pub async fn lane(number: u8, transports: Transports) -> Arc<Mesh> {
-    lane_at(number, 0, transports).await
+    start_lane_on_port(number, 0, transports).await
 }
 
-pub async fn lane_at(number: u8, port: u16, transports: Transports) -> Arc<Mesh> {
+pub async fn start_lane_on_port(number: u8, port: u16, transports: Transports) -> Arc<Mesh> {
     let config = MeshConfig {
         listen: ListenOn::loopback(port),
         transports,
@@ -44,7 +44,7 @@ pub async fn lane_at(number: u8, port: u16, transports: Transports) -> Arc<Mesh>
 
 /// Starts a lane on a port that will stay free while the lane restarts. The port is below the ephemeral range
 /// and differs per process.
-pub async fn lane_to_restart(number: u8, transports: Transports) -> Arc<Mesh> {
+pub async fn start_restartable_lane(number: u8, transports: Transports) -> Arc<Mesh> {
     const FIRST: u32 = 20_000;
     const COUNT: u32 = 10_000;
     for attempt in 0..100 {
@@ -72,8 +72,8 @@ pub fn set_members(lane: &Mesh, members: &[PeerId]) {
     lane.set_members(members.iter().cloned().collect());
 }
 
-/// Two lanes of one store that know each other's addresses.
-pub async fn two_lanes(transports: Transports) -> (Arc<Mesh>, Arc<Mesh>) {
+/// Starts two lanes of one store that know each other's addresses.
+pub async fn start_two_lanes(transports: Transports) -> (Arc<Mesh>, Arc<Mesh>) {
     let (one, two) = (lane(1, transports).await, lane(2, transports).await);
     introduce(&one, &two);
     (one, two)
@@ -124,8 +124,8 @@ pub async fn read_until_error(stream: &mut FrameStream) -> providers::NetworkErr
 }
 
 /// Polls until `condition` holds.
-pub async fn wait_until(what: &str, condition: impl Fn() -> bool) {
-    within(what, async {
+pub async fn wait_until(description: &str, condition: impl Fn() -> bool) {
+    within(description, async {
         while !condition() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }

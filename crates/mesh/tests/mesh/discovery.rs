@@ -1,4 +1,4 @@
-//! Multicast discovery between two lanes of this process.
+//! Tests for multicast discovery between two lanes in the same process.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ fn announcement(number: u8) -> Announcement {
 async fn find(discovery: &MdnsDiscovery, peer: &PeerId) -> Option<DiscoveredLane> {
     let finding = async {
         loop {
-            let found = discovery.next().await.expect("it does not end");
+            let found = discovery.next_lane().await.expect("it does not end");
             if found.peer == *peer {
                 return found;
             }

@@ -1,12 +1,13 @@
-//! Tests for lanes of the same store: streams, dialing, disconnecting and reconnecting.
+//! Tests for networking between lanes in the same store: streams, dialing, disconnecting and reconnecting.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::common::{
-    accept, introduce, key, lane, lane_at, lane_to_restart, open, read_until_error, receive, send,
-    set_members, share_addresses, two_lanes, wait_until, within,
+    accept, introduce, key, lane, open, read_until_error, receive, send, set_members,
+    share_addresses, start_lane_on_port, start_restartable_lane, start_two_lanes, wait_until,
+    within,
 };
 use bytes::Bytes;
 use mesh::{ListenOn, Mesh, MeshConfig, Transports};
@@ -16,7 +17,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
 async fn check_every_class_both_ways(transports: Transports) {
-    let (one, two) = two_lanes(transports).await;
+    let (one, two) = start_two_lanes(transports).await;
     for class in StreamClass::ALL {
         for (from, to) in [(&one, &two), (&two, &one)] {
             let mut near = open(from, to, class).await;
@@ -45,8 +46,8 @@ async fn check_every_class_both_ways(transports: Transports) {
             assert_eq!(receive(&mut far.stream).await, None, "closed cleanly");
         }
     }
-    assert_eq!(one.connected(), BTreeSet::from([two.local_peer()]));
-    assert_eq!(two.connected(), BTreeSet::from([one.local_peer()]));
+    assert_eq!(one.connected_peers(), BTreeSet::from([two.local_peer()]));
+    assert_eq!(two.connected_peers(), BTreeSet::from([one.local_peer()]));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -144,7 +145,7 @@ async fn an_unresponsive_address_does_not_block_later_dials() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn simultaneous_dials_break_no_streams() {
     const STREAMS: usize = 8;
-    let (one, two) = two_lanes(Transports::QuicThenTcp).await;
+    let (one, two) = start_two_lanes(Transports::QuicThenTcp).await;
     let exchange = async |from: Arc<Mesh>, to: PeerId| {
         let mut streams = Vec::new();
         for _ in 0..STREAMS {
@@ -184,7 +185,7 @@ async fn simultaneous_dials_break_no_streams() {
 
 #[tokio::test]
 async fn a_non_member_is_not_dialed() {
-    let (one, two) = two_lanes(Transports::TcpOnly).await;
+    let (one, two) = start_two_lanes(Transports::TcpOnly).await;
     set_members(&one, &[]);
     let check = async |peer: PeerId, class: StreamClass, expected: &str| {
         let error = within("a refusal", one.open(&peer, class)).await.err();
@@ -215,7 +216,7 @@ async fn a_non_member_is_not_dialed() {
 #[tokio::test]
 async fn removing_a_member_ends_its_streams_at_once() {
     for transports in [Transports::QuicOnly, Transports::TcpOnly] {
-        let (one, two) = two_lanes(transports).await;
+        let (one, two) = start_two_lanes(transports).await;
         let mut near = open(&one, &two, StreamClass::Control).await;
         send(&mut near, b"hello").await;
         let mut far = accept(&two).await;
@@ -234,7 +235,7 @@ async fn removing_a_member_ends_its_streams_at_once() {
         let refused = within("a send", near.sink.send(Bytes::from_static(b"more"))).await;
         assert_eq!(refused, Err(NetworkError::Closed(expected.to_owned())));
         wait_until("nobody is connected", || {
-            one.connected().is_empty() && two.connected().is_empty()
+            one.connected_peers().is_empty() && two.connected_peers().is_empty()
         })
         .await;
         let again = within(
@@ -254,7 +255,7 @@ async fn removing_a_member_ends_its_streams_at_once() {
 async fn a_lane_that_was_restarted_is_found_again() {
     for transports in [Transports::QuicOnly, Transports::TcpOnly] {
         let one = lane(1, transports).await;
-        let two = lane_to_restart(2, transports).await;
+        let two = start_restartable_lane(2, transports).await;
         introduce(&one, &two);
         let mut near = open(&one, &two, StreamClass::Control).await;
         send(&mut near, b"hello").await;
@@ -268,9 +269,9 @@ async fn a_lane_that_was_restarted_is_found_again() {
         assert_eq!(read_until_error(&mut far.stream).await, expected);
         drop(far);
         read_until_error(&mut near).await;
-        wait_until("it is gone", || one.connected().is_empty()).await;
+        wait_until("it is gone", || one.connected_peers().is_empty()).await;
 
-        let two = lane_at(2, port, transports).await;
+        let two = start_lane_on_port(2, port, transports).await;
         set_members(&two, &[one.local_peer()]);
         let mut near = open(&one, &two, StreamClass::Control).await;
         send(&mut near, b"again").await;
@@ -279,7 +280,7 @@ async fn a_lane_that_was_restarted_is_found_again() {
             receive(&mut far.stream).await.as_deref(),
             Some(&b"again"[..])
         );
-        assert_eq!(one.connected(), BTreeSet::from([two.local_peer()]));
+        assert_eq!(one.connected_peers(), BTreeSet::from([two.local_peer()]));
     }
 }
 
@@ -334,13 +335,13 @@ async fn a_silent_peer_is_considered_dead() {
     let expected = NetworkError::Closed("its peer does not answer".to_owned());
     assert_eq!(read_until_error(&mut near).await, expected);
     assert_eq!(read_until_error(&mut far.stream).await, expected);
-    assert_eq!(one.connected(), BTreeSet::new());
+    assert_eq!(one.connected_peers(), BTreeSet::new());
 }
 
 #[tokio::test]
 async fn a_canceled_send_does_not_corrupt_frames() {
     for transports in [Transports::QuicOnly, Transports::TcpOnly] {
-        let (one, two) = two_lanes(transports).await;
+        let (one, two) = start_two_lanes(transports).await;
         let mut near = open(&one, &two, StreamClass::Replication).await;
         send(&mut near, b"first").await;
         let mut far = accept(&two).await;
@@ -349,7 +350,7 @@ async fn a_canceled_send_does_not_corrupt_frames() {
         for _ in 0..4 {
             let stuck =
                 tokio::time::timeout(Duration::from_millis(1), near.sink.send(large.clone()));
-            // How far it gets does not matter.
+            // The test does not depend on how much of the frame was sent.
             let _ = stuck.await;
         }
         let read = async {
@@ -390,7 +391,7 @@ async fn the_port_in_use_error_includes_a_hint() {
 
 #[tokio::test]
 async fn a_wildcard_listener_advertises_concrete_addresses() {
-    let config = MeshConfig::new(ListenOn::every_interface(0));
+    let config = MeshConfig::new(ListenOn::all_interfaces(0));
     let started = within("listening", Mesh::start(key(1), config)).await;
     let one = started.expect("a free port");
     let addresses = one.local_addresses();

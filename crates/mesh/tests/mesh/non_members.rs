@@ -1,5 +1,5 @@
-//! Tests that non-members can do almost nothing. Some of the non-members are lanes of another store, and some
-//! speak libp2p but not our framing.
+//! Tests that non-members can do almost nothing. Some of the non-members are lanes from another store, and
+//! some speak libp2p but do not use our framing.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use libp2p::{Multiaddr, PeerId, Stream, StreamProtocol, Swarm, identity, noise, 
 use mesh::{LaneKey, Mesh, Transports};
 use providers::{FRAME_BYTES_MAX, Network, NetworkError, StreamClass};
 
-const ALL: [&str; 5] = [
+const PROTOCOLS: [&str; 5] = [
     "/lanemesh/control/1",
     "/lanemesh/append/1",
     "/lanemesh/copies/1",
@@ -88,7 +88,7 @@ impl RawPeer {
 #[tokio::test]
 async fn a_non_member_cannot_open_any_stream() {
     let one = lane(1, Transports::TcpOnly).await;
-    for protocol in ALL
+    for protocol in PROTOCOLS
         .into_iter()
         .chain(["/ipfs/id/1.0.0", "/ipfs/ping/1.0.0"])
     {
@@ -99,7 +99,7 @@ async fn a_non_member_cannot_open_any_stream() {
             "{protocol}"
         );
     }
-    assert_eq!(one.connected(), BTreeSet::new());
+    assert_eq!(one.connected_peers(), BTreeSet::new());
 }
 
 #[tokio::test]
@@ -116,7 +116,7 @@ async fn a_lane_of_another_store_gets_no_stream() {
                 "{error}"
             );
         }
-        assert_eq!(one.connected(), BTreeSet::new());
+        assert_eq!(one.connected_peers(), BTreeSet::new());
         within("shutdown", one.shutdown()).await;
         let arrived = within("what arrived", one.accept()).await;
         assert!(arrived.is_none());
@@ -135,7 +135,7 @@ async fn join_streams_are_accepted_only_while_joining_is_open() {
             Some(NetworkError::Unreachable { .. })
         ));
 
-        one.set_joining(true);
+        one.set_joining_allowed(true);
         let mut near = open(&two, &one, join).await;
         send(&mut near, b"the code").await;
         let mut far = accept(&one).await;
@@ -146,9 +146,13 @@ async fn join_streams_are_accepted_only_while_joining_is_open() {
         );
         send(&mut far.stream, b"welcome").await;
         assert_eq!(receive(&mut near).await.as_deref(), Some(&b"welcome"[..]));
-        assert_eq!(one.connected(), BTreeSet::new(), "a guest is not a member");
+        assert_eq!(
+            one.connected_peers(),
+            BTreeSet::new(),
+            "a guest is not a member"
+        );
 
-        one.set_joining(false);
+        one.set_joining_allowed(false);
         read_until_error(&mut far.stream).await;
         read_until_error(&mut near).await;
         let closed = within("a refusal", two.open(&one.local_peer(), join)).await;
@@ -166,7 +170,7 @@ async fn a_guest_keeps_its_connection_after_becoming_a_member() {
         lane(2, Transports::QuicOnly).await,
     );
     share_addresses(&two, &one);
-    one.set_joining(true);
+    one.set_joining_allowed(true);
     let mut near = open(&two, &one, StreamClass::Join).await;
     send(&mut near, b"the code").await;
     let mut far = accept(&one).await;
@@ -176,7 +180,7 @@ async fn a_guest_keeps_its_connection_after_becoming_a_member() {
     );
 
     set_members(&one, &[two.local_peer()]);
-    one.set_joining(false);
+    one.set_joining_allowed(false);
     send(&mut far.stream, b"welcome").await;
     assert_eq!(receive(&mut near).await.as_deref(), Some(&b"welcome"[..]));
     set_members(&two, &[one.local_peer()]);
@@ -193,11 +197,11 @@ async fn a_guest_keeps_its_connection_after_becoming_a_member() {
 #[tokio::test]
 async fn a_guest_can_open_only_join_streams() {
     let one = lane(1, Transports::TcpOnly).await;
-    one.set_joining(true);
+    one.set_joining_allowed(true);
     let mut outsider = RawPeer::new(&key(9));
     let peer = outsider.dial(&one).await;
     let mut open = Vec::new();
-    for protocol in ALL {
+    for protocol in PROTOCOLS {
         let stream = outsider.stream(peer, protocol).await;
         assert_eq!(
             stream.is_some(),
@@ -213,7 +217,7 @@ async fn a_guest_can_open_only_join_streams() {
 async fn the_number_of_guests_is_limited() {
     const GUESTS: u8 = 8;
     let one = lane(1, Transports::TcpOnly).await;
-    one.set_joining(true);
+    one.set_joining_allowed(true);
     let mut guests = Vec::new();
     for number in 0..=GUESTS {
         let mut outsider = RawPeer::new(&key(100 + number));
@@ -230,9 +234,9 @@ async fn a_malformed_frame_ends_only_its_own_stream() {
     set_members(&one, &[key(9).peer_id()]);
     let mut member = RawPeer::new(&key(9));
     let peer = member.dial(&one).await;
-    let mut good = member.stream(peer, ALL[1]).await.expect("a member");
-    let mut oversize = member.stream(peer, ALL[0]).await.expect("a member");
-    let mut truncated = member.stream(peer, ALL[2]).await.expect("a member");
+    let mut good = member.stream(peer, PROTOCOLS[1]).await.expect("a member");
+    let mut oversize = member.stream(peer, PROTOCOLS[0]).await.expect("a member");
+    let mut truncated = member.stream(peer, PROTOCOLS[2]).await.expect("a member");
     member.run();
 
     let mut ends = [accept(&one).await, accept(&one).await, accept(&one).await];

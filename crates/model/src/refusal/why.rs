@@ -9,8 +9,8 @@ use super::worded::worded;
 
 worded! {
     /// The reason an amount, quantity, code, note or field is invalid.
-    // The API serializes a reason as text, which deserializes as [`Reason::Verbatim`]. Two reasons are equal
-    // if their texts are.
+    // The API serializes a reason as text, and that text always deserializes as `Reason::Verbatim`. Reasons
+    // are therefore compared by their text.
     #[derive(Clone, Debug, Eq, Serialize, Deserialize, JsonSchema)]
     #[serde(into = "String", from = "String")]
     pub enum Reason in "why-" {

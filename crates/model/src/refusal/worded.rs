@@ -89,8 +89,8 @@ pub(super) fn id(name: &str) -> String {
     id
 }
 
-/// A value that can be formatted as a message argument. Dates, quantities and tender kinds are plain strings,
-/// so they are recognized by field name.
+/// A value that can be formatted as a message argument. Dates, quantities and tender types are plain strings,
+/// so the field name determines how they are formatted.
 pub(super) trait MessageArgument {
     fn format_argument(&self, name: &str, language: Language) -> String;
 }
@@ -145,7 +145,8 @@ impl MessageArgument for Role {
 }
 
 impl MessageArgument for CustomerField {
-    /// Formats the field's expected format for the `form` argument, and its name otherwise.
+    /// Returns the field's name. If the argument is named `form`, returns a description of the field's
+    /// expected format instead.
     fn format_argument(&self, name: &str, language: Language) -> String {
         let field = self.name().replace('_', "-");
         let id = match name {
@@ -263,9 +264,9 @@ mod tests {
     use super::*;
     use crate::Refusal;
 
-    /// Returns the messages with this prefix and their arguments.
+    /// Returns each message whose id starts with `family`, along with the names of its arguments.
     fn texts(family: &str) -> BTreeMap<String, BTreeSet<&'static str>> {
-        let source = TEXTS.source(Language::English);
+        let source = TEXTS.fluent_source(Language::English);
         let texts = source.lines().filter_map(|line| line.split_once(" = "));
         let texts = texts.filter(|(id, _)| id.split('-').next() == Some(family));
         let with = |text: &'static str| {
@@ -300,7 +301,7 @@ mod tests {
         for (name, _) in Refusal::TEXTS {
             let start = format!("{} = ", id(name));
             let message = |language| {
-                let mut lines = TEXTS.source(language).lines();
+                let mut lines = TEXTS.fluent_source(language).lines();
                 lines.find_map(|line| line.strip_prefix(&start))
             };
             let hint = |language| TEXTS.find(language, &format!("{}.hint", id(name)));

@@ -72,8 +72,8 @@ struct Comparison {
     times: [Vec<Duration>; 3],
 }
 
-/// Returns the discount from promotions that compete for units, which are the only ones that the integer
-/// program models.
+/// Returns the total discount from per-unit and multi-buy promotions. The integer program models no other
+/// kind.
 fn unit_discounts(pricing: &Pricing) -> i64 {
     let of_units = pricing.applied.iter();
     let of_units = of_units.filter(|applied| applied.phase < PricingPhase::Threshold);

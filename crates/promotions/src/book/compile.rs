@@ -15,8 +15,8 @@ use crate::evaluate::{is_discount, stage_of};
 use crate::solver::{Part, Reward, SetOffer, Shape};
 use crate::time::Schedule;
 use crate::{
-    Audience, BenefitKind, CrossGroupStacking, FileAmount, FileReward, Group, GroupStacking,
-    Measure, PricingPhase, Promotion, PromotionFile, PromotionFileProblem, Requirement,
+    Audience, BenefitKind, CrossGroupStacking, FileAmount, Group, GroupStacking, Measure,
+    PricingPhase, Promotion, PromotionFile, PromotionFileProblem, Requirement, RewardSpec,
     RewardedUnits, Selector, Validity,
 };
 
@@ -33,7 +33,7 @@ impl CompiledBook {
             group_phases: file
                 .groups
                 .iter()
-                .map(|group| GroupPhases::of(group, file))
+                .map(|group| GroupPhases::new(group, file))
                 .collect(),
             book: CompiledBook {
                 currency: Some(currency),
@@ -57,7 +57,7 @@ impl CompiledBook {
         in_order.sort_by(|a, b| a.id.cmp(&b.id));
         let mut earlier = DominanceIndex::default();
         for promotion in in_order {
-            let compiled = compiler.promotion(promotion);
+            let compiled = compiler.compile_promotion(promotion);
             compiler.book.record_properties(&compiled);
             let gift = promotion.gift.clone();
             compiler
@@ -83,18 +83,18 @@ impl CompiledBook {
             let counted = self.coupons.entry(coupon.clone()).or_default();
             *counted |= compiled.limits.basket.is_some();
         }
-        for act in &compiled.actions {
-            if let ActionKind::NextCoupon { code, .. } = &act.kind {
+        for action in &compiled.actions {
+            if let ActionKind::NextCoupon { code, .. } = &action.kind {
                 self.printed.insert(code.clone());
             }
         }
         self.depends_on_months |=
             compiled.allowance.is_some() || compiled.audience.spent_in.is_some();
-        let who = &compiled.audience;
+        let audience = &compiled.audience;
         self.depends_on_history |= compiled.limits.is_tracked()
-            || who.spent.is_some()
-            || who.bought.is_some()
-            || who.every_purchases.is_some();
+            || audience.spent.is_some()
+            || audience.bought.is_some()
+            || audience.every_purchases.is_some();
         self.depends_on_tenders |= compiled.tender.is_some();
         self.has_cross_basket_limits |= compiled.limits.spans_baskets();
         self.depends_on_birthdays |= compiled.audience.birthday_days.is_some();
@@ -110,32 +110,32 @@ impl CompiledBook {
     /// Adds the next promotion to the book and its index.
     fn add(&mut self, compiled: CompiledPromotion, earlier: &mut DominanceIndex) {
         let place = self.promotions.len() as u32;
-        let mut glance = PromotionSummary::of(&compiled, self);
+        let mut summary = PromotionSummary::new(&compiled, self);
         self.all.add(place, &compiled, self.names.counts());
         self.by_requirement
-            .add_needs(place, &compiled, self.names.counts());
-        glance.dominated = earlier.check_and_insert(self, &compiled);
-        if !glance.dominated {
+            .add_requirements(place, &compiled, self.names.counts());
+        summary.dominated = earlier.check_and_insert(self, &compiled);
+        if !summary.dominated {
             self.undominated.add(place, &compiled, self.names.counts());
         }
-        self.summaries.push(glance);
+        self.summaries.push(summary);
         self.promotions.push(compiled);
     }
 }
 
-/// The phases of a group that applies only one of its promotions. Its promotions must all compete in the same
-/// phase, which is the earliest phase that any of them has.
+/// The earliest pricing phases used by a group that allows only one of its promotions to apply. The group's
+/// promotions are moved to the earliest phase so that they can be compared.
 #[derive(Clone, Copy, Default)]
 struct GroupPhases {
     /// The earliest phase of the group's unit and set discounts, excluding base prices.
     units: Option<PricingPhase>,
-    /// The earliest phase of the group's total discounts.
+    /// The earliest phase among the group's discounts on a total.
     totals: Option<PricingPhase>,
 }
 
 impl GroupPhases {
     /// Computes a group's phases. The result is empty if the group stacks several promotions.
-    fn of(group: &Group, file: &PromotionFile) -> GroupPhases {
+    fn new(group: &Group, file: &PromotionFile) -> GroupPhases {
         let mut group_phases = GroupPhases::default();
         if !matches!(group.within, GroupStacking::Best | GroupStacking::First) {
             return group_phases;
@@ -157,15 +157,15 @@ impl GroupPhases {
         group_phases
     }
 
-    /// Whether the group has both unit discounts and total discounts.
+    /// Whether the group has both per-unit discounts and discounts on a total.
     fn is_mixed(&self) -> bool {
         self.units.is_some() && self.totals.is_some()
     }
 
-    /// Returns the phase in which to apply a discount whose phase outside the group would be `own`. Unit
-    /// discounts come before total discounts.
-    fn phase(&self, own: PricingPhase, what: &BenefitKind) -> PricingPhase {
-        let first = match what {
+    /// Returns the phase in which the group applies a discount whose default phase is `own`. Per-unit
+    /// discounts are never applied after discounts on totals.
+    fn phase(&self, own: PricingPhase, kind: &BenefitKind) -> PricingPhase {
+        let first = match kind {
             BenefitKind::Total { .. } => self.totals,
             _ => [self.units, self.totals].into_iter().flatten().min(),
         };
@@ -188,7 +188,7 @@ struct Compiler<'f> {
 }
 
 impl Compiler<'_> {
-    fn problem(&mut self, line: u32, message: String, hint: &str) {
+    fn report_problem(&mut self, line: u32, message: String, hint: &str) {
         self.problems.push(PromotionFileProblem {
             line,
             message,
@@ -197,7 +197,7 @@ impl Compiler<'_> {
     }
 
     /// Parses a positive amount into minor units.
-    fn amount(&mut self, amount: &FileAmount) -> i64 {
+    fn parse_amount(&mut self, amount: &FileAmount) -> i64 {
         match Money::parse(&amount.text, self.currency) {
             Ok(money) if money.minor() > 0 => money.minor(),
             _ => {
@@ -209,13 +209,13 @@ impl Compiler<'_> {
                     "write an amount such as \"2.50\", with at most {} decimal places",
                     self.currency.minor_digits()
                 );
-                self.problem(amount.line, message, &hint);
+                self.report_problem(amount.line, message, &hint);
                 1
             }
         }
     }
 
-    fn promotion(&mut self, promotion: &Promotion) -> CompiledPromotion {
+    fn compile_promotion(&mut self, promotion: &Promotion) -> CompiledPromotion {
         let group = promotion.group.as_ref();
         let group = self
             .groups
@@ -226,17 +226,17 @@ impl Compiler<'_> {
         let mixed = group.filter(|at| self.group_phases[*at].is_mixed());
         let schedule = Schedule::new(&promotion.when).unwrap_or_else(|| {
             let message = "unknown time zone".to_owned();
-            self.problem(promotion.line, message, "use a name such as Europe/Berlin");
+            self.report_problem(promotion.line, message, "use a name such as Europe/Berlin");
             Schedule::default()
         });
         let allowance = promotion.limits.allowance.as_ref();
-        let allowance = allowance.map(|(amount, period)| (self.amount(amount), *period));
-        let cap = promotion.cap.as_ref().map(|cap| self.amount(cap));
+        let allowance = allowance.map(|(amount, period)| (self.parse_amount(amount), *period));
+        let cap = promotion.cap.as_ref().map(|cap| self.parse_amount(cap));
         CompiledPromotion {
             id: promotion.id.clone(),
             name: promotion.name.clone(),
             schedule,
-            audience: self.customers(&promotion.audience),
+            audience: self.compile_audience(&promotion.audience),
             place: promotion.place.clone(),
             coupon: promotion.coupon.clone(),
             tender: promotion.tender.clone(),
@@ -257,14 +257,14 @@ impl Compiler<'_> {
             funded_by: promotion.funded_by.clone(),
             remainder_rule: promotion.remainder_rule,
             spread_over: promotion.spread_over,
-            needs: self.needs(&promotion.needs),
+            needs: self.requirements(&promotion.needs),
             actions: promotion
                 .benefits
                 .iter()
                 .map(|benefit| Action {
                     kind: self.action_kind(&benefit.kind),
                     matching: benefit.matching,
-                    needs: self.needs(&benefit.needs),
+                    needs: self.requirements(&benefit.needs),
                     phase: group_phases.phase(phase(promotion, &benefit.kind), &benefit.kind),
                 })
                 .collect(),
@@ -279,7 +279,7 @@ impl Compiler<'_> {
         let Some(at) = at else {
             let message = format!("the group '{name}' is not defined");
             let hint = "add a [[group]] section with this id";
-            self.problem(promotion.line, message, hint);
+            self.report_problem(promotion.line, message, hint);
             return (0, None);
         };
         let group = &self.groups[at];
@@ -303,7 +303,7 @@ impl Compiler<'_> {
             let message = "this group can only contain per-unit discounts".to_owned();
             let hint =
                 "move it to a group with across = \"combine\" and within = \"best\" or \"chain\"";
-            self.problem(promotion.line, message, hint);
+            self.report_problem(promotion.line, message, hint);
         }
         match group.across {
             CrossGroupStacking::Combine => (place + 1, None),
@@ -311,27 +311,30 @@ impl Compiler<'_> {
         }
     }
 
-    fn customers(&mut self, who: &Audience) -> CompiledAudience {
+    fn compile_audience(&mut self, audience: &Audience) -> CompiledAudience {
         CompiledAudience {
-            tiers: who.tiers.clone(),
-            groups: who.groups.clone(),
-            customers: who.customers.clone(),
-            employees: who.employees,
-            contracts: who.contracts.clone(),
-            first_purchase: who.first_purchase,
-            every_purchases: who.every_purchases,
-            birthday_days: who.birthday_days,
-            spent: who.spent.as_ref().map(|spent| self.amount(spent)),
-            spent_in: who.spent_in,
-            bought: who.bought.clone(),
+            tiers: audience.tiers.clone(),
+            groups: audience.groups.clone(),
+            customers: audience.customers.clone(),
+            employees: audience.employees,
+            contracts: audience.contracts.clone(),
+            first_purchase: audience.first_purchase,
+            every_purchases: audience.every_purchases,
+            birthday_days: audience.birthday_days,
+            spent: audience
+                .spent
+                .as_ref()
+                .map(|spent| self.parse_amount(spent)),
+            spent_in: audience.spent_in,
+            bought: audience.bought.clone(),
         }
     }
 
-    fn needs(&mut self, needs: &[Requirement]) -> Vec<CompiledRequirement> {
-        needs.iter().map(|need| self.need(need)).collect()
+    fn requirements(&mut self, needs: &[Requirement]) -> Vec<CompiledRequirement> {
+        needs.iter().map(|need| self.requirement(need)).collect()
     }
 
-    fn need(&mut self, need: &Requirement) -> CompiledRequirement {
+    fn requirement(&mut self, need: &Requirement) -> CompiledRequirement {
         CompiledRequirement {
             select: self.select(&need.selector),
             amount: match &need.measure {
@@ -344,44 +347,44 @@ impl Compiler<'_> {
                     of,
                     tax,
                 } => CompiledMeasure::Spend {
-                    minor: self.amount(amount),
+                    minor: self.parse_amount(amount),
                     over: *over,
                     of: *of,
                     tax: *tax,
                 },
             },
-            or: self.needs(&need.or),
+            or: self.requirements(&need.or),
         }
     }
 
     fn select(&mut self, selector: &Selector) -> CompiledSelector {
         let bounds = [&selector.price_from, &selector.price_to];
-        let bounds = bounds.map(|bound| bound.as_ref().map(|bound| self.amount(bound)));
-        let select = self.book.names.select(selector, bounds);
+        let bounds = bounds.map(|bound| bound.as_ref().map(|bound| self.parse_amount(bound)));
+        let select = self.book.names.compile_selector(selector, bounds);
         let except = selector.except.as_ref();
         select.with_except(except.map(|except| self.select(except)))
     }
 
-    fn reward(&mut self, reward: &FileReward) -> Reward {
+    fn reward(&mut self, reward: &RewardSpec) -> Reward {
         match reward {
-            FileReward::Percent(rate) => Reward::Percent(*rate),
-            FileReward::Amount(off) => Reward::Amount(self.amount(off)),
-            FileReward::Price(price) => Reward::Price(self.amount(price)),
+            RewardSpec::Percent(rate) => Reward::Percent(*rate),
+            RewardSpec::Amount(off) => Reward::Amount(self.parse_amount(off)),
+            RewardSpec::Price(price) => Reward::Price(self.parse_amount(price)),
         }
     }
 
-    fn steps(&mut self, steps: &[(u32, FileReward)]) -> Vec<(u32, Reward)> {
+    fn steps(&mut self, steps: &[(u32, RewardSpec)]) -> Vec<(u32, Reward)> {
         let steps = steps.iter();
         steps
             .map(|(from, reward)| (*from, self.reward(reward)))
             .collect()
     }
 
-    /// Compiles the steps and sorts them by threshold, because a file may list them in any order and the last
-    /// step reached is the one applied.
-    fn total_steps(&mut self, steps: &[(Option<FileAmount>, FileReward)]) -> Vec<(i64, Reward)> {
+    /// Compiles the steps and sorts them by threshold. A file may list steps in any order, but pricing
+    /// applies the last step that the basket reaches.
+    fn total_steps(&mut self, steps: &[(Option<FileAmount>, RewardSpec)]) -> Vec<(i64, Reward)> {
         let steps = steps.iter().map(|(from, reward)| {
-            let from = from.as_ref().map_or(0, |from| self.amount(from));
+            let from = from.as_ref().map_or(0, |from| self.parse_amount(from));
             (from, self.reward(reward))
         });
         let mut steps: Vec<_> = steps.collect();
@@ -389,8 +392,8 @@ impl Compiler<'_> {
         steps
     }
 
-    fn action_kind(&mut self, gives: &BenefitKind) -> ActionKind {
-        match gives {
+    fn action_kind(&mut self, kind: &BenefitKind) -> ActionKind {
+        match kind {
             BenefitKind::Unit { selector, steps } => ActionKind::Unit {
                 select: self.select(selector),
                 steps: self.steps(steps),
@@ -400,7 +403,7 @@ impl Compiler<'_> {
                 units,
                 price,
             } => {
-                let whole = Reward::Price(self.amount(price));
+                let whole = Reward::Price(self.parse_amount(price));
                 let parts = vec![(*units, Reward::Nothing, self.select(selector))];
                 set(parts, whole)
             }
@@ -415,7 +418,7 @@ impl Compiler<'_> {
                 self.of_every(selector, (*of, *units), reward, *rewarded)
             }
             BenefitKind::Set { parts, reward } => self.bundle(parts, reward.as_ref()),
-            BenefitKind::Different { selector, tiers } => self.different(selector, tiers),
+            BenefitKind::Different { selector, tiers } => self.distinct_set(selector, tiers),
             BenefitKind::Total {
                 selector,
                 steps,
@@ -424,7 +427,7 @@ impl Compiler<'_> {
             } => ActionKind::Total {
                 select: self.select(selector),
                 steps: self.total_steps(steps),
-                per: per.as_ref().map(|per| self.amount(per)),
+                per: per.as_ref().map(|per| self.parse_amount(per)),
                 tax: *tax,
             },
             BenefitKind::Prices(prices) => self.prices(prices),
@@ -446,7 +449,7 @@ impl Compiler<'_> {
             } => ActionKind::NextCoupon {
                 code: code.clone(),
                 select: self.select(selector),
-                per: per.as_ref().map(|per| self.amount(per)),
+                per: per.as_ref().map(|per| self.parse_amount(per)),
                 valid_days: *valid_days,
             },
         }
@@ -454,9 +457,11 @@ impl Compiler<'_> {
 
     fn prices(&mut self, prices: &BTreeMap<ItemId, Vec<(u32, FileAmount)>>) -> ActionKind {
         let prices = prices.iter().map(|(item, breaks)| {
-            let breaks = breaks.iter().map(|(units, p)| (*units, self.amount(p)));
+            let breaks = breaks
+                .iter()
+                .map(|(units, p)| (*units, self.parse_amount(p)));
             let breaks = breaks.collect();
-            (self.book.names.item(&item.0), breaks)
+            (self.book.names.intern_item(&item.0), breaks)
         });
         ActionKind::Prices(prices.collect())
     }
@@ -471,13 +476,15 @@ impl Compiler<'_> {
             select: self.select(selector),
             points,
             every: match every {
-                crate::PointsBasis::Spend(spend) => CompiledPointsBasis::Spend(self.amount(spend)),
+                crate::PointsBasis::Spend(spend) => {
+                    CompiledPointsBasis::Spend(self.parse_amount(spend))
+                }
                 crate::PointsBasis::Units(units) => CompiledPointsBasis::Units(i64::from(*units)),
             },
         }
     }
 
-    fn different(&mut self, selector: &Selector, tiers: &[(u32, FileReward)]) -> ActionKind {
+    fn distinct_set(&mut self, selector: &Selector, tiers: &[(u32, RewardSpec)]) -> ActionKind {
         let tiers = self.steps(tiers);
         ActionKind::Set {
             offer: unlimited(Shape::Different { tiers }),
@@ -486,7 +493,7 @@ impl Compiler<'_> {
         }
     }
 
-    fn bundle(&mut self, parts: &[crate::SetPart], reward: Option<&FileReward>) -> ActionKind {
+    fn bundle(&mut self, parts: &[crate::SetPart], reward: Option<&RewardSpec>) -> ActionKind {
         let whole = reward.map_or(Reward::Nothing, |reward| self.reward(reward));
         let part = |part: &crate::SetPart| {
             let reward = part.reward.as_ref();
@@ -496,8 +503,11 @@ impl Compiler<'_> {
         set(parts.iter().map(part).collect(), whole)
     }
 
-    /// Compiles an "m of every n" offer. Rewarding the most expensive units is the same as rewarding the best
-    /// choice of any units, so that case compiles to a set with parts.
+    /// Compiles an offer that gives a discount on some units in every set. `of` is the size of a set, and
+    /// `units` is the number of discounted units.
+    ///
+    /// An offer on the most expensive units compiles to an ordinary set, because the search already picks the
+    /// units that save the most.
     fn of_every(
         &mut self,
         selector: &Selector,
@@ -517,14 +527,14 @@ impl Compiler<'_> {
         if of > units {
             parts.push((of - units, Reward::Nothing, select));
         }
-        let mut what = set(parts, Reward::Nothing);
+        let mut kind = set(parts, Reward::Nothing);
         if let ActionKind::Set {
             cheapest_of_all, ..
-        } = &mut what
+        } = &mut kind
         {
             *cheapest_of_all = rewarded == RewardedUnits::CheapestOfAll;
         }
-        what
+        kind
     }
 }
 
@@ -553,8 +563,8 @@ fn set(parts: Vec<(u32, Reward, CompiledSelector)>, whole: Reward) -> ActionKind
 }
 
 /// Returns the phase of a benefit: the phase that the promotion specifies, or else the default for its kind.
-pub(crate) fn phase(promotion: &Promotion, what: &BenefitKind) -> PricingPhase {
-    let own = match what {
+pub(crate) fn phase(promotion: &Promotion, kind: &BenefitKind) -> PricingPhase {
+    let own = match kind {
         BenefitKind::Prices(_) => PricingPhase::Base,
         BenefitKind::Unit { .. } => PricingPhase::Line,
         BenefitKind::NFor { .. }

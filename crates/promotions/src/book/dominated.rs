@@ -1,8 +1,9 @@
-//! Finds dominated promotions. A promotion is dominated if an earlier one always gives at least as much on
-//! the same items, to the same customers and at the same times.
+//! Finds dominated promotions. A promotion is dominated if an earlier one always gives at least as large a
+//! discount on the same items, to the same customers and at the same times.
 //!
 //! Ties go to the earlier promotion, so a dominated one never affects a price and can be dropped before
-//! pricing. Real books have many of them, because promotions repeat. Explanations still include them.
+//! pricing. Real promotion books have many dominated promotions, because promotions repeat. They still appear
+//! in price explanations.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
@@ -16,7 +17,7 @@ use super::{
 use crate::solver::{Reward, signature};
 use crate::{GroupStacking, PromotionLimits};
 
-/// The maximum number of earlier promotions on the same items to compare a promotion with.
+/// A promotion is compared with at most this many earlier promotions on the same items.
 const COMPARED_MAX: usize = 64;
 
 /// The undominated promotions seen so far, keyed by a hash of their selectors.
@@ -26,7 +27,7 @@ pub(super) struct DominanceIndex {
 }
 
 impl DominanceIndex {
-    /// Returns whether an earlier promotion dominates `next`. If none does, adds `next` to the index.
+    /// Returns whether an earlier promotion dominates `next`. If not, adds `next` to the index.
     pub fn check_and_insert(&mut self, book: &CompiledBook, next: &CompiledPromotion) -> bool {
         if !is_comparable(book, next) {
             return false;
@@ -57,22 +58,22 @@ pub(crate) fn action_selectors(kind: &ActionKind) -> impl Iterator<Item = &Compi
     one.into_iter().chain(parts)
 }
 
-/// Whether the promotion has a single unlimited action and competes with others so that only the best is
-/// applied.
+/// Whether the promotion can be checked for dominance. It must have a single action, have no limits, and not
+/// stack with the promotions it competes with.
 fn is_comparable(book: &CompiledBook, promotion: &CompiledPromotion) -> bool {
-    let [act] = promotion.actions.as_slice() else {
+    let [action] = promotion.actions.as_slice() else {
         return false;
     };
     let within = match (promotion.layer, promotion.competing) {
         (0, Some(group)) => book.competing[group],
-        (0, None) if matches!(act.kind, ActionKind::Total { .. }) => GroupStacking::Chain,
+        (0, None) if matches!(action.kind, ActionKind::Total { .. }) => GroupStacking::Chain,
         (0, None) => GroupStacking::Best,
         (layer, _) => book.layers[layer - 1],
     };
     within == GroupStacking::Best
-        && act.matching == crate::Matching::Any
+        && action.matching == crate::Matching::Any
         && matches!(
-            act.kind,
+            action.kind,
             ActionKind::Unit { .. } | ActionKind::Set { .. } | ActionKind::Total { .. }
         )
         && promotion.exclusive.is_none()
@@ -80,17 +81,17 @@ fn is_comparable(book: &CompiledBook, promotion: &CompiledPromotion) -> bool {
         && promotion.limits == PromotionLimits::default()
 }
 
-/// Whether `earlier` always gives at least as much as `later`.
+/// Whether `earlier` always gives at least as large a discount as `later`.
 fn dominates(earlier: &CompiledPromotion, later: &CompiledPromotion) -> bool {
-    let (act, other) = (&earlier.actions[0], &later.actions[0]);
+    let (action, other) = (&earlier.actions[0], &later.actions[0]);
     earlier.layer == later.layer
         && earlier.competing == later.competing
         && earlier.priority == later.priority
         && earlier.price_basis == later.price_basis
-        && act.phase == other.phase
-        && gives_as_much(&act.kind, &other.kind)
+        && action.phase == other.phase
+        && gives_as_much(&action.kind, &other.kind)
         && requires_no_more(&earlier.needs, &later.needs)
-        && requires_no_more(&act.needs, &other.needs)
+        && requires_no_more(&action.needs, &other.needs)
         && earlier.schedule.when == later.schedule.when
         && earlier.audience == later.audience
         && earlier.place == later.place
@@ -144,8 +145,8 @@ fn gives_as_much(kind: &ActionKind, other: &ActionKind) -> bool {
     }
 }
 
-/// Whether both lists have the same thresholds, and each reward in `steps` is at least as good as the one in
-/// `others`.
+/// Whether both lists have the same thresholds, and each reward in `steps` is at least as good as the
+/// corresponding reward in `others`.
 fn steps_give_as_much<T: PartialEq>(steps: &[(T, Reward)], others: &[(T, Reward)]) -> bool {
     let as_much = |((from, own), (other_from, other)): (&(T, Reward), &(T, Reward))| {
         let as_much = match (own, other) {
@@ -159,7 +160,7 @@ fn steps_give_as_much<T: PartialEq>(steps: &[(T, Reward)], others: &[(T, Reward)
     steps.len() == others.len() && steps.iter().zip(others).all(as_much)
 }
 
-/// Whether `needs` is satisfied whenever `others` is.
+/// Whether every basket that satisfies `others` also satisfies `needs`.
 fn requires_no_more(needs: &[CompiledRequirement], others: &[CompiledRequirement]) -> bool {
     let no_more = |(own, other): (&CompiledRequirement, &CompiledRequirement)| {
         own.select == other.select

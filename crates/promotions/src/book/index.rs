@@ -10,17 +10,17 @@ pub(super) struct Index {
     items: Vec<Vec<u32>>,
     departments: Vec<Vec<u32>>,
     brands: Vec<Vec<u32>>,
-    /// Promotions that may apply to any line, or that need no line.
+    /// Promotions that are not tied to an item, department or brand, and so are candidates for every basket.
     anywhere: Vec<u32>,
 }
 
 impl Index {
     /// Adds the promotion at index `place`, which must be greater than all indexes added before. `names`
-    /// holds the numbers of interned items, departments and brands.
+    /// holds the counts of interned items, departments and brands.
     pub fn add(&mut self, place: u32, compiled: &CompiledPromotion, names: (usize, usize, usize)) {
         self.resize(names);
-        for act in &compiled.actions {
-            match &act.kind {
+        for action in &compiled.actions {
+            match &action.kind {
                 ActionKind::Unit { select, .. }
                 | ActionKind::Total { select, .. }
                 | ActionKind::PointsPer { select, .. } => self.add_selector(place, select),
@@ -40,9 +40,11 @@ impl Index {
         }
     }
 
-    /// Like `add`, but indexes the promotion by its requirements. Promotions on fees are skipped, so they are
-    /// considered only if the basket has a fee: nobody adds a delivery just to get it free.
-    pub fn add_needs(
+    /// Like `add`, but indexes the promotion by the items that it requires.
+    ///
+    /// Promotions that discount fees are skipped, to avoid hints that suggest adding a delivery just to get
+    /// it free.
+    pub fn add_requirements(
         &mut self,
         place: u32,
         compiled: &CompiledPromotion,
@@ -51,21 +53,23 @@ impl Index {
         let mut selectors = compiled
             .actions
             .iter()
-            .flat_map(|act| action_selectors(&act.kind));
+            .flat_map(|action| action_selectors(&action.kind));
         if selectors.any(CompiledSelector::is_for_fees) {
             return;
         }
-        let of_acts = compiled.actions.iter().flat_map(|act| &act.needs);
+        let of_acts = compiled.actions.iter().flat_map(|action| &action.needs);
         let mut needs = compiled.needs.iter().chain(of_acts).peekable();
         if needs.peek().is_some() {
             self.resize(names);
-            needs.for_each(|need| self.add_need(place, need));
+            needs.for_each(|need| self.add_requirement(place, need));
         }
     }
 
-    fn add_need(&mut self, place: u32, need: &CompiledRequirement) {
+    fn add_requirement(&mut self, place: u32, need: &CompiledRequirement) {
         self.add_selector(place, &need.select);
-        need.or.iter().for_each(|other| self.add_need(place, other));
+        need.or
+            .iter()
+            .for_each(|other| self.add_requirement(place, other));
     }
 
     fn resize(&mut self, (items, departments, brands): (usize, usize, usize)) {
@@ -86,8 +90,8 @@ impl Index {
         }
     }
 
-    /// Returns the promotions that may apply to any line, or that need no line.
-    pub fn anywhere(&self) -> &[u32] {
+    /// Returns the promotions that are not tied to an item, department or brand.
+    pub fn global_candidates(&self) -> &[u32] {
         &self.anywhere
     }
 

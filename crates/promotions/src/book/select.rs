@@ -103,12 +103,12 @@ fn intern<K: Eq + Hash>(names: &mut Interner<K>, name: K) -> u32 {
 }
 
 impl NameTable {
-    pub fn item(&mut self, item: &str) -> u32 {
+    pub fn intern_item(&mut self, item: &str) -> u32 {
         intern(&mut self.items, item.to_owned())
     }
 
     /// Interns a department, so that its display name and its id map to the same number.
-    fn department(&mut self, name: &DepartmentId) -> u32 {
+    fn intern_department(&mut self, name: &DepartmentId) -> u32 {
         if let Some(known) = self.departments.get(&name.0) {
             return *known;
         }
@@ -122,7 +122,11 @@ impl NameTable {
     }
 
     /// Compiles a selector, interning any new names.
-    pub fn select(&mut self, selector: &Selector, price: [Option<i64>; 2]) -> CompiledSelector {
+    pub fn compile_selector(
+        &mut self,
+        selector: &Selector,
+        price: [Option<i64>; 2],
+    ) -> CompiledSelector {
         let list = |names: &mut dyn Iterator<Item = u32>| {
             let mut list: Vec<u32> = names.collect();
             list.sort_unstable();
@@ -133,7 +137,7 @@ impl NameTable {
         let brands = selector.brands.iter();
         CompiledSelector {
             items: list(&mut items.map(|item| intern(&mut self.items, item.0.clone()))),
-            departments: list(&mut departments.map(|name| self.department(name))),
+            departments: list(&mut departments.map(|name| self.intern_department(name))),
             brands: list(&mut brands.map(|name| intern(&mut self.brands, name.clone()))),
             all: selector.all,
             attributes: selector
@@ -195,8 +199,8 @@ impl CompiledSelector {
         }
     }
 
-    /// Whether the selector matches a line with the given unit price. This is a hot path, and most selectors
-    /// have a single name.
+    /// Whether the selector matches a line with the given unit price. This is a hot path, so it is optimized
+    /// for the common case of a selector with a single name.
     #[inline]
     pub fn matches(&self, line: &LineKeys, price: impl Fn() -> i64 + Copy) -> bool {
         match self.only {
@@ -248,13 +252,14 @@ impl CompiledSelector {
                 .is_some_and(|e| e.excludes(line, &price))
     }
 
-    /// Calls `matches` through a trait object, so that nested exceptions do not instantiate it recursively.
+    /// Calls `matches` with `price` as a trait object. Otherwise, nested `except` selectors would cause
+    /// infinite generic instantiation.
     fn excludes(&self, line: &LineKeys, price: &dyn Fn() -> i64) -> bool {
         self.matches(line, price)
     }
 
-    /// Whether the selector matches every non-fee line that the index finds for it. This holds if it only
-    /// lists names and any one of them is enough.
+    /// Whether this selector matches every non-fee line that the index returns it for. This is true if the
+    /// selector only lists alternative items, departments or brands.
     pub fn is_plain(&self) -> bool {
         let lists = [&self.items, &self.departments, &self.brands];
         let named = lists.iter().filter(|list| !list.is_empty()).count();
@@ -271,7 +276,6 @@ impl CompiledSelector {
         self.fees
     }
 
-    /// Whether matching depends on a line's price.
     pub fn depends_on_price(&self) -> bool {
         let excepted = self.except.as_ref();
         self.full_price
@@ -279,8 +283,8 @@ impl CompiledSelector {
             || excepted.is_some_and(|e| e.depends_on_price())
     }
 
-    /// Returns the item, department and brand ids to index this selector under. If a line must match all
-    /// three lists, the most specific nonempty list is enough.
+    /// Returns the item, department and brand ids to use as this selector's index keys. If a line must match
+    /// all three lists, only the most specific nonempty list is needed.
     pub fn index_keys(&self) -> [&[u32]; 3] {
         let lists = [&self.items[..], &self.departments[..], &self.brands[..]];
         let first = lists.iter().position(|list| !list.is_empty());

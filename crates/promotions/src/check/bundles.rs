@@ -5,7 +5,7 @@ use std::fmt;
 use money::{Currency, Money};
 
 use super::{CheckItem, matching_items, minor, off};
-use crate::{BenefitKind, FileReward, Measure, Requirement, Selector, SetPart};
+use crate::{BenefitKind, Measure, Requirement, RewardSpec, Selector, SetPart};
 
 /// A bundle that sells for less than the cost of its items.
 pub(super) struct WorstSet<'i> {
@@ -27,15 +27,17 @@ impl fmt::Display for WorstSet<'_> {
     }
 }
 
-/// Returns the combination of items that loses the most money in a bundle, if any loses money. Items with an
-/// unknown cost are ignored. A percentage off the whole set applies equally to each item, so the per-item
-/// check covers that case.
+/// Returns the combination of items on which a bundle loses the most money, or `None` if it never loses
+/// money.
+///
+/// Ignores items with an unknown cost. Also ignores bundles with a percentage off the whole set, because
+/// `worst_loss` checks those item by item.
 pub(super) fn worst_set<'i>(
-    gives: &'i BenefitKind,
+    kind: &'i BenefitKind,
     currency: Currency,
     items: &'i [CheckItem],
 ) -> Option<WorstSet<'i>> {
-    let (parts, reward) = match gives {
+    let (parts, reward) = match kind {
         BenefitKind::Set { parts, reward } => (parts, reward),
         BenefitKind::Different { selector, tiers } => {
             let known = matching_items(selector, items);
@@ -43,16 +45,16 @@ pub(super) fn worst_set<'i>(
         }
         _ => return None,
     };
-    if matches!(reward, Some(FileReward::Percent(_))) {
+    if matches!(reward, Some(RewardSpec::Percent(_))) {
         return None;
     }
-    // A unit's price within the set, before any discount on the whole set.
+    // Returns a unit's price within the set, before any discount on the whole set is applied.
     let price_in_set = |part: &SetPart, item: &CheckItem| {
         let price = item.price.minor();
         let reward = part.reward.as_ref();
         price - reward.map_or(0, |reward| off(reward, price, currency))
     };
-    let priced = matches!(reward, Some(FileReward::Price(_)));
+    let priced = matches!(reward, Some(RewardSpec::Price(_)));
     let mut set = WorstSet {
         units: Vec::with_capacity(parts.len()),
         paid: 0,
@@ -78,7 +80,7 @@ pub(super) fn worst_set<'i>(
     }
     let reward = reward.as_ref();
     set.paid -= reward.map_or(0, |reward| off(reward, set.paid, currency));
-    // No unit is sold below its floor.
+    // The set never sells for less than the sum of its floor prices.
     set.paid = set.paid.max(floor.min(whole));
     (set.paid < set.cost && set.paid < whole).then_some(set)
 }
@@ -86,7 +88,7 @@ pub(super) fn worst_set<'i>(
 /// Like `worst_set`, for a fixed-price set of distinct items. The worst case combines the items with the
 /// highest cost.
 fn worst_distinct_set<'i>(
-    tiers: &[(u32, FileReward)],
+    tiers: &[(u32, RewardSpec)],
     items: impl Iterator<Item = &'i CheckItem>,
     currency: Currency,
 ) -> Option<WorstSet<'i>> {
@@ -94,7 +96,7 @@ fn worst_distinct_set<'i>(
     let mut known: Vec<(&CheckItem, i64)> = known.collect();
     known.sort_by_key(|(item, cost)| (-cost, &item.item));
     let sets = tiers.iter().filter_map(|(titles, reward)| {
-        let FileReward::Price(price) = reward else {
+        let RewardSpec::Price(price) = reward else {
             return None;
         };
         let set = known.get(..usize::try_from(*titles).ok()?)?;
@@ -121,17 +123,17 @@ pub(super) struct DiscountRatio<'g> {
 }
 
 impl DiscountRatio<'_> {
-    /// Returns the part of the discount that falls on an item with this price, in minor units.
+    /// Returns the share of the discount that is allocated to an item with this price, in minor units.
     pub fn discount_on(&self, price: i64) -> i64 {
         let part = i128::from(price) * i128::from(self.off) / i128::from(self.spend);
         i64::try_from(part).unwrap_or(price).min(price)
     }
 }
 
-/// Returns the largest fraction that a total discount takes off, which occurs in the smallest qualifying
-/// basket. Returns `None` for a fixed amount with no minimum spend.
+/// Returns the largest fraction of the total that a discount can take off. The fraction is largest in the
+/// smallest qualifying basket. Returns `None` for a fixed amount with no minimum spend.
 pub(super) fn max_discount_ratio<'g>(
-    gives: &'g BenefitKind,
+    kind: &'g BenefitKind,
     needs: impl Iterator<Item = &'g Requirement>,
     currency: Currency,
 ) -> Option<DiscountRatio<'g>> {
@@ -140,7 +142,7 @@ pub(super) fn max_discount_ratio<'g>(
         steps,
         per,
         ..
-    } = gives
+    } = kind
     else {
         return None;
     };
@@ -155,14 +157,14 @@ pub(super) fn max_discount_ratio<'g>(
         let from = from.as_ref().or(per.as_ref());
         let spend = from.map_or(0, |from| minor(from, currency)).max(needed);
         let (off, spend) = match reward {
-            FileReward::Percent(rate) => (rate.millionths(), 1_000_000),
-            // A discount that repeats for every multiple of a spend has the same ratio in any basket.
-            FileReward::Amount(off) if per.is_some() => {
+            RewardSpec::Percent(rate) => (rate.millionths(), 1_000_000),
+            // A discount such as "5.00 off every 50.00" has the same ratio in any basket.
+            RewardSpec::Amount(off) if per.is_some() => {
                 let every = per.as_ref().map_or(0, |per| minor(per, currency));
                 (minor(off, currency), every)
             }
-            FileReward::Amount(off) => (minor(off, currency), spend),
-            FileReward::Price(_) => return None,
+            RewardSpec::Amount(off) => (minor(off, currency), spend),
+            RewardSpec::Price(_) => return None,
         };
         (spend > 0).then_some(DiscountRatio {
             selector,

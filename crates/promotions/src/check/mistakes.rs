@@ -5,16 +5,16 @@ use money::{Currency, Money, Rate};
 
 use super::{Finding, FindingKind};
 use crate::file::edit_distance;
-use crate::{BenefitKind, FileReward, MANUFACTURER, PromotionFile};
+use crate::{BenefitKind, MANUFACTURER, PromotionFile, RewardSpec};
 
 /// Finds likely mistakes in a promotion file. Does not need a catalog.
 pub fn likely_mistakes(file: &PromotionFile, currency: Currency) -> Vec<Finding> {
     let mut findings = Vec::new();
     for promotion in &file.promotions {
-        let gives = promotion
+        let numbers = promotion
             .benefits
             .iter()
-            .filter_map(|give| suspicious_number(&give.kind, currency));
+            .filter_map(|benefit| suspicious_number(&benefit.kind, currency));
         let zone = promotion.when.zone.as_deref().and_then(fixed_offset_zone);
         let tender = promotion.tender.as_deref().and_then(misspelled_tender);
         let funder = promotion
@@ -22,16 +22,16 @@ pub fn likely_mistakes(file: &PromotionFile, currency: Currency) -> Vec<Finding>
             .as_deref()
             .and_then(misspelled_manufacturer);
         findings.extend(
-            gives
+            numbers
                 .chain([zone, tender, funder].into_iter().flatten())
-                .map(|message| Finding::of(promotion, FindingKind::Suspicious, message)),
+                .map(|message| Finding::new(promotion, FindingKind::Suspicious, message)),
         );
     }
     findings
 }
 
-fn suspicious_number(gives: &BenefitKind, currency: Currency) -> Option<String> {
-    match gives {
+fn suspicious_number(kind: &BenefitKind, currency: Currency) -> Option<String> {
+    match kind {
         BenefitKind::NFor { units, price, .. } => {
             let paid = price.text.parse::<u32>().ok().filter(|paid| paid < units)?;
             let (price, free) = (Money::parse(&price.text, currency).ok()?, units - paid);
@@ -46,11 +46,11 @@ fn suspicious_number(gives: &BenefitKind, currency: Currency) -> Option<String> 
     }
 }
 
-fn suspicious_steps<T>(steps: &[(T, FileReward)]) -> Option<String> {
+fn suspicious_steps<T>(steps: &[(T, RewardSpec)]) -> Option<String> {
     let falls = steps.windows(2).find_map(|pair| match pair {
         [
-            (_, FileReward::Percent(before)),
-            (_, FileReward::Percent(after)),
+            (_, RewardSpec::Percent(before)),
+            (_, RewardSpec::Percent(after)),
         ] if after < before => Some(format!(
             "a larger purchase gets {after} off instead of {before}: are two steps swapped?"
         )),
@@ -62,8 +62,8 @@ fn suspicious_steps<T>(steps: &[(T, FileReward)]) -> Option<String> {
         .or(falls)
 }
 
-/// Reports a tender name that looks like a typo. Any name that is not a kind of tender is treated as a card
-/// brand.
+/// Reports a tender name that looks like a typo. A typo would otherwise go unnoticed, because unknown names
+/// are treated as card brands.
 fn misspelled_tender(tender: &str) -> Option<String> {
     let meant = match tender.trim_end_matches("-card") {
         _ if TenderRule::KINDS.contains(&tender) => return None,
@@ -78,8 +78,8 @@ fn misspelled_tender(tender: &str) -> Option<String> {
     ))
 }
 
-/// Reports a misspelling of `manufacturer`. Any other name is treated as a supplier, whose discounts are
-/// taxed differently.
+/// Reports a likely misspelling of `manufacturer`. A misspelled name would be treated as a supplier, whose
+/// discounts are taxed differently.
 fn misspelled_manufacturer(funder: &str) -> Option<String> {
     (1..=2)
         .contains(&edit_distance(&funder.to_lowercase(), MANUFACTURER))
@@ -88,8 +88,8 @@ fn misspelled_manufacturer(funder: &str) -> Option<String> {
         })
 }
 
-fn fractional_percent(reward: &FileReward) -> Option<String> {
-    let tiny = matches!(reward, FileReward::Percent(rate) if *rate < Rate::from_percent(1));
+fn fractional_percent(reward: &RewardSpec) -> Option<String> {
+    let tiny = matches!(reward, RewardSpec::Percent(rate) if *rate < Rate::from_percent(1));
     tiny.then(|| "it takes less than 1% off: for 20%, write 20 and not 0.2".to_owned())
 }
 

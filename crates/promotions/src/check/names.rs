@@ -1,4 +1,5 @@
-//! Finds names that match nothing in the catalog, wherever a promotion uses them.
+//! Finds items, departments, brands and attributes that a promotion refers to but that are not in the
+//! catalog.
 
 use std::collections::BTreeSet;
 
@@ -10,8 +11,10 @@ use crate::{BenefitKind, Promotion, PromotionFile, Requirement, Selector};
 /// The kind of name (such as `item` or `brand`) and the name itself.
 type Name = (&'static str, String);
 
-/// The names in a file that no catalog item has matched so far. Items are passed in one at a time, so a large
-/// catalog does not have to fit in memory.
+/// The items, departments, brands and attributes that a promotion file refers to but that have not yet been
+/// seen in the catalog.
+///
+/// Catalog items are passed in one at a time, so the catalog does not have to fit in memory.
 pub struct UnknownNames<'f> {
     file: &'f PromotionFile,
     unmatched: BTreeSet<Name>,
@@ -49,7 +52,7 @@ impl<'f> UnknownNames<'f> {
             for (kind, name) in names(promotion) {
                 if self.unmatched.contains(&key((kind, name.clone()))) {
                     let message = format!("the {kind} '{name}' is not in the catalog");
-                    findings.push(Finding::of(promotion, FindingKind::Impossible, message));
+                    findings.push(Finding::new(promotion, FindingKind::Impossible, message));
                 }
             }
         }
@@ -70,13 +73,13 @@ fn attribute(name: &str, value: &str) -> Name {
 
 fn names(promotion: &Promotion) -> BTreeSet<Name> {
     let mut names = BTreeSet::new();
-    add_needs(&mut names, &promotion.needs);
-    for give in &promotion.benefits {
-        add_needs(&mut names, &give.needs);
-        for selector in selectors(&give.kind) {
+    add_requirements(&mut names, &promotion.needs);
+    for benefit in &promotion.benefits {
+        add_requirements(&mut names, &benefit.needs);
+        for selector in selectors(&benefit.kind) {
             add(&mut names, selector);
         }
-        if let BenefitKind::Prices(prices) = &give.kind {
+        if let BenefitKind::Prices(prices) = &benefit.kind {
             names.extend(prices.keys().map(|item| ("item", item.0.clone())));
         }
     }
@@ -89,10 +92,10 @@ fn names(promotion: &Promotion) -> BTreeSet<Name> {
     names
 }
 
-fn add_needs(names: &mut BTreeSet<Name>, needs: &[Requirement]) {
+fn add_requirements(names: &mut BTreeSet<Name>, needs: &[Requirement]) {
     for need in needs {
         add(names, &need.selector);
-        add_needs(names, &need.or);
+        add_requirements(names, &need.or);
     }
 }
 

@@ -1,5 +1,5 @@
-//! Finds shadowed promotions. A promotion is shadowed if another one is active whenever it is, covers all of
-//! its items, and always gives at least as large a discount.
+//! Finds shadowed promotions. Promotion A shadows promotion B if A is active whenever B is, covers all of B's
+//! items, and always gives at least as large a discount.
 
 use std::collections::BTreeMap;
 
@@ -10,12 +10,12 @@ use super::{CheckItem, matches_item, matching_items, minor, off};
 use crate::book::phase;
 use crate::evaluate::stage_of;
 use crate::{
-    Audience, BenefitKind, FileAmount, FileReward, GroupStacking, LocationFilter, Promotion,
-    PromotionFile, PromotionLimits, RewardedUnits, SelectionPolicy, Selector, Validity,
+    Audience, BenefitKind, FileAmount, GroupStacking, LocationFilter, Promotion, PromotionFile,
+    PromotionLimits, RewardSpec, RewardedUnits, SelectionPolicy, Selector, Validity,
 };
 
-/// The promotions that can shadow others (unlimited per-unit discounts), indexed by item, department and
-/// brand.
+/// The promotions that may make others redundant ("rivals"). A rival is a per-unit discount with no limits.
+/// Rivals are indexed by item, department and brand.
 pub(super) struct Rivals<'f> {
     file: &'f PromotionFile,
     currency: Currency,
@@ -30,11 +30,11 @@ pub(super) struct Rivals<'f> {
 struct Rival<'f> {
     promotion: &'f Promotion,
     selector: &'f Selector,
-    reward: &'f FileReward,
+    reward: &'f RewardSpec,
 }
 
 impl<'f> Rivals<'f> {
-    pub fn of(file: &'f PromotionFile, currency: Currency) -> Rivals<'f> {
+    pub fn new(file: &'f PromotionFile, currency: Currency) -> Rivals<'f> {
         let mut rivals = Rivals {
             file,
             currency,
@@ -90,31 +90,33 @@ impl<'f> Rivals<'f> {
         }
     }
 
-    /// Returns the first promotion in the file that shadows `promotion`, judging by their selectors or by the
-    /// prices in `items`.
+    /// Returns the first promotion in the file that shadows `promotion`. Promotions are compared by their
+    /// selectors, or by their discounts on `items`.
     pub fn find_shadowing(
         &self,
         promotion: &Promotion,
         items: &[CheckItem],
     ) -> Option<&'f Promotion> {
-        let [give] = promotion.benefits.as_slice() else {
+        let [benefit] = promotion.benefits.as_slice() else {
             return None;
         };
         if promotion.exclusive.is_some() || self.all.is_empty() {
             return None;
         }
-        let selectors = part_items(&give.kind)?;
-        let goods: Vec<Vec<&CheckItem>> = selectors
+        let selectors = part_items(&benefit.kind)?;
+        let items_by_part: Vec<Vec<&CheckItem>> = selectors
             .iter()
             .map(|selector| matching_items(selector, items).collect())
             .collect();
         let shadows = |rival: &&Rival<'_>| {
             rival.promotion.id != promotion.id
-                && self.competes(rival.promotion, promotion, &give.kind)
-                && (broader(rival, promotion) || self.gives_more(rival, promotion, &goods))
+                && self.competes(rival.promotion, promotion, &benefit.kind)
+                && (is_broader(rival, promotion)
+                    || self.gives_more(rival, promotion, &items_by_part))
         };
-        // A rival that covers all of the items must cover the first one.
-        let first = goods.iter().flatten().next();
+        // A rival must cover all of the promotion's items, so it is enough to look up the rivals for the
+        // first item.
+        let first = items_by_part.iter().flatten().next();
         let mut near: Vec<usize> = match first {
             Some(item) => self.candidates_for(item),
             None => (0..self.all.len()).collect(),
@@ -138,12 +140,16 @@ impl<'f> Rivals<'f> {
         lists.into_iter().flatten().flatten().copied().collect()
     }
 
-    /// Whether the rival is active whenever `promotion` is, and a unit can get only one of the two.
-    fn competes(&self, rival: &Promotion, promotion: &Promotion, what: &BenefitKind) -> bool {
+    /// Whether `rival` competes with `promotion`: it is active whenever `promotion` is, and the two cannot
+    /// both apply to the same unit.
+    fn competes(&self, rival: &Promotion, promotion: &Promotion, kind: &BenefitKind) -> bool {
         let one_of = match (&rival.group, &promotion.group) {
             (None, None) => {
-                let of_rival = rival.benefits.first().map(|give| phase(rival, &give.kind));
-                of_rival.map(stage_of) == Some(stage_of(phase(promotion, what)))
+                let of_rival = rival
+                    .benefits
+                    .first()
+                    .map(|benefit| phase(rival, &benefit.kind));
+                of_rival.map(stage_of) == Some(stage_of(phase(promotion, kind)))
             }
             (Some(one), Some(other)) if one == other => {
                 let mut groups = self.file.groups.iter();
@@ -164,59 +170,54 @@ impl<'f> Rivals<'f> {
             && (rival.tender.is_none() || rival.tender == promotion.tender)
     }
 
-    /// Whether the rival gives at least as large a discount on all items that `promotion` can apply to, which
-    /// are listed by set part. Ties go to the earlier promotion, and a set is applied only if it saves more.
+    /// Whether the rival gives at least as large a discount as `promotion` on every item in `part_items`,
+    /// which has one list per set part.
+    ///
+    /// On a tie, the earlier of two per-unit discounts wins, and a per-unit discount beats a set.
     fn gives_more(
         &self,
         rival: &Rival<'_>,
         promotion: &Promotion,
         part_items: &[Vec<&CheckItem>],
     ) -> bool {
-        let all_there = part_items.iter().all(|part_items| !part_items.is_empty());
-        let mut every = part_items.iter().flatten();
-        if !all_there || !every.all(|item| matches_item(rival.selector, item)) {
+        if !Self::covers(rival, part_items) {
             return false;
         }
         let prices = |part: usize| part_items[part].iter().map(|item| item.price.minor());
+        let amount = |amount: &FileAmount| minor(amount, self.currency);
         let rival_off = |price: i64| off(rival.reward, price, self.currency);
-        // Whether the rival's per-unit discount is at least the average discount when `units` out of every
-        // `of` units are rewarded.
-        let each = |part: usize, own: &FileReward, (units, of): (u32, u32)| {
+        // Checks whether the rival's per-unit discount is at least as large as the promotion's average
+        // discount per unit. The promotion rewards `units` out of every `of` units.
+        let each = |part: usize, own: &RewardSpec, (units, of): (u32, u32)| {
             let (units, of) = (i64::from(units), i64::from(of));
             match (rival.reward, own) {
-                (FileReward::Percent(more), FileReward::Percent(own)) => {
+                (RewardSpec::Percent(more), RewardSpec::Percent(own)) => {
                     more.millionths() * of >= own.millionths() * units
                 }
                 _ => prices(part)
                     .all(|price| rival_off(price) * of >= off(own, price, self.currency) * units),
             }
         };
-        // For one part, the highest price after the rival's discount, and the rival's smallest discount.
+        // `left` returns the highest price in a set part after the rival's discount. `least` returns the
+        // rival's smallest discount in that part.
         let left = |part: usize| prices(part).map(|price| price - rival_off(price)).max();
         let least = |part: usize| prices(part).map(rival_off).min();
         let costs_no_more = |units: u32, price: &FileAmount| {
-            let left = left(0).unwrap_or(0).saturating_mul(i64::from(units));
-            left <= minor(price, self.currency)
+            left(0).unwrap_or(0).saturating_mul(i64::from(units)) <= amount(price)
         };
-        let sum = |parts: &[crate::SetPart], of: &dyn Fn(usize) -> Option<i64>| {
-            let parts = parts.iter().enumerate();
-            let units =
-                parts.map(|(at, part)| of(at).unwrap_or(0).saturating_mul(i64::from(part.units)));
-            units.fold(0, i64::saturating_add)
-        };
-        match promotion.benefits.first().map(|give| &give.kind) {
+        match promotion.benefits.first().map(|benefit| &benefit.kind) {
             Some(BenefitKind::Unit { steps, .. }) => steps.iter().all(|(_, own)| {
                 let earlier = rival.promotion.id < promotion.id;
-                each(0, own, (1, 1))
-                    && (earlier
-                        || prices(0).all(|price| rival_off(price) > off(own, price, self.currency)))
+                let is_beaten = |price| rival_off(price) > off(own, price, self.currency);
+                each(0, own, (1, 1)) && (earlier || prices(0).all(is_beaten))
             }),
             Some(BenefitKind::NFor { units, price, .. }) => costs_no_more(*units, price),
-            // The cheapest units of a set cost no more than the set's average.
+            // The rewarded units are the cheapest in the set, so the set's average price gives an upper bound
+            // on their discount.
             Some(BenefitKind::OfEvery {
                 of,
                 units,
-                reward: own @ FileReward::Percent(_),
+                reward: own @ RewardSpec::Percent(_),
                 rewarded,
                 ..
             }) => {
@@ -225,13 +226,13 @@ impl<'f> Rivals<'f> {
             }
             Some(BenefitKind::Different { tiers, .. }) => {
                 tiers.iter().all(|(titles, own)| match own {
-                    FileReward::Price(price) => costs_no_more(*titles, price),
+                    RewardSpec::Price(price) => costs_no_more(*titles, price),
                     own => each(0, own, (1, 1)),
                 })
             }
             Some(BenefitKind::Set { parts, reward }) => match reward {
-                Some(FileReward::Price(price)) => sum(parts, &left) <= minor(price, self.currency),
-                Some(FileReward::Amount(off)) => sum(parts, &least) >= minor(off, self.currency),
+                Some(RewardSpec::Price(price)) => set_sum(parts, &left) <= amount(price),
+                Some(RewardSpec::Amount(off)) => set_sum(parts, &least) >= amount(off),
                 Some(percent) => (0..parts.len()).all(|part| each(part, percent, (1, 1))),
                 None => parts.iter().enumerate().all(|(at, part)| {
                     let own = part.reward.as_ref();
@@ -241,24 +242,39 @@ impl<'f> Rivals<'f> {
             _ => false,
         }
     }
+
+    /// Returns whether every part has items, and the rival applies to all of them.
+    fn covers(rival: &Rival<'_>, part_items: &[Vec<&CheckItem>]) -> bool {
+        let all_there = part_items.iter().all(|part_items| !part_items.is_empty());
+        let mut every = part_items.iter().flatten();
+        all_there && every.all(|item| matches_item(rival.selector, item))
+    }
 }
 
-/// Returns the selector for each part of a benefit that competes for units, or `None` for other benefits.
-fn part_items(gives: &BenefitKind) -> Option<Vec<&Selector>> {
-    match gives {
+/// Sums a per-unit amount over all the units in a set. `of` returns the amount for one unit in the given
+/// part.
+fn set_sum(parts: &[crate::SetPart], of: &dyn Fn(usize) -> Option<i64>) -> i64 {
+    let parts = parts.iter().enumerate();
+    let units = parts.map(|(at, part)| of(at).unwrap_or(0).saturating_mul(i64::from(part.units)));
+    units.fold(0, i64::saturating_add)
+}
+
+/// Returns the selector for each part of a benefit, or `None` if the benefit does not compete for units.
+fn part_items(kind: &BenefitKind) -> Option<Vec<&Selector>> {
+    match kind {
         BenefitKind::Unit { .. }
         | BenefitKind::NFor { .. }
         | BenefitKind::OfEvery { .. }
         | BenefitKind::Different { .. }
-        | BenefitKind::Set { .. } => Some(super::selectors(gives)),
+        | BenefitKind::Set { .. } => Some(super::selectors(kind)),
         _ => None,
     }
 }
 
 /// Returns the selector and reward of a promotion that is a plain per-unit discount with no minimum quantity.
-fn per_unit_discount(promotion: &Promotion) -> Option<(&Selector, &FileReward)> {
+fn per_unit_discount(promotion: &Promotion) -> Option<(&Selector, &RewardSpec)> {
     match promotion.benefits.as_slice() {
-        [give] if give.needs.is_empty() => match &give.kind {
+        [benefit] if benefit.needs.is_empty() => match &benefit.kind {
             BenefitKind::Unit { selector, steps } => match steps.as_slice() {
                 [(1, reward)] => Some((selector, reward)),
                 _ => None,
@@ -269,10 +285,10 @@ fn per_unit_discount(promotion: &Promotion) -> Option<(&Selector, &FileReward)> 
     }
 }
 
-/// Whether the rival's selector covers the promotion's and its percentage is at least as high, without
-/// consulting the catalog.
-fn broader(rival: &Rival<'_>, promotion: &Promotion) -> bool {
-    let (Some((selector, FileReward::Percent(rate))), FileReward::Percent(more)) =
+/// Whether the rival matches all of the promotion's items and takes at least as high a percentage off.
+/// Compares only the selectors, without using the catalog.
+fn is_broader(rival: &Rival<'_>, promotion: &Promotion) -> bool {
+    let (Some((selector, RewardSpec::Percent(rate))), RewardSpec::Percent(more)) =
         (per_unit_discount(promotion), rival.reward)
     else {
         return false;
@@ -282,8 +298,8 @@ fn broader(rival: &Rival<'_>, promotion: &Promotion) -> bool {
 }
 
 /// Whether the first selector matches everything that the second does, without consulting the catalog.
-fn covers(broader: &Selector, selector: &Selector) -> bool {
-    if broader == selector {
+fn covers(outer: &Selector, selector: &Selector) -> bool {
+    if outer == selector {
         return true;
     }
     let plain = |selector: &Selector| {
@@ -293,14 +309,13 @@ fn covers(broader: &Selector, selector: &Selector) -> bool {
             && selector.price_from.is_none()
             && selector.price_to.is_none()
     };
-    let everything =
-        broader.everything && plain(broader) && broader.except.is_none() && !selector.fees;
+    let everything = outer.everything && plain(outer) && outer.except.is_none() && !selector.fees;
     everything
-        || plain(broader)
+        || plain(outer)
             && plain(selector)
             && !selector.everything
-            && broader.except.is_none()
-            && selector.items.is_subset(&broader.items)
-            && selector.departments.is_subset(&broader.departments)
-            && selector.brands.is_subset(&broader.brands)
+            && outer.except.is_none()
+            && selector.items.is_subset(&outer.items)
+            && selector.departments.is_subset(&outer.departments)
+            && selector.brands.is_subset(&outer.brands)
 }

@@ -8,13 +8,12 @@ use super::promotion::{COUNT_MAX, ID_CHARS_MAX};
 use super::reader::{Keys, Reader};
 use super::selectors::EmptySelector;
 use crate::tree::{Node, Value};
-use crate::{Benefit, BenefitKind, FileReward, PointsBasis, RewardedUnits, Selector, SetPart};
+use crate::{Benefit, BenefitKind, PointsBasis, RewardSpec, RewardedUnits, Selector, SetPart};
 
 /// The maximum number of units in a set, or in one part of a set.
 pub(super) const SET_UNITS_MAX: u32 = 1000;
-/// The maximum number of parts in a set, and of tiers or steps in a promotion.
+/// The maximum number of parts in a set. Also limits the number of tiers or steps in a promotion.
 pub(super) const PARTS_MAX: usize = 12;
-/// The maximum number of benefits in a promotion.
 const BENEFITS_MAX: usize = 16;
 
 /// The keys that define a benefit, either directly in a promotion or in an entry of `gives`.
@@ -25,7 +24,7 @@ const BENEFIT_KEYS: [&str; 17] = [
     "steps",
     "n_for",
     "cheapest",
-    "dearest",
+    "most_expensive",
     "set",
     "different",
     "total_percent_off",
@@ -44,7 +43,7 @@ pub(super) const AMONG: &[(&str, RewardedUnits)] = &[
 
 impl Reader<'_> {
     /// Finds the table's benefit key. Exactly one must be present.
-    fn kind<'v>(&mut self, keys: &mut Keys<'v>) -> Option<(&'static str, &'v Node)> {
+    fn find_benefit_key<'v>(&mut self, keys: &mut Keys<'v>) -> Option<(&'static str, &'v Node)> {
         let mut given: Vec<(&'static str, &Node)> = Vec::new();
         for kind in BENEFIT_KEYS {
             given.extend(keys.take(kind).map(|node| (kind, node)));
@@ -55,36 +54,36 @@ impl Reader<'_> {
             [] => {
                 let (last, others) = BENEFIT_KEYS.split_last()?;
                 let hint = format!("write {} or {last}", others.join(", "));
-                self.problem(keys.at, "no discount or reward is specified", hint);
+                self.report_problem(keys.at, "no discount or reward is specified", hint);
                 None
             }
             _ => {
                 let hint = "keep one, or put each in its own [[promotion.gives]] entry";
-                self.problem(keys.at, "more than one benefit is specified", hint);
+                self.report_problem(keys.at, "more than one benefit is specified", hint);
                 None
             }
         }
     }
 
     /// Parses a promotion's benefits: either a single one written inline, or a `gives` list.
-    pub(super) fn benefits(&mut self, keys: &mut Keys<'_>) -> Option<Vec<Benefit>> {
+    pub(super) fn parse_benefits(&mut self, keys: &mut Keys<'_>) -> Option<Vec<Benefit>> {
         let Some(node) = keys.take("gives") else {
-            let what = self.benefit_kind(keys);
-            return self.apply_matching(keys, what, &[]);
+            let parsed_kind = self.benefit_kind(keys);
+            return self.apply_matching(keys, parsed_kind, &[]);
         };
         let hint = "start each entry with a [[promotion.gives]] line";
-        let entries = self.array(node, hint)?;
+        let entries = self.expect_array(node, hint)?;
         if entries.is_empty() || entries.len() > BENEFITS_MAX {
             let hint = format!("write 1 to {BENEFITS_MAX} entries");
-            self.problem(node.at, "gives has the wrong number of entries", hint);
+            self.report_problem(node.at, "gives has the wrong number of entries", hint);
             return None;
         }
         let mut gives = Vec::with_capacity(entries.len());
         for entry in entries {
-            let mut keys = self.table(entry, "each entry of gives must be a table", hint)?;
-            let what = self.benefit_kind(&mut keys);
-            let needs = self.needs(&mut keys);
-            let matched = self.apply_matching(&mut keys, what, &needs);
+            let mut keys = self.expect_table(entry, "each entry of gives must be a table", hint)?;
+            let parsed_kind = self.benefit_kind(&mut keys);
+            let needs = self.parse_requirements(&mut keys);
+            let matched = self.apply_matching(&mut keys, parsed_kind, &needs);
             keys.finish(self);
             gives.extend(matched?);
         }
@@ -92,9 +91,9 @@ impl Reader<'_> {
     }
 
     fn benefit_kind(&mut self, keys: &mut Keys<'_>) -> Option<BenefitKind> {
-        let Some((kind, node)) = self.kind(keys) else {
+        let Some((kind, node)) = self.find_benefit_key(keys) else {
             // Consume the selector keys so that they are not reported as unknown.
-            self.selector(keys, EmptySelector::SelectsNothing);
+            self.parse_selector(keys, EmptySelector::SelectsNothing);
             return None;
         };
         match kind {
@@ -116,14 +115,14 @@ impl Reader<'_> {
                 let selector = self.required_selector(keys)?;
                 self.n_for(node, selector)
             }
-            "cheapest" | "dearest" => {
+            "cheapest" | "most_expensive" => {
                 let selector = self.required_selector(keys);
                 self.of_every(node, selector?, kind)
             }
-            "set" => self.set(node),
+            "set" => self.parse_set(node),
             "different" => {
                 let selector = self.required_selector(keys)?;
-                let tiers = self.different(node)?;
+                let tiers = self.parse_distinct_tiers(node)?;
                 Some(BenefitKind::Different { selector, tiers })
             }
             "total_percent_off" | "total_amount_off" | "total_steps" => {
@@ -131,33 +130,35 @@ impl Reader<'_> {
             }
             "prices" => self.prices(node),
             "points" => self
-                .integer(node, "number of points", (1, 1_000_000_000))
+                .parse_integer(node, "number of points", (1, 1_000_000_000))
                 .map(BenefitKind::Points),
             "points_per" => {
-                let selector = self.selector(keys, EmptySelector::SelectsEverything);
+                let selector = self.parse_selector(keys, EmptySelector::SelectsEverything);
                 self.points_per(node, selector)
             }
             "points_times" => Some(BenefitKind::PointsTimes {
-                selector: self.selector(keys, EmptySelector::SelectsNothing),
-                factor: self.count(node, "factor", 1000)?,
+                selector: self.parse_selector(keys, EmptySelector::SelectsNothing),
+                factor: self.parse_count(node, "factor", 1000)?,
             }),
             _ => self.next_coupon(keys, node),
         }
     }
 
     fn next_coupon(&mut self, keys: &mut Keys<'_>, node: &Node) -> Option<BenefitKind> {
-        let selector = self.selector(keys, EmptySelector::SelectsEverything);
+        let selector = self.parse_selector(keys, EmptySelector::SelectsEverything);
         let (mut per, mut valid_days) = (None, None);
-        let code = if let Some(mut keys) = Keys::of(node) {
+        let code = if let Some(mut keys) = Keys::from_node(node) {
             let code = self.required_text(&mut keys, "code", ID_CHARS_MAX);
-            per = keys.take("per_spend").and_then(|node| self.amount(node));
+            per = keys
+                .take("per_spend")
+                .and_then(|node| self.parse_amount(node));
             valid_days = keys
                 .take("valid_days")
-                .and_then(|node| self.count(node, "number of days", 3660));
+                .and_then(|node| self.parse_count(node, "number of days", 3660));
             keys.finish(self);
             code?
         } else {
-            self.text(node, "coupon code", ID_CHARS_MAX)?
+            self.parse_text(node, "coupon code", ID_CHARS_MAX)?
         };
         Some(BenefitKind::NextCoupon {
             code,
@@ -167,16 +168,16 @@ impl Reader<'_> {
         })
     }
 
-    fn reward(&mut self, kind: &str, node: &Node) -> Option<FileReward> {
+    fn reward(&mut self, kind: &str, node: &Node) -> Option<RewardSpec> {
         match kind {
-            "percent_off" => self.percent(node).map(FileReward::Percent),
-            "amount_off" => self.amount(node).map(FileReward::Amount),
-            _ => self.amount(node).map(FileReward::Price),
+            "percent_off" => self.parse_percent(node).map(RewardSpec::Percent),
+            "amount_off" => self.parse_amount(node).map(RewardSpec::Amount),
+            _ => self.parse_amount(node).map(RewardSpec::Price),
         }
     }
 
     /// Parses the reward in a table, if there is one.
-    fn reward_in(&mut self, keys: &mut Keys<'_>, at: usize) -> Option<FileReward> {
+    fn reward_in(&mut self, keys: &mut Keys<'_>, at: usize) -> Option<RewardSpec> {
         let mut rewards = Vec::new();
         for kind in ["percent_off", "amount_off", "price"] {
             if let Some(node) = keys.take(kind) {
@@ -185,17 +186,17 @@ impl Reader<'_> {
         }
         if rewards.len() > 1 {
             let hint = "write one of percent_off, amount_off and price";
-            self.problem(at, "more than one benefit is specified", hint);
+            self.report_problem(at, "more than one benefit is specified", hint);
         }
         rewards.into_iter().next()
     }
 
     fn n_for(&mut self, node: &Node, selector: Selector) -> Option<BenefitKind> {
         let hint = "write n_for = { units = 3, price = \"5.00\" }";
-        let mut keys = self.table(node, "n_for must be a table", hint)?;
+        let mut keys = self.expect_table(node, "n_for must be a table", hint)?;
         let units_node = keys.take("units");
-        let units = units_node.map(|node| self.count(node, "number of units", SET_UNITS_MAX));
-        let price = keys.take("price").map(|node| self.amount(node));
+        let units = units_node.map(|node| self.parse_count(node, "number of units", SET_UNITS_MAX));
+        let price = keys.take("price").map(|node| self.parse_amount(node));
         keys.finish(self);
         match (units, price) {
             (Some(units), Some(price)) => Some(BenefitKind::NFor {
@@ -205,7 +206,7 @@ impl Reader<'_> {
             }),
             (Some(None), None) => None,
             _ => {
-                self.problem(node.at, "units or price is missing", hint);
+                self.report_problem(node.at, "units or price is missing", hint);
                 None
             }
         }
@@ -213,62 +214,63 @@ impl Reader<'_> {
 
     fn of_every(&mut self, node: &Node, selector: Selector, kind: &str) -> Option<BenefitKind> {
         let hint = "write { of = 3, units = 1, percent_off = 100 }";
-        let mut keys = self.table(node, "cheapest and dearest must be tables", hint)?;
+        let mut keys =
+            self.expect_table(node, "cheapest and most_expensive must be tables", hint)?;
         let of = keys
             .take("of")
-            .map(|node| self.count(node, "number of units", SET_UNITS_MAX));
+            .map(|node| self.parse_count(node, "number of units", SET_UNITS_MAX));
         let units = keys
             .take("units")
-            .map(|node| self.count(node, "number of units", SET_UNITS_MAX));
+            .map(|node| self.parse_count(node, "number of units", SET_UNITS_MAX));
         let reward = self.reward_in(&mut keys, node.at);
         let rewarded = match kind {
-            "dearest" => RewardedUnits::MostExpensive,
+            "most_expensive" => RewardedUnits::MostExpensive,
             _ => {
-                let among = self.keyword(&mut keys, "among", AMONG);
+                let among = self.parse_keyword(&mut keys, "among", AMONG);
                 among.unwrap_or(RewardedUnits::Cheapest)
             }
         };
         keys.finish(self);
         let Some(of) = of else {
-            self.problem(node.at, "the key 'of' is missing", hint);
+            self.report_problem(node.at, "the key 'of' is missing", hint);
             return None;
         };
         let (of, units) = (of?, units.unwrap_or(Some(1))?);
         if units > of {
-            self.problem(node.at, "units must not be greater than 'of'", hint);
+            self.report_problem(node.at, "units must not be greater than 'of'", hint);
             return None;
         }
         Some(BenefitKind::OfEvery {
             selector,
             of,
             units,
-            reward: reward.unwrap_or(FileReward::Percent(money::Rate::from_percent(100))),
+            reward: reward.unwrap_or(RewardSpec::Percent(money::Rate::from_percent(100))),
             rewarded,
         })
     }
 
-    fn set(&mut self, node: &Node) -> Option<BenefitKind> {
+    fn parse_set(&mut self, node: &Node) -> Option<BenefitKind> {
         let hint = "write set = { price = \"4.50\", parts = [{ units = 1, items = [\"…\"] }, …] }";
-        let mut keys = self.table(node, "this is not a set", hint)?;
+        let mut keys = self.expect_table(node, "this is not a set", hint)?;
         let reward = self.reward_in(&mut keys, node.at);
         let parts_node = keys.take("parts");
         keys.finish(self);
         let Some(parts_node) = parts_node else {
-            self.problem(node.at, "the parts are missing", hint);
+            self.report_problem(node.at, "the parts are missing", hint);
             return None;
         };
-        let entries = self.array(parts_node, hint)?;
+        let entries = self.expect_array(parts_node, hint)?;
         if entries.is_empty() || entries.len() > PARTS_MAX {
             let hint = format!("write 1 to {PARTS_MAX} parts");
-            self.problem(parts_node.at, "the set has the wrong number of parts", hint);
+            self.report_problem(parts_node.at, "the set has the wrong number of parts", hint);
             return None;
         }
         let mut parts = Vec::with_capacity(entries.len());
         for entry in entries {
-            let mut keys = self.table(entry, "this is not a part of a set", hint)?;
+            let mut keys = self.expect_table(entry, "this is not a part of a set", hint)?;
             let units = keys
                 .take("units")
-                .map(|node| self.count(node, "number of units", SET_UNITS_MAX));
+                .map(|node| self.parse_count(node, "number of units", SET_UNITS_MAX));
             let reward = self.reward_in(&mut keys, entry.at);
             let selector = self.required_selector(&mut keys);
             keys.finish(self);
@@ -283,25 +285,25 @@ impl Reader<'_> {
             (true, false) | (false, true) => Some(BenefitKind::Set { parts, reward }),
             (false, false) => {
                 let hint = "write a price for the set, or percent_off for one of its parts";
-                self.problem(node.at, "no discount or reward is specified", hint);
+                self.report_problem(node.at, "no discount or reward is specified", hint);
                 None
             }
             (true, true) => {
                 let hint = "reward the set as a whole or its parts, not both";
-                self.problem(node.at, "more than one benefit is specified", hint);
+                self.report_problem(node.at, "more than one benefit is specified", hint);
                 None
             }
         }
     }
 
-    fn different(&mut self, node: &Node) -> Option<Vec<(u32, FileReward)>> {
+    fn parse_distinct_tiers(&mut self, node: &Node) -> Option<Vec<(u32, RewardSpec)>> {
         let hint =
             "write different = [{ titles = 2, percent_off = 5 }], or price instead of percent_off";
-        let mut tiers: Vec<(u32, FileReward)> = Vec::new();
-        for (entry, mut keys) in self.tables(node, hint)? {
+        let mut tiers: Vec<(u32, RewardSpec)> = Vec::new();
+        for (entry, mut keys) in self.parse_tables(node, hint)? {
             let titles = keys
                 .take("titles")
-                .map(|node| self.count(node, "number of titles", 64));
+                .map(|node| self.parse_count(node, "number of titles", 64));
             let mut reward = |kind: &'static str| {
                 let node = keys.take(kind)?;
                 Some(self.reward(kind, node))
@@ -311,16 +313,16 @@ impl Reader<'_> {
             let reward = match rewards {
                 [Some(reward), None] | [None, Some(reward)] => reward,
                 [None, None] => {
-                    self.problem(entry.at, "percent_off or price is missing", hint);
+                    self.report_problem(entry.at, "percent_off or price is missing", hint);
                     return None;
                 }
                 [Some(_), Some(_)] => {
-                    self.problem(entry.at, "more than one benefit is specified", hint);
+                    self.report_problem(entry.at, "more than one benefit is specified", hint);
                     return None;
                 }
             };
             let Some(titles) = titles else {
-                self.problem(entry.at, "titles is missing", hint);
+                self.report_problem(entry.at, "titles is missing", hint);
                 return None;
             };
             tiers.push((titles?, reward?));
@@ -329,17 +331,17 @@ impl Reader<'_> {
         Some(tiers)
     }
 
-    fn steps(&mut self, node: &Node) -> Option<Vec<(u32, FileReward)>> {
+    fn steps(&mut self, node: &Node) -> Option<Vec<(u32, RewardSpec)>> {
         let hint = "write steps = [{ units = 3, percent_off = 10 }]";
         let mut steps = Vec::new();
-        for (entry, mut keys) in self.tables(node, hint)? {
+        for (entry, mut keys) in self.parse_tables(node, hint)? {
             let units = keys
                 .take("units")
-                .map(|node| self.count(node, "number of units", COUNT_MAX));
+                .map(|node| self.parse_count(node, "number of units", COUNT_MAX));
             let reward = self.reward_in(&mut keys, entry.at);
             keys.finish(self);
             let (Some(units), Some(reward)) = (units, reward) else {
-                self.problem(entry.at, "units or percent_off is missing", hint);
+                self.report_problem(entry.at, "units or percent_off is missing", hint);
                 return None;
             };
             steps.push((units?, reward));
@@ -349,17 +351,17 @@ impl Reader<'_> {
     }
 
     fn total(&mut self, keys: &mut Keys<'_>, kind: &str, node: &Node) -> Option<BenefitKind> {
-        let selector = self.selector(keys, EmptySelector::SelectsEverything);
-        let per = keys.take("per_spend").map(|node| self.amount(node));
+        let selector = self.parse_selector(keys, EmptySelector::SelectsEverything);
+        let per = keys.take("per_spend").map(|node| self.parse_amount(node));
         let tax = self.tax_basis(keys);
         let steps = match kind {
-            "total_percent_off" => vec![(None, FileReward::Percent(self.percent(node)?))],
-            "total_amount_off" => vec![(None, FileReward::Amount(self.amount(node)?))],
+            "total_percent_off" => vec![(None, RewardSpec::Percent(self.parse_percent(node)?))],
+            "total_amount_off" => vec![(None, RewardSpec::Amount(self.parse_amount(node)?))],
             _ => self.total_steps(node)?,
         };
         if per.is_some() && kind != "total_amount_off" {
             let hint = "use per_spend together with total_amount_off";
-            self.problem(node.at, "per_spend only works with a fixed amount", hint);
+            self.report_problem(node.at, "per_spend only works with a fixed amount", hint);
             return None;
         }
         Some(BenefitKind::Total {
@@ -370,19 +372,19 @@ impl Reader<'_> {
         })
     }
 
-    fn total_steps(&mut self, node: &Node) -> Option<Vec<(Option<crate::FileAmount>, FileReward)>> {
+    fn total_steps(&mut self, node: &Node) -> Option<Vec<(Option<crate::FileAmount>, RewardSpec)>> {
         let hint = "write total_steps = [{ spend = \"50.00\", amount_off = \"5.00\" }]";
         let mut steps = Vec::new();
-        for (entry, mut keys) in self.tables(node, hint)? {
-            let spend = keys.take("spend").map(|node| self.amount(node));
+        for (entry, mut keys) in self.parse_tables(node, hint)? {
+            let spend = keys.take("spend").map(|node| self.parse_amount(node));
             let reward = self.reward_in(&mut keys, entry.at);
             keys.finish(self);
             match (spend, reward) {
-                (Some(spend), Some(reward @ (FileReward::Percent(_) | FileReward::Amount(_)))) => {
+                (Some(spend), Some(reward @ (RewardSpec::Percent(_) | RewardSpec::Amount(_)))) => {
                     steps.push((Some(spend?), reward));
                 }
                 _ => {
-                    self.problem(
+                    self.report_problem(
                         entry.at,
                         "spend, percent_off or amount_off is missing",
                         hint,
@@ -394,21 +396,20 @@ impl Reader<'_> {
         Some(steps)
     }
 
-    /// Parses a list of tables.
-    pub(super) fn tables<'v>(
+    pub(super) fn parse_tables<'v>(
         &mut self,
         node: &'v Node,
         hint: &str,
     ) -> Option<Vec<(&'v Node, Keys<'v>)>> {
-        let entries = self.array(node, hint)?;
+        let entries = self.expect_array(node, hint)?;
         if entries.is_empty() || entries.len() > PARTS_MAX {
             let hint = format!("write 1 to {PARTS_MAX} entries");
-            self.problem(node.at, "the list has the wrong number of entries", hint);
+            self.report_problem(node.at, "the list has the wrong number of entries", hint);
             return None;
         }
         let mut tables = Vec::with_capacity(entries.len());
         for entry in entries {
-            tables.push((entry, self.table(entry, "this is not a step", hint)?));
+            tables.push((entry, self.expect_table(entry, "this is not a step", hint)?));
         }
         Some(tables)
     }
@@ -417,7 +418,7 @@ impl Reader<'_> {
         let mut last = steps.next()?;
         for step in steps {
             if step <= last {
-                self.problem(
+                self.report_problem(
                     node.at,
                     "the steps are not in ascending order",
                     "write the smallest first",
@@ -431,17 +432,17 @@ impl Reader<'_> {
 
     fn prices(&mut self, node: &Node) -> Option<BenefitKind> {
         let hint = "write prices = { \"10234\" = \"1.99\", \"10235\" = [{ units = 10, price = \"1.80\" }] }";
-        let mut keys = self.table(node, "this is not a price list", hint)?;
+        let mut keys = self.expect_table(node, "this is not a price list", hint)?;
         let mut prices = BTreeMap::new();
-        for (item, node) in keys.rest() {
+        for (item, node) in keys.take_remaining() {
             let breaks = match &node.value {
                 Value::List(_) => self.price_breaks(node, hint)?,
-                _ => vec![(1, self.amount(node)?)],
+                _ => vec![(1, self.parse_amount(node)?)],
             };
             prices.insert(ItemId(item.to_owned()), breaks);
         }
         if prices.is_empty() {
-            self.problem(node.at, "no items are selected", hint);
+            self.report_problem(node.at, "no items are selected", hint);
             return None;
         }
         Some(BenefitKind::Prices(prices))
@@ -449,14 +450,14 @@ impl Reader<'_> {
 
     fn price_breaks(&mut self, node: &Node, hint: &str) -> Option<Vec<(u32, crate::FileAmount)>> {
         let mut breaks = Vec::new();
-        for (entry, mut keys) in self.tables(node, hint)? {
+        for (entry, mut keys) in self.parse_tables(node, hint)? {
             let units = keys
                 .take("units")
-                .map(|node| self.count(node, "number of units", COUNT_MAX));
-            let price = keys.take("price").map(|node| self.amount(node));
+                .map(|node| self.parse_count(node, "number of units", COUNT_MAX));
+            let price = keys.take("price").map(|node| self.parse_amount(node));
             keys.finish(self);
             let (Some(units), Some(price)) = (units, price) else {
-                self.problem(entry.at, "units or price is missing", hint);
+                self.report_problem(entry.at, "units or price is missing", hint);
                 return None;
             };
             breaks.push((units?, price?));
@@ -468,29 +469,29 @@ impl Reader<'_> {
     fn points_per(&mut self, node: &Node, selector: Selector) -> Option<BenefitKind> {
         let hint =
             "write points_per = { points = 1, spend = \"1.00\" }, or units = 1 in place of spend";
-        let mut keys = self.table(node, "points_per must be a table", hint)?;
+        let mut keys = self.expect_table(node, "points_per must be a table", hint)?;
         let points = keys
             .take("points")
-            .map(|node| self.integer(node, "number of points", (1, 1_000_000)));
-        let spend = keys.take("spend").map(|node| self.amount(node));
+            .map(|node| self.parse_integer(node, "number of points", (1, 1_000_000)));
+        let spend = keys.take("spend").map(|node| self.parse_amount(node));
         let units = keys
             .take("units")
-            .map(|node| self.count(node, "number of units", COUNT_MAX));
+            .map(|node| self.parse_count(node, "number of units", COUNT_MAX));
         keys.finish(self);
         let every = match (spend, units) {
             (Some(spend), None) => spend.map(PointsBasis::Spend),
             (None, Some(units)) => units.map(PointsBasis::Units),
             (None, None) => {
-                self.problem(node.at, "spend or units is missing", hint);
+                self.report_problem(node.at, "spend or units is missing", hint);
                 return None;
             }
             (Some(_), Some(_)) => {
-                self.problem(node.at, "spend and units cannot be combined", hint);
+                self.report_problem(node.at, "spend and units cannot be combined", hint);
                 return None;
             }
         };
         let Some(points) = points else {
-            self.problem(node.at, "points is missing", hint);
+            self.report_problem(node.at, "points is missing", hint);
             return None;
         };
         Some(BenefitKind::PointsPer {

@@ -1,8 +1,8 @@
-//! Reads how the units of a set must relate to each other.
+//! Parses the keys that constrain the units of a set: `same_item`, `equal_or_lesser` and `cheapest_only`.
 
 use super::benefits::PARTS_MAX;
 use super::reader::{Keys, Reader};
-use crate::{Benefit, BenefitKind, FileReward, Matching, Requirement, RewardedUnits, SetPart};
+use crate::{Benefit, BenefitKind, Matching, Requirement, RewardSpec, RewardedUnits, SetPart};
 
 impl Reader<'_> {
     pub(super) fn apply_matching(
@@ -12,20 +12,20 @@ impl Reader<'_> {
         needs: &[Requirement],
     ) -> Option<Vec<Benefit>> {
         let stated =
-            ["same_item", "equal_or_lesser", "cheapest_only"].map(|key| self.boolean(keys, key));
+            ["same_item", "equal_or_lesser", "cheapest_only"].map(|key| self.parse_bool(keys, key));
         let kind = kind?;
-        let give = |kind, matching| Benefit {
+        let benefit = |kind, matching| Benefit {
             kind,
             matching,
             needs: needs.to_vec(),
         };
         let hint = match (stated, &kind) {
-            ([false, false, false], _) => return Some(vec![give(kind, Matching::Any)]),
+            ([false, false, false], _) => return Some(vec![benefit(kind, Matching::Any)]),
             ([true, false, false], _) if supports_same_item(&kind) => {
-                return Some(vec![give(kind, Matching::SameItem)]);
+                return Some(vec![benefit(kind, Matching::SameItem)]);
             }
             ([false, true, false], BenefitKind::Set { reward: None, .. }) => {
-                return Some(vec![give(kind, Matching::EqualOrLesser)]);
+                return Some(vec![benefit(kind, Matching::EqualOrLesser)]);
             }
             (
                 [false, false, true],
@@ -34,12 +34,15 @@ impl Reader<'_> {
                     reward: Some(reward),
                 },
             ) if parts.len() < PARTS_MAX => {
-                // The cheapest unit may be in any part.
+                // The cheapest unit may be in any part, so create one benefit for each part.
                 let sets = (0..parts.len()).map(|part| set_rewarding_part(parts, part, reward));
-                return Some(sets.map(|set| give(set, Matching::EqualOrLesser)).collect());
+                return Some(
+                    sets.map(|set| benefit(set, Matching::EqualOrLesser))
+                        .collect(),
+                );
             }
             ([true, false, false], _) => {
-                "same_item requires n_for, steps, dearest, or cheapest without among"
+                "same_item requires n_for, steps, most_expensive, or cheapest without among"
             }
             ([false, true, false], _) => {
                 "equal_or_lesser requires a set in which a part has the discount"
@@ -49,7 +52,7 @@ impl Reader<'_> {
             }
             _ => "write only one of same_item, equal_or_lesser and cheapest_only",
         };
-        self.problem(keys.at, "these keys cannot be combined", hint);
+        self.report_problem(keys.at, "these keys cannot be combined", hint);
         None
     }
 }
@@ -61,8 +64,8 @@ fn supports_same_item(kind: &BenefitKind) -> bool {
     }
 }
 
-/// Builds the variant of a set in which one unit of the given part gets the reward.
-fn set_rewarding_part(parts: &[SetPart], part: usize, reward: &FileReward) -> BenefitKind {
+/// Builds a copy of a set in which one unit in the given part gets the reward.
+fn set_rewarding_part(parts: &[SetPart], part: usize, reward: &RewardSpec) -> BenefitKind {
     let mut parts = parts.to_vec();
     parts.push(SetPart {
         selector: parts[part].selector.clone(),

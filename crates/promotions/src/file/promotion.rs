@@ -6,9 +6,10 @@ use money::Rate;
 use super::reader::{Keys, Reader};
 use crate::tree::{Node, Value};
 use crate::{
-    Audience, Benefit, BenefitKind, CrossGroupStacking, Exclusivity, FileAmount, FileReward, Group,
+    Audience, Benefit, BenefitKind, CrossGroupStacking, Exclusivity, FileAmount, Group,
     GroupStacking, LocationFilter, MANUFACTURER, Period, PriceBasis, PricingPhase, Promotion,
-    PromotionFile, PromotionId, PromotionLimits, RemainderRule, SelectionPolicy, SpreadOver,
+    PromotionFile, PromotionId, PromotionLimits, RemainderRule, RewardSpec, SelectionPolicy,
+    SpreadOver,
 };
 
 /// The maximum length of an id, in characters.
@@ -52,18 +53,18 @@ pub(super) const ACROSS: &[(&str, CrossGroupStacking)] = &[
 ];
 
 impl Reader<'_> {
-    pub fn promotion(&mut self, mut keys: Keys<'_>) -> Option<Promotion> {
-        let line = self.line(keys.at);
+    pub fn parse_promotion(&mut self, mut keys: Keys<'_>) -> Option<Promotion> {
+        let line = self.line_number_at(keys.at);
         let id = self.required_text(&mut keys, "id", ID_CHARS_MAX);
         let name = self.required_text(&mut keys, "name", NAME_CHARS_MAX);
-        let gives = self.benefits(&mut keys);
-        let when = self.when(&mut keys);
-        let tiers = self.tiers(&mut keys);
+        let benefits = self.parse_benefits(&mut keys);
+        let when = self.parse_validity(&mut keys);
+        let tiers = self.parse_tiers(&mut keys);
         let mut promotion = Promotion {
             id: PromotionId(String::new()),
             name: String::new(),
             line,
-            benefits: gives.unwrap_or_default(),
+            benefits: benefits.unwrap_or_default(),
             needs: Vec::new(),
             when,
             audience: Audience {
@@ -86,9 +87,9 @@ impl Reader<'_> {
             printed_only: false,
             gift: None,
         };
-        self.conditions(&mut keys, &mut promotion);
-        self.loyalty(&mut keys, &mut promotion);
-        self.funding(&mut keys, &mut promotion);
+        self.parse_conditions(&mut keys, &mut promotion);
+        self.parse_loyalty(&mut keys, &mut promotion);
+        self.parse_funding(&mut keys, &mut promotion);
         keys.finish(self);
         promotion.id = PromotionId(id?);
         promotion.name = name?;
@@ -96,41 +97,42 @@ impl Reader<'_> {
     }
 
     /// Parses a promotion's conditions, limits and stacking rules.
-    fn conditions(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
-        promotion.needs = self.needs(keys);
+    fn parse_conditions(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
+        promotion.needs = self.parse_requirements(keys);
         if let Some(node) = keys.take("who") {
             let tiers = std::mem::take(&mut promotion.audience.tiers);
-            promotion.audience = self.who(node, tiers);
+            promotion.audience = self.parse_audience(node, tiers);
         }
         if let Some(node) = keys.take("where") {
-            promotion.place = self.place(node);
+            promotion.place = self.parse_location(node);
         }
         let mut code = |reader: &mut Self, key: &'static str| {
             keys.take(key)
-                .and_then(|node| reader.text(node, key, ID_CHARS_MAX))
+                .and_then(|node| reader.parse_text(node, key, ID_CHARS_MAX))
         };
         promotion.coupon = code(self, "coupon");
         // Normalize to the form used when a sale is priced: `Store Card` becomes `store-card`.
         promotion.tender =
             code(self, "tender").map(|name| name.trim().to_lowercase().replace([' ', '_'], "-"));
         promotion.group = code(self, "group");
-        promotion.phase = self.keyword(keys, "phase", PHASES);
+        promotion.phase = self.parse_keyword(keys, "phase", PHASES);
         let priority = keys.take("priority");
-        let priority = priority.and_then(|node| self.integer(node, "priority", (-9999, 9999)));
+        let priority =
+            priority.and_then(|node| self.parse_integer(node, "priority", (-9999, 9999)));
         promotion.priority = priority.map_or(0, |priority| priority as i32);
-        promotion.exclusive = self.keyword(keys, "exclusive", EXCLUSIVE);
+        promotion.exclusive = self.parse_keyword(keys, "exclusive", EXCLUSIVE);
         promotion.price_basis = self.price_basis(keys);
         if promotion.coupon.is_some() && promotion.benefits.iter().any(is_once_per_coupon) {
             promotion.limits.basket = Some(1);
         }
         if let Some(node) = keys.take("limit") {
-            promotion.limits = self.limits(node, promotion.limits.basket);
+            promotion.limits = self.parse_limits(node, promotion.limits.basket);
         }
-        promotion.cap = keys.take("cap").and_then(|node| self.amount(node));
+        promotion.cap = keys.take("cap").and_then(|node| self.parse_amount(node));
         promotion.remainder_rule = self
-            .keyword(keys, "remainder", REMAINDERS)
+            .parse_keyword(keys, "remainder", REMAINDERS)
             .unwrap_or_default();
-        let over = self.keyword(keys, "spread_over", SPREAD_OVER);
+        let over = self.parse_keyword(keys, "spread_over", SPREAD_OVER);
         let priced = promotion.benefits.iter().any(has_priced_part);
         promotion.spread_over = over.unwrap_or(if priced {
             SpreadOver::Reward
@@ -140,24 +142,26 @@ impl Reader<'_> {
     }
 
     /// Parses stamp cards, allowances and gifts.
-    fn loyalty(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
+    fn parse_loyalty(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
         if let Some(node) = keys.take("stamp_card") {
-            promotion.limits.stamp_card = self.count(node, "number of stamps", 1000);
+            promotion.limits.stamp_card = self.parse_count(node, "number of stamps", 1000);
             let per_unit = |benefit: &Benefit| matches!(benefit.kind, BenefitKind::Unit { .. });
             if promotion.benefits.len() > 1 || !promotion.benefits.iter().all(per_unit) {
-                self.problem(
+                self.report_problem(
                     node.at,
                     "a stamp card rewards one piece",
                     "combine it with percent_off, amount_off or price",
                 );
             }
         }
-        promotion.limits.allowance = keys.take("allowance").and_then(|node| self.allowance(node));
-        if self.boolean(keys, "add_gift") {
+        promotion.limits.allowance = keys
+            .take("allowance")
+            .and_then(|node| self.parse_allowance(node));
+        if self.parse_bool(keys, "add_gift") {
             promotion.gift = promotion.benefits.iter().find_map(free_item);
             promotion.limits.basket.get_or_insert(1);
             if promotion.gift.is_none() {
-                self.problem(
+                self.report_problem(
                     keys.at,
                     "it has no gift to add",
                     "write percent_off = 100 and name exactly one item",
@@ -166,23 +170,23 @@ impl Reader<'_> {
         }
     }
 
-    fn allowance(&mut self, node: &Node) -> Option<(FileAmount, Period)> {
+    fn parse_allowance(&mut self, node: &Node) -> Option<(FileAmount, Period)> {
         let hint = "write allowance = { amount = \"500.00\", per = \"year\" }";
-        let mut keys = self.table(node, "this is not an allowance", hint)?;
-        let amount = keys.take("amount").and_then(|node| self.amount(node));
-        let allowance = amount.zip(self.keyword(&mut keys, "per", &Period::KEYWORDS[..3]));
+        let mut keys = self.expect_table(node, "this is not an allowance", hint)?;
+        let amount = keys.take("amount").and_then(|node| self.parse_amount(node));
+        let allowance = amount.zip(self.parse_keyword(&mut keys, "per", &Period::KEYWORDS[..3]));
         keys.finish(self);
         if allowance.is_none() {
-            self.problem(node.at, "an allowance needs an amount and a period", hint);
+            self.report_problem(node.at, "an allowance needs an amount and a period", hint);
         }
         allowance
     }
 
     /// Parses who funds the discount and who issues its coupon.
-    fn funding(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
+    fn parse_funding(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
         let stated = keys
             .take("funded_by")
-            .and_then(|node| self.text(node, "name", NAME_CHARS_MAX));
+            .and_then(|node| self.parse_text(node, "name", NAME_CHARS_MAX));
         let gs1 = promotion.coupon.as_deref().is_some_and(is_gs1_offer);
         promotion.funded_by = match stated.as_deref().map(str::to_lowercase).as_deref() {
             Some("store") => None,
@@ -190,9 +194,9 @@ impl Reader<'_> {
             Some(_) => stated,
             None => gs1.then(|| MANUFACTURER.to_owned()),
         };
-        promotion.printed_only = self.boolean(keys, "printed_only");
+        promotion.printed_only = self.parse_bool(keys, "printed_only");
         if promotion.printed_only && promotion.coupon.is_none() {
-            self.problem(
+            self.report_problem(
                 keys.at,
                 "the coupon is missing",
                 "printed_only requires coupon",
@@ -201,24 +205,24 @@ impl Reader<'_> {
     }
 
     pub(super) fn price_basis(&mut self, keys: &mut Keys<'_>) -> Option<PriceBasis> {
-        self.keyword(keys, "of", PRICE_BASES)
+        self.parse_keyword(keys, "of", PRICE_BASES)
     }
 
     /// Parses a `limit` table. `basket` is the default per-basket limit.
-    fn limits(&mut self, node: &Node, basket: Option<u32>) -> PromotionLimits {
+    fn parse_limits(&mut self, node: &Node, basket: Option<u32>) -> PromotionLimits {
         let hint = "write limit = { basket = 1 }";
-        let Some(mut keys) = self.table(node, "this is not a limit", hint) else {
+        let Some(mut keys) = self.expect_table(node, "this is not a limit", hint) else {
             return PromotionLimits::default();
         };
         let basket = keys
             .take("basket")
             .map_or(basket, |node| match &node.value {
                 Value::Text(text) if text == "unlimited" => None,
-                _ => self.count(node, "limit", COUNT_MAX),
+                _ => self.parse_count(node, "limit", COUNT_MAX),
             });
         let mut limit = |key: &'static str| {
             let node = keys.take(key)?;
-            self.count(node, "limit", COUNT_MAX)
+            self.parse_count(node, "limit", COUNT_MAX)
         };
         let limits = PromotionLimits {
             basket,
@@ -232,18 +236,19 @@ impl Reader<'_> {
         limits
     }
 
-    /// Parses the file-wide settings.
-    pub fn file_settings(&mut self, keys: &mut Keys<'_>, file: &mut PromotionFile) {
-        file.choose = self.keyword(keys, "choose", CHOOSE).unwrap_or_default();
+    pub fn parse_file_settings(&mut self, keys: &mut Keys<'_>, file: &mut PromotionFile) {
+        file.choose = self
+            .parse_keyword(keys, "choose", CHOOSE)
+            .unwrap_or_default();
         if let Some(node) = keys.take("manual_max") {
             let hint = "write manual_max = { cashier = 5, supervisor = 15, manager = 100 }";
-            if let Some(mut keys) = self.table(node, "manual_max must be a table", hint) {
+            if let Some(mut keys) = self.expect_table(node, "manual_max must be a table", hint) {
                 for (name, role) in [
                     ("cashier", Role::Cashier),
                     ("supervisor", Role::Supervisor),
                     ("manager", Role::Manager),
                 ] {
-                    let rate = keys.take(name).and_then(|node| self.percent(node));
+                    let rate = keys.take(name).and_then(|node| self.parse_percent(node));
                     file.manual_max.extend(rate.map(|rate| (role, rate)));
                 }
                 keys.finish(self);
@@ -251,39 +256,39 @@ impl Reader<'_> {
         }
         if let Some(node) = keys.take("group") {
             let hint = "start each group with a [[group]] line";
-            for entry in self.array(node, hint).unwrap_or_default() {
-                if let Some(keys) = self.table(entry, "this is not a group", hint) {
-                    file.groups.extend(self.group(keys, &file.groups));
+            for entry in self.expect_array(node, hint).unwrap_or_default() {
+                if let Some(keys) = self.expect_table(entry, "this is not a group", hint) {
+                    file.groups.extend(self.parse_group(keys, &file.groups));
                 }
             }
         }
     }
 
-    fn group(&mut self, mut keys: Keys<'_>, before: &[Group]) -> Option<Group> {
+    fn parse_group(&mut self, mut keys: Keys<'_>, before: &[Group]) -> Option<Group> {
         let id = self.required_text(&mut keys, "id", ID_CHARS_MAX);
         let within = self
-            .keyword(&mut keys, "within", WITHIN)
+            .parse_keyword(&mut keys, "within", WITHIN)
             .unwrap_or_default();
         let across = self
-            .keyword(&mut keys, "across", ACROSS)
+            .parse_keyword(&mut keys, "across", ACROSS)
             .unwrap_or_default();
         let at = keys.at;
         keys.finish(self);
         let id = id?;
         if before.iter().any(|group| group.id == id) {
             let hint = "give each group a unique id";
-            self.problem(at, format!("the group '{id}' is already defined"), hint);
+            self.report_problem(at, format!("the group '{id}' is already defined"), hint);
         }
         Some(Group { id, within, across })
     }
 }
 
-/// Whether a coupon for this benefit covers just one piece or set by default. Volume discounts and
-/// percentages off everything are not limited this way.
+/// Whether each coupon for this benefit is limited by default to a single piece or set. Returns `false` for
+/// volume discounts and for a percentage off all items.
 fn is_once_per_coupon(benefit: &Benefit) -> bool {
     match &benefit.kind {
         BenefitKind::Unit { selector, steps } => match steps[..] {
-            [(1, FileReward::Percent(_))] => !selector.everything,
+            [(1, RewardSpec::Percent(_))] => !selector.everything,
             [(1, _)] => true,
             _ => false,
         },
@@ -295,22 +300,22 @@ fn is_once_per_coupon(benefit: &Benefit) -> bool {
     }
 }
 
-/// Whether a part of the set has a fixed price. The discount must then stay on that part: "mustard for 1.00
-/// with sausages" must show the mustard at 1.00.
+/// Whether a part of the set has a fixed price. If so, the discount is not spread over the other parts. For
+/// example, "mustard for 1.00 with sausages" must show the mustard at 1.00.
 fn has_priced_part(benefit: &Benefit) -> bool {
     let BenefitKind::Set { parts, .. } = &benefit.kind else {
         return false;
     };
     parts
         .iter()
-        .any(|part| matches!(part.reward, Some(FileReward::Price(_))))
+        .any(|part| matches!(part.reward, Some(RewardSpec::Price(_))))
 }
 
 fn free_item(benefit: &Benefit) -> Option<ItemId> {
     let BenefitKind::Unit { selector, steps } = &benefit.kind else {
         return None;
     };
-    let free = steps[..] == [(1, FileReward::Percent(Rate::from_percent(100)))];
+    let free = steps[..] == [(1, RewardSpec::Percent(Rate::from_percent(100)))];
     selector
         .items
         .first()

@@ -7,11 +7,10 @@ use money::Rate;
 use crate::tree::{Node, Value};
 use crate::{FileAmount, PromotionFile, PromotionFileProblem};
 
-/// The maximum number of errors to report.
 const PROBLEMS_MAX: usize = 1_000;
 
-/// Collects errors while a file is parsed. A method that parses a value records an error and returns `None`
-/// if the value is invalid.
+/// Collects errors while a file is parsed. If a value is invalid, the method that parses it records an error
+/// and returns `None`.
 pub(super) struct Reader<'i> {
     text: &'i str,
     problems: Vec<PromotionFileProblem>,
@@ -53,14 +52,15 @@ impl<'i> Reader<'i> {
         Err(self.problems)
     }
 
-    pub fn line(&self, at: usize) -> u32 {
+    pub fn line_number_at(&self, at: usize) -> u32 {
         let line = self
             .lines
             .partition_point(|start| *start <= at.min(self.text.len()));
         u32::try_from(line).unwrap_or(u32::MAX)
     }
 
-    /// Whether a line has curly quotes or guillemets outside its strings, or in an unterminated string.
+    /// Whether a line contains curly quotes or guillemets. Any that appear inside a properly terminated
+    /// string are ignored.
     pub fn has_typographic_quotes(&self, line: u32) -> bool {
         let text = self.text[self.lines[line as usize - 1]..]
             .lines()
@@ -70,9 +70,14 @@ impl<'i> Reader<'i> {
         outside.any(|part| part.contains(['“', '”', '„', '‘', '’', '«', '»']))
     }
 
-    pub fn problem(&mut self, at: usize, message: impl Into<String>, hint: impl Into<String>) {
+    pub fn report_problem(
+        &mut self,
+        at: usize,
+        message: impl Into<String>,
+        hint: impl Into<String>,
+    ) {
         if self.problems.len() < PROBLEMS_MAX {
-            let line = self.line(at);
+            let line = self.line_number_at(at);
             self.problems.push(PromotionFileProblem {
                 line,
                 message: message.into(),
@@ -82,56 +87,61 @@ impl<'i> Reader<'i> {
     }
 
     /// Returns the text of a number, which may be quoted.
-    pub fn number(&mut self, node: &Node, hint: &str) -> Option<String> {
+    pub fn parse_number(&mut self, node: &Node, hint: &str) -> Option<String> {
         match &node.value {
             Value::Text(text) | Value::Number(text) => Some(text.clone()),
             _ => {
-                self.problem(node.at, "this is not a number", hint);
+                self.report_problem(node.at, "this is not a number", hint);
                 None
             }
         }
     }
 
-    pub fn amount(&mut self, node: &Node) -> Option<FileAmount> {
-        let text = self.number(node, "write an amount such as \"2.50\"")?;
-        let line = self.line(node.at);
+    pub fn parse_amount(&mut self, node: &Node) -> Option<FileAmount> {
+        let text = self.parse_number(node, "write an amount such as \"2.50\"")?;
+        let line = self.line_number_at(node.at);
         Some(FileAmount { text, line })
     }
 
-    pub fn percent(&mut self, node: &Node) -> Option<Rate> {
+    pub fn parse_percent(&mut self, node: &Node) -> Option<Rate> {
         let hint = "write a percentage over 0 and up to 100, such as 12.5";
-        let text = self.number(node, hint)?;
+        let text = self.parse_number(node, hint)?;
         match Rate::parse_percent(&text) {
             Ok(rate) if rate > Rate::ZERO => Some(rate),
             _ => {
-                self.problem(node.at, "this is not a percentage", hint);
+                self.report_problem(node.at, "this is not a percentage", hint);
                 None
             }
         }
     }
 
     /// Parses a whole number from `min` to `max`, inclusive.
-    pub fn integer(&mut self, node: &Node, what: &str, (min, max): (i64, i64)) -> Option<i64> {
+    pub fn parse_integer(
+        &mut self,
+        node: &Node,
+        description: &str,
+        (min, max): (i64, i64),
+    ) -> Option<i64> {
         let number = number_text(node).and_then(|text| text.parse().ok());
         let number = number.filter(|number| (min..=max).contains(number));
         if number.is_none() {
             let hint = format!("write a whole number from {min} to {max}");
-            self.problem(node.at, format!("this is not a {what}"), hint);
+            self.report_problem(node.at, format!("this is not a {description}"), hint);
         }
         number
     }
 
-    pub fn count(&mut self, node: &Node, what: &str, max: u32) -> Option<u32> {
-        let count = self.integer(node, what, (1, i64::from(max)))?;
+    pub fn parse_count(&mut self, node: &Node, description: &str, max: u32) -> Option<u32> {
+        let count = self.parse_integer(node, description, (1, i64::from(max)))?;
         u32::try_from(count).ok()
     }
 
-    pub fn boolean(&mut self, keys: &mut Keys<'_>, key: &'static str) -> bool {
+    pub fn parse_bool(&mut self, keys: &mut Keys<'_>, key: &'static str) -> bool {
         match keys.take(key).map(|node| (node.at, &node.value)) {
             None => false,
             Some((_, Value::Bool(value))) => *value,
             Some((at, _)) => {
-                self.problem(
+                self.report_problem(
                     at,
                     format!("{key} must be a boolean"),
                     "write true or false",
@@ -141,7 +151,12 @@ impl<'i> Reader<'i> {
         }
     }
 
-    pub fn text(&mut self, node: &Node, what: &str, chars_max: usize) -> Option<String> {
+    pub fn parse_text(
+        &mut self,
+        node: &Node,
+        description: &str,
+        chars_max: usize,
+    ) -> Option<String> {
         let is_valid = |text: &&String| {
             !text.trim().is_empty()
                 && text.chars().count() <= chars_max
@@ -153,7 +168,7 @@ impl<'i> Reader<'i> {
         };
         if text.is_none() {
             let hint = format!("write 1 to {chars_max} characters in quotes");
-            self.problem(node.at, format!("this is not a {what}"), hint);
+            self.report_problem(node.at, format!("this is not a {description}"), hint);
         }
         text.map(|text| text.trim().to_owned())
     }
@@ -165,17 +180,17 @@ impl<'i> Reader<'i> {
         chars_max: usize,
     ) -> Option<String> {
         match keys.take(key) {
-            Some(node) => self.text(node, key, chars_max),
+            Some(node) => self.parse_text(node, key, chars_max),
             None => {
                 let message = format!("{key} is missing");
-                self.problem(keys.at, message, format!("write {key} = \"…\""));
+                self.report_problem(keys.at, message, format!("write {key} = \"…\""));
                 None
             }
         }
     }
 
     /// Parses a value that must be one of the given keywords.
-    pub fn keyword<T: Copy>(
+    pub fn parse_keyword<T: Copy>(
         &mut self,
         keys: &mut Keys<'_>,
         key: &'static str,
@@ -189,32 +204,37 @@ impl<'i> Reader<'i> {
         if found.is_none() {
             let names: Vec<&str> = words.iter().map(|(word, _)| *word).collect();
             let hint = format!("write one of {}", names.join(", "));
-            self.problem(node.at, format!("invalid value for {key}"), hint);
+            self.report_problem(node.at, format!("invalid value for {key}"), hint);
         }
         found.map(|(_, value)| *value)
     }
 
-    pub fn array<'v>(&mut self, node: &'v Node, hint: &str) -> Option<&'v [Node]> {
+    pub fn expect_array<'v>(&mut self, node: &'v Node, hint: &str) -> Option<&'v [Node]> {
         match &node.value {
             Value::List(list) => Some(list),
             _ => {
-                self.problem(node.at, "this is not a list", hint);
+                self.report_problem(node.at, "this is not a list", hint);
                 None
             }
         }
     }
 
     /// Returns the keys of a table, or records an error if the node is not a table.
-    pub fn table<'v>(&mut self, node: &'v Node, message: &str, hint: &str) -> Option<Keys<'v>> {
-        let keys = Keys::of(node);
+    pub fn expect_table<'v>(
+        &mut self,
+        node: &'v Node,
+        message: &str,
+        hint: &str,
+    ) -> Option<Keys<'v>> {
+        let keys = Keys::from_node(node);
         if keys.is_none() {
-            self.problem(node.at, message, hint);
+            self.report_problem(node.at, message, hint);
         }
         keys
     }
 
     /// Parses each entry of a list with `read`.
-    pub fn list<T>(
+    pub fn parse_list<T>(
         &mut self,
         keys: &mut Keys<'_>,
         key: &'static str,
@@ -226,7 +246,7 @@ impl<'i> Reader<'i> {
         };
         let list = format!("in a list such as {key} = [\"…\"], {hint}");
         let mut entries = Vec::new();
-        for entry in self.array(node, &list).unwrap_or_default() {
+        for entry in self.expect_array(node, &list).unwrap_or_default() {
             let read = match &entry.value {
                 Value::Text(text) | Value::Number(text) => read(text),
                 _ => None,
@@ -235,14 +255,14 @@ impl<'i> Reader<'i> {
                 Some(entry) => entries.push(entry),
                 None => {
                     let message = format!("invalid entry in {key}");
-                    self.problem(entry.at, message, hint);
+                    self.report_problem(entry.at, message, hint);
                 }
             }
         }
         entries
     }
 
-    pub fn names<T: Ord>(
+    pub fn parse_names<T: Ord>(
         &mut self,
         keys: &mut Keys<'_>,
         key: &'static str,
@@ -254,11 +274,11 @@ impl<'i> Reader<'i> {
         let hint = "write each in quotes";
         let list = format!("in a list such as {key} = [\"…\"], {hint}");
         let mut names = BTreeSet::new();
-        for entry in self.array(node, &list).unwrap_or_default() {
+        for entry in self.expect_array(node, &list).unwrap_or_default() {
             match &entry.value {
                 Value::Text(text) if text.trim().is_empty() => {
                     let message = format!("a name in {key} is empty");
-                    self.problem(
+                    self.report_problem(
                         entry.at,
                         message,
                         "write the name, or remove it from the list",
@@ -267,7 +287,7 @@ impl<'i> Reader<'i> {
                 Value::Text(text) => {
                     names.insert(make(text.trim().to_owned()));
                 }
-                _ => self.problem(entry.at, format!("invalid entry in {key}"), hint),
+                _ => self.report_problem(entry.at, format!("invalid entry in {key}"), hint),
             }
         }
         names
@@ -286,9 +306,9 @@ impl<'i> Reader<'i> {
             let id = id.trim();
             if let Some(earlier) = lines.get(id) {
                 let message = format!("the id '{id}' is already used on line {earlier}");
-                self.problem(at, message, "give each promotion a unique id");
+                self.report_problem(at, message, "give each promotion a unique id");
             } else {
-                lines.insert(id, self.line(at));
+                lines.insert(id, self.line_number_at(at));
             }
         }
     }
@@ -304,7 +324,7 @@ pub(super) struct Keys<'v> {
 
 impl<'v> Keys<'v> {
     /// Returns `None` if the node is not a table.
-    pub fn of(node: &'v Node) -> Option<Keys<'v>> {
+    pub fn from_node(node: &'v Node) -> Option<Keys<'v>> {
         let Value::Table(table) = &node.value else {
             return None;
         };
@@ -331,14 +351,15 @@ impl<'v> Keys<'v> {
     }
 
     /// Takes all unread keys. This is for tables whose keys are arbitrary names.
-    pub fn rest(&mut self) -> Vec<(&'v str, &'v Node)> {
+    pub fn take_remaining(&mut self) -> Vec<(&'v str, &'v Node)> {
         let left = std::mem::take(&mut self.left);
         left.into_iter()
             .map(|(key, (_, node))| (key, node))
             .collect()
     }
 
-    /// Whether an unread key looks like a typo for one of `wanted`. If so, reporting the typo is enough.
+    /// Whether an unread key looks like a typo for one of `wanted`. Callers use this to avoid also reporting
+    /// the intended key as missing.
     pub fn has_typo_for(&self, wanted: &[&str]) -> bool {
         let is_typo = |key: &&str| {
             synonym(key, wanted).is_some()
@@ -349,7 +370,7 @@ impl<'v> Keys<'v> {
         self.left.keys().any(is_typo)
     }
 
-    /// Reports every unknown key, with the most similar known one.
+    /// Reports every unread key as unknown, and suggests the most similar valid key.
     pub fn finish(self, reader: &mut Reader<'_>) {
         for (key, (at, _)) in self.left {
             let hint =
@@ -360,7 +381,7 @@ impl<'v> Keys<'v> {
                         self.known_keys.join(", ")
                     ),
                 };
-            reader.problem(at, format!("unknown key '{key}'"), hint);
+            reader.report_problem(at, format!("unknown key '{key}'"), hint);
         }
     }
 }

@@ -1,7 +1,8 @@
-//! Generates the JSON Schema of promotion files, for editors.
+//! Generates the JSON Schema for promotion files, for use in editors.
 //!
 //! The tables below give each key a type and a description. Keywords and limits come from the parser, and a
-//! test checks that both accept the same keys. Only the parser checks which keys can be combined.
+//! test checks that the schema and the parser accept the same keys. Only the parser checks which keys can be
+//! combined.
 
 use serde_json::{Map, Value, json};
 
@@ -24,7 +25,7 @@ enum ValueShape {
     Boolean,
     /// A nonempty string.
     AnyText,
-    /// A number, which may be quoted, with an example.
+    /// A number, which may be quoted. Holds an example value.
     Decimal(&'static str),
     /// A whole number between two inclusive bounds.
     Integer(i64, i64),
@@ -37,7 +38,8 @@ enum ValueShape {
     List(&'static ValueShape),
     /// A table with arbitrary keys.
     Named(&'static ValueShape),
-    /// The required keys of a table, and all of its keys in groups.
+    /// A table, as (required keys, all allowed keys). The allowed keys are given as several lists so that
+    /// tables can share them.
     Table(&'static [&'static str], &'static [&'static [Key]]),
     Either(&'static ValueShape, &'static ValueShape),
     /// A table that is defined under `$defs`, because it is large or recursive.
@@ -76,7 +78,6 @@ impl ValueShape {
     }
 }
 
-/// Returns the JSON Schema of promotion files.
 pub fn json_schema() -> Value {
     let promotion = Table(&["id", "name"], &[PROMOTION, BENEFIT, REWARD, SELECTOR]);
     let mut schema = Table(&["schema"], &[FILE]).schema();
@@ -220,7 +221,7 @@ const BENEFIT: &[Key] = &[
     ("cheapest", Table(&["of"], &[OF_EVERY, REWARD, &[
         ("among", Word(|| words(AMONG)), "The cheapest of each set (default) or of all units."),
     ]]), "Discounts the cheapest units of each set. By default, they are free."),
-    ("dearest", Table(&["of"], &[OF_EVERY, REWARD]),
+    ("most_expensive", Table(&["of"], &[OF_EVERY, REWARD]),
         "Discounts the most expensive units of each set. By default, they are free."),
     ("set", Table(&["parts"], &[REWARD, &[
         ("parts", List(&Table(&[], &[REWARD, SELECTOR, &[

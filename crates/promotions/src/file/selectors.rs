@@ -22,51 +22,59 @@ pub(super) const TAX_BASES: &[(&str, TaxBasis)] =
 impl Reader<'_> {
     pub(super) fn required_selector(&mut self, keys: &mut Keys<'_>) -> Option<Selector> {
         let at = keys.at;
-        let selector = self.selector(keys, EmptySelector::SelectsNothing);
+        let selector = self.parse_selector(keys, EmptySelector::SelectsNothing);
         if selector.is_empty() {
             let hint = "name items, departments, brands or attributes, or write everything = true";
             if !keys.has_typo_for(&["items", "departments", "brands", "everything"]) {
-                self.problem(at, "no items are selected", hint);
+                self.report_problem(at, "no items are selected", hint);
             }
             return None;
         }
         Some(selector)
     }
 
-    pub(super) fn selector(&mut self, keys: &mut Keys<'_>, everything: EmptySelector) -> Selector {
+    pub(super) fn parse_selector(
+        &mut self,
+        keys: &mut Keys<'_>,
+        everything: EmptySelector,
+    ) -> Selector {
         let has_empty_list = ["items", "departments", "brands"]
             .iter()
             .any(|key| keys.has_empty_list(key));
         let mut selector = Selector {
-            items: self.names(keys, "items", ItemId),
-            departments: self.names(keys, "departments", DepartmentId),
-            brands: self.names(keys, "brands", |brand| brand),
+            items: self.parse_names(keys, "items", ItemId),
+            departments: self.parse_names(keys, "departments", DepartmentId),
+            brands: self.parse_names(keys, "brands", |brand| brand),
             ..Selector::default()
         };
-        let excluded = self.names(keys, "exclude_items", ItemId);
+        let excluded = self.parse_names(keys, "exclude_items", ItemId);
         if !excluded.is_empty() {
             selector.except = Some(Box::new(Selector {
                 items: excluded,
                 ..Selector::default()
             }));
         }
-        selector.all = self.keyword(keys, "match", MATCH).unwrap_or_default();
-        selector.everything = self.boolean(keys, "everything");
-        selector.fees = self.boolean(keys, "fees");
-        selector.full_price = self.boolean(keys, "full_price");
-        selector.price_from = keys.take("price_from").and_then(|node| self.amount(node));
-        selector.price_to = keys.take("price_to").and_then(|node| self.amount(node));
+        selector.all = self.parse_keyword(keys, "match", MATCH).unwrap_or_default();
+        selector.everything = self.parse_bool(keys, "everything");
+        selector.fees = self.parse_bool(keys, "fees");
+        selector.full_price = self.parse_bool(keys, "full_price");
+        selector.price_from = keys
+            .take("price_from")
+            .and_then(|node| self.parse_amount(node));
+        selector.price_to = keys
+            .take("price_to")
+            .and_then(|node| self.parse_amount(node));
         if let Some(node) = keys.take("attributes") {
             self.attributes(node, &mut selector);
         }
         if let Some(node) = keys.take("except") {
             let hint = "write except = { items = [\"…\"] }";
-            if let Some(mut keys) = self.table(node, "this is not a selection", hint) {
-                let mut except = self.selector(&mut keys, EmptySelector::SelectsNothing);
+            if let Some(mut keys) = self.expect_table(node, "this is not a selection", hint) {
+                let mut except = self.parse_selector(&mut keys, EmptySelector::SelectsNothing);
                 keys.finish(self);
                 if except.full_price {
                     let hint = "write full_price = true outside of except";
-                    self.problem(node.at, "full_price cannot be used inside except", hint);
+                    self.report_problem(node.at, "full_price cannot be used inside except", hint);
                 }
                 let excluded = selector.except.take();
                 except
@@ -78,7 +86,7 @@ impl Reader<'_> {
         if selector.is_empty() && everything == EmptySelector::SelectsEverything {
             if has_empty_list {
                 let hint = "add at least one name, or omit the list to select everything";
-                self.problem(keys.at, "the selection list is empty", hint);
+                self.report_problem(keys.at, "the selection list is empty", hint);
             }
             selector.everything = true;
         }
@@ -87,32 +95,44 @@ impl Reader<'_> {
 
     fn attributes(&mut self, node: &Node, selector: &mut Selector) {
         let hint = "write attributes = { size = [\"1l\"] }";
-        let Some(mut keys) = self.table(node, "these are not attributes", hint) else {
+        let Some(mut keys) = self.expect_table(node, "these are not attributes", hint) else {
             return;
         };
-        for (name, node) in keys.rest() {
+        for (name, node) in keys.take_remaining() {
             let mut values = std::collections::BTreeSet::new();
-            for entry in self.array(node, hint).unwrap_or_default() {
-                values.extend(self.text(entry, "value", NAME_CHARS_MAX));
+            for entry in self.expect_array(node, hint).unwrap_or_default() {
+                values.extend(self.parse_text(entry, "value", NAME_CHARS_MAX));
             }
             selector.attributes.insert(name.to_owned(), values);
         }
     }
 
-    pub(super) fn needs(&mut self, keys: &mut Keys<'_>) -> Vec<Requirement> {
+    pub(super) fn parse_requirements(&mut self, keys: &mut Keys<'_>) -> Vec<Requirement> {
         let hint = "write needs = [{ units = 3, departments = [\"…\"] }]";
-        self.needs_of(keys, "needs", hint)
+        self.parse_requirement_list(keys, "needs", hint)
     }
 
-    fn needs_of(&mut self, keys: &mut Keys<'_>, key: &'static str, hint: &str) -> Vec<Requirement> {
-        let tables = keys.take(key).and_then(|node| self.tables(node, hint));
+    fn parse_requirement_list(
+        &mut self,
+        keys: &mut Keys<'_>,
+        key: &'static str,
+        hint: &str,
+    ) -> Vec<Requirement> {
+        let tables = keys
+            .take(key)
+            .and_then(|node| self.parse_tables(node, hint));
         let tables = tables.unwrap_or_default().into_iter();
         tables
-            .filter_map(|(entry, keys)| self.need(entry, keys, hint))
+            .filter_map(|(entry, keys)| self.parse_requirement(entry, keys, hint))
             .collect()
     }
 
-    fn need(&mut self, entry: &Node, mut keys: Keys<'_>, hint: &str) -> Option<Requirement> {
+    fn parse_requirement(
+        &mut self,
+        entry: &Node,
+        mut keys: Keys<'_>,
+        hint: &str,
+    ) -> Option<Requirement> {
         let measures = [
             "units",
             "distinct",
@@ -125,12 +145,12 @@ impl Reader<'_> {
         for measure in measures {
             stated.extend(keys.take(measure).map(|node| (measure, node)));
         }
-        let or = self.needs_of(
+        let or = self.parse_requirement_list(
             &mut keys,
             "or",
             "write or = [{ units = 1, items = [\"…\"] }]",
         );
-        let selector = self.selector(&mut keys, EmptySelector::SelectsEverything);
+        let selector = self.parse_selector(&mut keys, EmptySelector::SelectsEverything);
         let spends = stated
             .iter()
             .any(|(measure, _)| measure.starts_with("spend"));
@@ -141,16 +161,18 @@ impl Reader<'_> {
         }
         keys.finish(self);
         let [(measure, node)] = stated.as_slice() else {
-            self.problem(entry.at, "the required quantity or spend is missing", hint);
+            self.report_problem(entry.at, "the required quantity or spend is missing", hint);
             return None;
         };
         let measure = match *measure {
-            "units" => Measure::Units(self.count(node, "number of units", COUNT_MAX)?),
-            "distinct" => Measure::Distinct(self.count(node, "number of items", COUNT_MAX)?),
+            "units" => Measure::Units(self.parse_count(node, "number of units", COUNT_MAX)?),
+            "distinct" => {
+                Measure::Distinct(self.parse_count(node, "number of items", COUNT_MAX)?)
+            }
             "kilograms" => Measure::Weight(self.weight(node, Unit::Kilogram)?),
             "pounds" => Measure::Weight(self.weight(node, Unit::Pound)?),
             measure => Measure::Spend {
-                amount: self.amount(node)?,
+                amount: self.parse_amount(node)?,
                 over: measure == "spend_over",
                 of,
                 tax,
@@ -163,17 +185,18 @@ impl Reader<'_> {
         })
     }
 
-    /// Parses whether amounts include tax. By default, they follow the items' prices.
+    /// Parses whether amounts include tax. By default, they include tax only if the items' prices do.
     pub(super) fn tax_basis(&mut self, keys: &mut Keys<'_>) -> TaxBasis {
-        self.keyword(keys, "tax", TAX_BASES).unwrap_or_default()
+        self.parse_keyword(keys, "tax", TAX_BASES)
+            .unwrap_or_default()
     }
 
     fn weight(&mut self, node: &Node, unit: Unit) -> Option<Quantity> {
         let hint = "write a number such as 1.5";
-        let text = self.number(node, hint)?;
+        let text = self.parse_number(node, hint)?;
         let weight = Quantity::parse(&text, unit).ok();
         if weight.is_none() {
-            self.problem(node.at, "this is not a weight", hint);
+            self.report_problem(node.at, "this is not a weight", hint);
         }
         weight
     }

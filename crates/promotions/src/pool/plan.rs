@@ -12,7 +12,7 @@ use crate::state::State;
 
 #[derive(Clone)]
 pub(super) struct Plan {
-    /// For each cell, the discount on its units that are in no set.
+    /// The discount on units that are in no set, indexed like `State::cells`.
     pub standalone: Vec<StandaloneDiscount>,
     pub sets: Vec<PlannedSet>,
     pub proven: bool,
@@ -21,13 +21,14 @@ pub(super) struct Plan {
 #[derive(Clone)]
 pub(super) struct PlannedSet {
     pub entrant: usize,
-    /// The cell and part of each unit. A per-unit discount has one unit in each set.
+    /// The units in the set, as (index in `State::cells`, set part) pairs. A per-unit discount is modeled as
+    /// sets of one unit.
     pub units: Vec<(usize, usize)>,
 }
 
 impl PlannedSet {
     /// Returns the set's discount before any cap.
-    fn value(&self, state: &State<'_>, input: &PoolInput<'_>) -> i64 {
+    fn discount(&self, state: &State<'_>, input: &PoolInput<'_>) -> i64 {
         let entrant = &input.entrants[self.entrant];
         if let ActionKind::Set { offer, .. } = &entrant.action.kind {
             let priced = self
@@ -47,7 +48,7 @@ impl PlannedSet {
 }
 
 impl Plan {
-    pub fn add(
+    pub fn add_sets(
         &mut self,
         input: &PoolInput<'_>,
         sets: &[ChosenSet],
@@ -67,8 +68,8 @@ impl Plan {
         }
     }
 
-    /// Returns, for each cell, the number of units that are in no set.
-    pub fn unassigned(&self, state: &State<'_>) -> Vec<i64> {
+    /// Returns the number of units that are in no set, indexed like `State::cells`.
+    pub fn unassigned_counts(&self, state: &State<'_>) -> Vec<i64> {
         let mut unassigned: Vec<i64> = state.cells.iter().map(|cell| cell.count).collect();
         for (cell, _) in self.sets.iter().flat_map(|set| &set.units) {
             unassigned[*cell] -= 1;
@@ -76,22 +77,21 @@ impl Plan {
         unassigned
     }
 
-    /// Returns the plan's total discount.
-    pub fn value(&self, state: &State<'_>, input: &PoolInput<'_>) -> i64 {
+    pub fn total_discount(&self, state: &State<'_>, input: &PoolInput<'_>) -> i64 {
         let mut sums: BTreeMap<usize, i64> = BTreeMap::new();
         for set in &self.sets {
-            *sums.entry(set.entrant).or_default() += set.value(state, input);
+            *sums.entry(set.entrant).or_default() += set.discount(state, input);
         }
         let sets = sums
             .into_iter()
             .map(|(at, sum)| sum.min(input.entrants[at].cap_left(state).unwrap_or(sum)));
-        let standalone = self.standalone.iter().zip(self.unassigned(state));
+        let standalone = self.standalone.iter().zip(self.unassigned_counts(state));
         sets.chain(standalone.map(|(standalone, units)| standalone.sum() * units))
             .sum()
     }
 
-    /// Enforces limits that the variants of an action share. The solver may have limited each variant
-    /// separately, so this keeps only the best sets across all variants.
+    /// Enforces the limit of each offer that was split into variants. The solver may have applied the limit
+    /// to each variant separately, so this keeps only the best sets across all variants.
     pub fn enforce_shared_limits(&mut self, state: &State<'_>, input: &PoolInput<'_>) {
         let shares = |set: &mut PlannedSet| {
             let entrant = &input.entrants[set.entrant];
@@ -103,7 +103,7 @@ impl Plan {
                 .units
                 .iter()
                 .map(|(cell, _)| self.standalone[*cell].sum());
-            Reverse(set.value(state, input) - standalone.sum::<i64>())
+            Reverse(set.discount(state, input) - standalone.sum::<i64>())
         });
         let mut applied: BTreeMap<*const Action, u32> = BTreeMap::new();
         for set in limited {

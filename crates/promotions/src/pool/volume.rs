@@ -1,13 +1,16 @@
-//! Volume discounts (`steps`), which count only the units that no other offer takes.
+//! Volume discounts (`steps`). A unit counts toward a volume discount's minimum quantity only if no other
+//! offer takes it.
 //!
-//! The pool is first solved as if every unit counted. This relaxation gives an upper bound, and is already
-//! feasible for most small baskets. If a discount ends up with too few units, the cells connected to it are
-//! solved again by branch and bound: the discount either drops a step or is forced to take enough units.
+//! The basket is first solved as if every unit counted. This relaxation gives an upper bound, and its result
+//! is already valid for most small baskets. If a discount ends up with too few units, the *region* around it
+//! (the units linked to it through shared offers) is solved again by branch and bound. Each branch either
+//! lowers the discount by one step or forces it to take enough units.
 //!
-//! Moving a unit to the discount loses at least the difference from that unit's best standalone discount. So
-//! the unassigned units with the smallest loss give a good initial solution, and the search considers only
-//! units that could improve on it. A discount that another one beats on all of its items is dropped before
-//! the search.
+//! A unit that is moved to the volume discount gives up its best standalone discount. The difference between
+//! the two discounts is the unit's *loss*. Moving the unassigned units with the smallest loss gives a good
+//! initial solution. The search then considers only units that could improve on that solution.
+//!
+//! A volume discount is dropped before the search if another one is better on all of its items.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -24,15 +27,19 @@ use crate::solver::{
 };
 use crate::state::State;
 
-/// The maximum number of solver runs for a small region. `LARGE_SEARCHES_MAX` applies to large regions.
+/// The maximum number of solver runs used to bring a volume discount up to its minimum quantity. If many
+/// units are involved, `LARGE_SEARCHES_MAX` applies instead.
 const SEARCHES_MAX: u32 = 24;
 const LARGE_SEARCHES_MAX: u32 = 8;
-/// A region with at most this many cells is searched in full, as is any region of a pool that took at most
-/// `EASY_WORK_MAX` to solve. Otherwise, only the sets adjacent to the discount are reconsidered, once.
+/// Thresholds that decide how thoroughly to search when a volume discount has too few units.
+///
+/// The search is exhaustive if it involves at most `REGION_CELLS_MAX` groups of units, or if the first solver
+/// run took at most `EASY_WORK_MAX` work. Otherwise, a single pass reconsiders only the sets that share units
+/// with the discount.
 const REGION_CELLS_MAX: usize = 12;
 const EASY_WORK_MAX: u64 = 20_000;
-/// In a large region, an initial solution within `1 / SMALL_GAP_DIVISOR` of the bound is rarely improved. The
-/// search then serves only to prove optimality, and runs only while the pool has used less than
+/// A large search rarely improves on an initial solution that is within `1 / SMALL_GAP_DIVISOR` of the upper
+/// bound. Continuing would only prove optimality, so such a search stops once the total work reaches
 /// `PROOF_WORK_MAX`.
 const SMALL_GAP_DIVISOR: i64 = 1_000;
 const PROOF_WORK_MAX: u64 = 30_000;
@@ -46,20 +53,22 @@ pub(super) struct VolumeDiscount<'a> {
     /// The steps that are still possible; the last is the current one.
     steps: &'a [(u32, Reward)],
     cells: Vec<usize>,
-    /// The cells that could improve on the initial solution, as (loss per unit, cell), smallest loss first.
+    /// The units that could improve on the initial solution, as (discount lost per unit, index in
+    /// `State::cells`), smallest loss first.
     candidate_cells: Vec<(i64, usize)>,
     /// Whether the discount has no limit and does not stack with any other.
     plain: bool,
     claim: Claim,
 }
 
-/// The constraint that forces a discount to reach its step.
+/// The constraint that forces a volume discount to get enough units for its current step.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Claim {
     None,
     /// No other offer may take any of the discount's units.
     All,
-    /// The solver picks enough units, each modeled as a set that earns a bonus.
+    /// The solver picks the required number of units. Each picked unit earns an artificial bonus, so that the
+    /// solver prefers to pick it.
     Enough,
 }
 
@@ -85,7 +94,8 @@ impl VolumeDiscount<'_> {
         self.plain && self.needed() <= PICKED_MAX
     }
 
-    /// Returns the minimum loss needed to reach the step, or `None` if there are too few candidate units.
+    /// Returns the smallest total discount that units must give up for this volume discount to reach its
+    /// minimum quantity. Returns `None` if there are too few candidate units.
     fn min_loss(&self, state: &State<'_>) -> Option<i64> {
         let (mut missing, mut sum) = (self.needed(), 0);
         for (loss, cell) in &self.candidate_cells {
@@ -101,14 +111,14 @@ pub(super) struct Pool<'a> {
     pub book: &'a CompiledBook,
     pub state: &'a State<'a>,
     pub choices: &'a Choices,
-    /// The entrant of each offer.
+    /// Maps each offer to its index in `PoolInput::entrants`.
     pub owners: &'a [usize],
 }
 
 impl Pool<'_> {
-    /// Finds the volume discounts and sets each to the highest step that can pay off. Also returns each
-    /// cell's standalone discount at those steps.
-    pub fn volumes<'a>(
+    /// Finds the volume discounts. Each one starts at the highest step that can save the customer money. Also
+    /// returns the resulting standalone discount for each entry in `State::cells`.
+    pub fn plan_volume_discounts<'a>(
         &self,
         input: &mut PoolInput<'a>,
     ) -> (Vec<VolumeDiscount<'a>>, Vec<StandaloneDiscount>) {
@@ -118,7 +128,7 @@ impl Pool<'_> {
         }
         let cells = 0..self.state.cells.len();
         let mut standalone =
-            Vec::from_iter(cells.map(|cell| self.standalone(input, self.choices, cell)));
+            Vec::from_iter(cells.map(|cell| self.standalone_discount(input, self.choices, cell)));
         for volume in &mut volumes {
             while volume.needed() > 1 && !self.can_pay_off(input, &standalone, volume) {
                 volume.step_down();
@@ -138,7 +148,7 @@ impl Pool<'_> {
             let own = (volume.entrant, volume.reward());
             let promotion = input.entrants[volume.entrant].promotion;
             for &cell in &volume.cells {
-                let (off, so_far) = (self.off(input, own, cell), standalone[cell].sum());
+                let (off, so_far) = (self.discount_for(input, own, cell), standalone[cell].sum());
                 match volume.plain && off != so_far {
                     true if off > so_far => {
                         standalone[cell] = StandaloneDiscount::One((promotion, off))
@@ -149,13 +159,13 @@ impl Pool<'_> {
             }
         }
         for cell in (0..standalone.len()).filter(|cell| may_change[*cell]) {
-            standalone[cell] = self.standalone(input, self.choices, cell);
+            standalone[cell] = self.standalone_discount(input, self.choices, cell);
         }
         volumes.retain(|volume| volume.needed() > 1);
         (volumes, standalone)
     }
 
-    /// Returns the volume discounts that reach a step if every unit counts, with their cells.
+    /// Returns the volume discounts that would reach their minimum quantity if every matching unit counted.
     fn find_volumes<'a>(&self, input: &PoolInput<'a>) -> Vec<VolumeDiscount<'a>> {
         let (mut volumes, mut selects) = (Vec::new(), Vec::new());
         let mut place_of = vec![None; input.entrants.len()];
@@ -183,7 +193,7 @@ impl Pool<'_> {
         for (number, cell) in open.filter(|(_, cell)| !cell.closed && !selects.is_empty()) {
             let Choice {
                 standalone, places, ..
-            } = self.choices.of(number);
+            } = self.choices.for_cell(number);
             let limited = places.iter().take_while(|_| has_limited);
             let limited = limited.map(|place| &self.owners[place.offer]);
             for at in standalone
@@ -194,7 +204,7 @@ impl Pool<'_> {
                 volumes[at].cells.push(number);
             }
             // A unit at its floor price gets no discount but still counts toward the step.
-            if cell.headroom() == 0 {
+            if cell.max_discount() == 0 {
                 for (volume, (entrant, select)) in volumes.iter_mut().zip(&selects) {
                     let counts = entrant.matches(self.state, (select, 0), cell);
                     volume.cells.extend(counts.then_some(number));
@@ -204,8 +214,8 @@ impl Pool<'_> {
         volumes
     }
 
-    /// Whether some selection of enough units saves more with this discount than with their standalone
-    /// discounts.
+    /// Whether there is a selection of units that reaches the minimum quantity and is better off with the
+    /// volume discount than with standalone discounts.
     fn can_pay_off(
         &self,
         input: &PoolInput<'_>,
@@ -218,8 +228,8 @@ impl Pool<'_> {
         }
         let (mut sum, mut losses) = (0, Vec::with_capacity(volume.cells.len()));
         for &cell in &volume.cells {
-            let gain =
-                self.off(input, (volume.entrant, volume.reward()), cell) - standalone[cell].sum();
+            let gain = self.discount_for(input, (volume.entrant, volume.reward()), cell)
+                - standalone[cell].sum();
             let count = self.state.cells[cell].count;
             if gain >= 0 {
                 (sum, missing) = (sum + gain * count, missing - count)
@@ -237,14 +247,17 @@ impl Pool<'_> {
         sum >= 0
     }
 
-    /// Whether every unit of `other` could always go to `volume` instead and get at least the same discount.
+    /// Whether `volume` can always take over all of the units in `other` and give each at least the same
+    /// discount.
     fn dominates(
         &self,
         input: &PoolInput<'_>,
         volume: &VolumeDiscount<'_>,
         other: &VolumeDiscount<'_>,
     ) -> bool {
-        let off = |of: &VolumeDiscount<'_>, cell| self.off(input, (of.entrant, of.reward()), cell);
+        let off = |of: &VolumeDiscount<'_>, cell| {
+            self.discount_for(input, (of.entrant, of.reward()), cell)
+        };
         let gives_as_much = |&cell: &usize| {
             volume.cells.binary_search(&cell).is_ok() && off(volume, cell) >= off(other, cell)
         };
@@ -254,12 +267,17 @@ impl Pool<'_> {
             && other.cells.iter().all(gives_as_much)
     }
 
-    fn off(&self, input: &PoolInput<'_>, (at, reward): (usize, Reward), cell: usize) -> i64 {
+    fn discount_for(
+        &self,
+        input: &PoolInput<'_>,
+        (at, reward): (usize, Reward),
+        cell: usize,
+    ) -> i64 {
         let cell = &self.state.cells[cell];
         unit_discount(self.state, (&input.entrants[at], reward), cell, cell.now)
     }
 
-    pub fn standalone(
+    pub fn standalone_discount(
         &self,
         input: &PoolInput<'_>,
         choices: &Choices,
@@ -269,13 +287,13 @@ impl Pool<'_> {
             self.book,
             self.state,
             input,
-            &choices.of(cell).standalone,
+            &choices.for_cell(cell).standalone,
             cell,
         )
     }
 
     /// Returns how many more units the discount needs to reach its step, or 0 if the plan does not use it.
-    fn missing(
+    fn missing_units(
         &self,
         input: &PoolInput<'_>,
         (plan, unassigned): (&Plan, &[i64]),
@@ -309,32 +327,33 @@ impl Pool<'_> {
         let unassigned = if volumes.is_empty() {
             Vec::new()
         } else {
-            plan.unassigned(self.state)
+            plan.unassigned_counts(self.state)
         };
         volumes
             .iter()
-            .position(|volume| self.missing(input, (plan, &unassigned), volume) > 0)
+            .position(|volume| self.missing_units(input, (plan, &unassigned), volume) > 0)
     }
 
-    /// Selects the discount to branch on. Among those with too few units, this is the one worth most to the
-    /// plan, because deciding it first shortens the search most. A discount that is still short after
-    /// claiming its units takes precedence.
+    /// Selects the volume discount to branch on, among those with too few units.
+    ///
+    /// A discount that is still short after being forced to take units comes first. Otherwise, the discount
+    /// that contributes most to the plan is chosen, because deciding it early prunes the most.
     fn select_branch(
         &self,
         input: &PoolInput<'_>,
         plan: &Plan,
         volumes: &[VolumeDiscount<'_>],
     ) -> Option<usize> {
-        let unassigned = plan.unassigned(self.state);
+        let unassigned = plan.unassigned_counts(self.state);
         let loss = |volume: &VolumeDiscount<'_>, cell: usize| {
-            let mut others = self.choices.of(cell).standalone.to_vec();
+            let mut others = self.choices.for_cell(cell).standalone.to_vec();
             others.retain(|at| *at != volume.entrant);
             let without = best_standalone(self.book, self.state, input, &others, cell);
             (plan.standalone[cell].sum() - without.sum()) * unassigned[cell]
         };
         let volumes = volumes.iter().enumerate();
-        let short =
-            volumes.filter(|(_, volume)| self.missing(input, (plan, &unassigned), volume) > 0);
+        let short = volumes
+            .filter(|(_, volume)| self.missing_units(input, (plan, &unassigned), volume) > 0);
         let costliest = short.min_by_key(|(_, volume)| {
             let promotion = input.entrants[volume.entrant].promotion;
             let is_given = |cell: &&usize| {
@@ -347,8 +366,8 @@ impl Pool<'_> {
         costliest.map(|(at, _)| at)
     }
 
-    /// For each of a discount's cells, computes how much less a unit saves with it than with its standalone
-    /// discount. Returns the losses under `below`, smallest first.
+    /// Computes how much discount each matching unit would lose by switching from its standalone discount to
+    /// `volume`. Returns (loss, cell index) for the losses under `below`, smallest first.
     fn losses(
         &self,
         input: &PoolInput<'_>,
@@ -356,7 +375,7 @@ impl Pool<'_> {
         volume: &VolumeDiscount<'_>,
         below: i64,
     ) -> Vec<(i64, usize)> {
-        let own = |cell| self.off(input, (volume.entrant, volume.reward()), cell);
+        let own = |cell| self.discount_for(input, (volume.entrant, volume.reward()), cell);
         let mut losses = Vec::from_iter(
             volume
                 .cells
@@ -368,8 +387,8 @@ impl Pool<'_> {
         losses
     }
 
-    /// Returns a plan in which the discount also takes the unassigned units with the smallest loss, or `None`
-    /// if there are too few.
+    /// Returns a plan that gives `volume` its missing units, using the unassigned units that lose the least
+    /// by switching. Returns `None` if there are too few.
     fn fill_step(
         &self,
         input: &PoolInput<'_>,
@@ -377,11 +396,11 @@ impl Pool<'_> {
         volume: &VolumeDiscount<'_>,
     ) -> Option<Plan> {
         let (unassigned, promotion) = (
-            plan.unassigned(self.state),
+            plan.unassigned_counts(self.state),
             input.entrants[volume.entrant].promotion,
         );
         let (mut missing, mut plan) = (
-            self.missing(input, (plan, &unassigned), volume),
+            self.missing_units(input, (plan, &unassigned), volume),
             plan.clone(),
         );
         for (_, cell) in self.losses(input, &plan, volume, i64::MAX) {
@@ -409,7 +428,7 @@ impl Pool<'_> {
 
     /// Repairs a plan until every volume discount in it has enough units. `spent` is the work that it took to
     /// compute the plan.
-    pub fn enforce(
+    pub fn enforce_min_quantities(
         &self,
         input: &mut PoolInput<'_>,
         plan: &mut Plan,
@@ -429,7 +448,7 @@ impl Pool<'_> {
             let mut inside: Vec<_> = volumes
                 .extract_if(.., |volume| region[volume.cells[0]])
                 .collect();
-            let bound = plan.value(self.state, input);
+            let bound = plan.total_discount(self.state, input);
             let best = self.initial_solution(input, plan.clone(), inside.clone());
             for volume in &mut inside {
                 let below = if volume.can_pick_units() {
@@ -485,32 +504,33 @@ impl Pool<'_> {
             let filled = is_tried
                 .then(|| self.fill_step(input, &plan, volume))
                 .flatten();
-            let filled = filled.map(|plan| (plan.value(self.state, input), plan, volume.steps));
+            let filled =
+                filled.map(|plan| (plan.total_discount(self.state, input), plan, volume.steps));
             volume.step_down();
             input.rewards[volume.entrant] = volume.reward();
             plan.sets.retain(|set| set.entrant != volume.entrant);
             let promotion = input.entrants[volume.entrant].promotion;
             for &cell in &volume.cells {
                 if !volume.plain || plan.standalone[cell].includes(promotion) {
-                    plan.standalone[cell] = self.standalone(input, self.choices, cell);
+                    plan.standalone[cell] = self.standalone_discount(input, self.choices, cell);
                 }
             }
             if let Some((_, better, steps)) =
-                filled.filter(|(value, ..)| *value > plan.value(self.state, input))
+                filled.filter(|(value, ..)| *value > plan.total_discount(self.state, input))
             {
                 (plan, volume.steps) = (better, steps);
                 input.rewards[volume.entrant] = volume.reward();
             }
         }
         Solution {
-            value: plan.value(self.state, input),
+            value: plan.total_discount(self.state, input),
             plan,
             volumes,
         }
     }
 
-    /// Returns the cells connected to a discount through chosen sets, volume discounts, and the offers for
-    /// which `links` returns true.
+    /// Returns, for each entry in `State::cells`, whether it is connected to `volumes[start]`. Cells are
+    /// connected by chosen sets, by volume discounts, and by the offers for which `links` returns true.
     fn region(
         &self,
         input: &PoolInput<'_>,
@@ -538,7 +558,7 @@ impl Pool<'_> {
                 join(cell, alike);
                 continue;
             }
-            for place in self.choices.of(cell).places.iter() {
+            for place in self.choices.for_cell(cell).places.iter() {
                 if links(&input.entrants[self.owners[place.offer]]) {
                     join(cell, *first[place.offer].get_or_insert(cell));
                     linked[choice] = Some(cell);
@@ -569,17 +589,17 @@ fn set_rewards(input: &mut PoolInput<'_>, volumes: &[VolumeDiscount<'_>]) {
     }
 }
 
-/// A feasible plan, in which every discount in the region has enough units.
+/// A feasible plan, in which every volume discount being repaired has enough units.
 struct Solution<'v> {
     value: i64,
     plan: Plan,
     volumes: Vec<VolumeDiscount<'v>>,
 }
 
-/// The branch-and-bound search over one region.
+/// A branch-and-bound search over the units that are connected to one volume discount.
 struct BranchAndBound<'a, 'v> {
     pool: &'a Pool<'a>,
-    /// Whether each cell is in the region.
+    /// Whether each entry of `State::cells` is part of this search.
     region: Vec<bool>,
     /// The upper bound: the value of the relaxed plan in which every unit counts.
     bound: i64,
@@ -592,7 +612,7 @@ struct BranchAndBound<'a, 'v> {
 impl<'v> BranchAndBound<'_, 'v> {
     fn branch(&mut self, input: &mut PoolInput<'_>, plan: Plan, volumes: Vec<VolumeDiscount<'v>>) {
         set_rewards(input, &volumes);
-        let value = plan.value(self.pool.state, input);
+        let value = plan.total_discount(self.pool.state, input);
         if value <= self.best.value {
             return;
         }
@@ -604,12 +624,13 @@ impl<'v> BranchAndBound<'_, 'v> {
             };
             return;
         };
-        // If the discount is short even with the bonus, no better plan gives it enough units.
+        // The discount was already forced to take units and still has too few, so this branch has no better
+        // plan.
         if volumes[short].claim != Claim::None {
             return;
         }
-        // A plan whose value equals the bound is usually the initial one, which `enforce` has already
-        // repaired.
+        // Try a quick repair. Skip it if the value equals the bound, because the plan is then usually the
+        // initial one, which has already been repaired.
         if value < self.bound {
             let repaired = self
                 .pool
@@ -632,7 +653,7 @@ impl<'v> BranchAndBound<'_, 'v> {
             if value <= self.best.value {
                 return;
             }
-            if self.searches_left == 0 || self.work.left() == 0 {
+            if self.searches_left == 0 || self.work.remaining() == 0 {
                 self.exact = false;
                 return;
             }
@@ -652,16 +673,18 @@ impl<'v> BranchAndBound<'_, 'v> {
             self.exact = false;
             return Claim::All;
         }
-        // The solver ignores weights and floor prices.
+        // The solver ignores weights and floor prices, so the result is exact only if they do not affect the
+        // discount.
         self.exact &= volume.candidate_cells.iter().all(|&(_, cell)| {
-            self.pool.off(input, (volume.entrant, reward), cell)
+            self.pool
+                .discount_for(input, (volume.entrant, reward), cell)
                 == reward.discount_on(state.cells[cell].now)
         });
         Claim::Enough
     }
 
-    /// Returns the discounts available to the region's cells under these claims. Offers for `Claim::Enough`
-    /// are numbered after all others.
+    /// Returns the discounts available to the units being searched, after applying each volume discount's
+    /// `Claim`. Offers for `Claim::Enough` are numbered after all others.
     fn choices(&self, input: &PoolInput<'_>, volumes: &[VolumeDiscount<'_>]) -> Choices {
         let pool = self.pool;
         let mut choices = pool.choices.clone();
@@ -671,7 +694,7 @@ impl<'v> BranchAndBound<'_, 'v> {
         let with = |claim| volumes.iter().filter(move |volume| volume.claim == claim);
         for (volume, offer) in with(Claim::Enough).zip(pool.owners.len()..) {
             for &(_, cell) in &volume.candidate_cells {
-                let Choice { standalone, places } = choices.of(cell).clone();
+                let Choice { standalone, places } = choices.for_cell(cell).clone();
                 let places = places
                     .iter()
                     .copied()
@@ -690,7 +713,7 @@ impl<'v> BranchAndBound<'_, 'v> {
             let stacks_with = |at: &usize| side(*at) == side(volume.entrant);
             let is_own = |place: &Placement| pool.owners.get(place.offer) == Some(&volume.entrant);
             for &cell in &volume.cells {
-                let Choice { standalone, places } = pool.choices.of(cell);
+                let Choice { standalone, places } = pool.choices.for_cell(cell);
                 let standalone = standalone.iter().copied().filter(stacks_with).collect();
                 let places = places.iter().copied().filter(is_own).collect();
                 choices.set(cell, Choice { standalone, places });
@@ -699,7 +722,7 @@ impl<'v> BranchAndBound<'_, 'v> {
         choices
     }
 
-    /// Solves the region again and keeps the rest of the plan.
+    /// Runs the solver again on the units being searched, and keeps the rest of the plan.
     fn solve(
         &mut self,
         input: &PoolInput<'_>,
@@ -708,7 +731,8 @@ impl<'v> BranchAndBound<'_, 'v> {
     ) -> Plan {
         let state = self.pool.state;
         let choices = self.choices(input, volumes);
-        // Discounts only decrease, so a cell that does not use this one is unaffected.
+        // Dropping to a lower step can only reduce a volume discount, so only the units that currently get it
+        // need to be recomputed.
         for volume in volumes {
             let promotion = input.entrants[volume.entrant].promotion;
             for &cell in volume.cells.iter().filter(|cell| self.region[**cell]) {
@@ -716,21 +740,18 @@ impl<'v> BranchAndBound<'_, 'v> {
                     || !volume.plain
                     || plan.standalone[cell].includes(promotion)
                 {
-                    plan.standalone[cell] = self.pool.standalone(input, &choices, cell);
+                    plan.standalone[cell] = self.pool.standalone_discount(input, &choices, cell);
                 }
             }
         }
         let (mut offers, mut owners) = set_offers(state, input);
         let (mut kinds, mut members) = kinds(state, &choices, &plan.standalone, &offers);
         add_tokens(input, &owners, &mut kinds, &mut members);
-        // Each picked unit earns a bonus, modeled as a dummy free unit that is worth more than any better
-        // plan can lose.
+        // To make the solver pick enough units, pair each picked unit with a free dummy unit that earns a
+        // bonus. The bonus exceeds any discount that a better plan could give up.
         let bonus = (self.bound - self.best.value).max(0) + 1;
         let mut bonuses = 0;
-        for volume in volumes
-            .iter()
-            .filter(|volume| volume.claim == Claim::Enough)
-        {
+        for volume in volumes.iter().filter(|v| v.claim == Claim::Enough) {
             let at = kinds.partition_point(|kind| kind.value > bonus);
             let title = kinds.iter().map(|kind| kind.title + 1).max().unwrap_or(0);
             let placements = [Placement {
@@ -738,16 +759,14 @@ impl<'v> BranchAndBound<'_, 'v> {
                 part: 1,
             }]
             .into();
-            kinds.insert(
-                at,
-                UnitKind {
-                    value: bonus,
-                    standalone: 0,
-                    count: volume.needed() as u32,
-                    title,
-                    placements,
-                },
-            );
+            let dummy = UnitKind {
+                value: bonus,
+                standalone: 0,
+                count: volume.needed() as u32,
+                title,
+                placements,
+            };
+            kinds.insert(at, dummy);
             members.of_kind.insert(at, 0..0);
             bonuses += volume.needed() * bonus;
             let parts = [volume.reward(), Reward::Amount(bonus)];
@@ -763,10 +782,10 @@ impl<'v> BranchAndBound<'_, 'v> {
             owners.push(volume.entrant);
         }
         plan.sets.retain(|set| !self.region[set.units[0].0]);
-        let cutoff = self.best.value + bonuses - plan.value(state, input);
+        let cutoff = self.best.value + bonuses - plan.total_discount(state, input);
         let chosen = solver::choose(kinds, &offers, SearchStrategy::Best, cutoff, &mut self.work);
         self.exact &= chosen.proven;
-        plan.add(input, &chosen.sets, &owners, members);
+        plan.add_sets(input, &chosen.sets, &owners, members);
         plan
     }
 }

@@ -1,5 +1,5 @@
-//! Builds distinct-item sets greedily, as a baseline for the search. Each set takes the titles with the most
-//! units left.
+//! Greedily builds sets for "buy N different items" offers, as a baseline for the search. Each set takes the
+//! items ("titles") with the most units left.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,12 +9,14 @@ use super::{ChosenSet, Reward, SetOffer, Shape, UnitKind, WorkBudget, gain_of, t
 
 /// The maximum number of sets to build. Any units left over get no discount from this heuristic.
 const SETS_MAX: usize = 1_000;
-/// The number of title visits that count as one unit of work.
+/// The number of items examined per unit of work.
 const VISITS_PER_WORK: usize = 4;
 
-/// Greedily builds the sets of a distinct-item offer from the remaining units, and returns them with their
-/// gain. Returns no sets for other offers. Tries each set size that the tiers suggest and keeps the best.
-/// Sets are smaller only when titles run out.
+/// Greedily builds the sets of a "buy N different items" offer from the remaining units. Returns the sets and
+/// their gain, or no sets for any other type of offer.
+///
+/// Tries the set sizes at the tier boundaries and keeps the best. A set is smaller than the chosen size only
+/// if too few different items remain.
 pub(super) fn greedy_sets(
     kinds: &[UnitKind],
     left: &[u32],
@@ -30,7 +32,8 @@ pub(super) fn greedy_sets(
     for &kind in eligible.iter().filter(|kind| left[**kind] > 0) {
         titles.entry(kinds[kind].title).or_default().push(kind);
     }
-    // Also try the size that uses up all units when there is one set for each unit of the most common title.
+    // Also try the size that spreads all units evenly over the sets, with one set for each unit of the most
+    // common item.
     let copies = titles.values().map(|kinds| units_of(kinds, left));
     let (units, most) = copies.fold((0, 1), |(all, most), own| (all + own, most.max(own)));
     let even = units.div_ceil(most) as usize;
@@ -47,7 +50,7 @@ pub(super) fn greedy_sets(
         while let Some(set) = next_set(&titles, &left, offer, tiers, size) {
             let gain = gain_of(&set, kinds, offers);
             work.spend((titles.len() / VISITS_PER_WORK) as u64 + 1);
-            if gain <= 0 || sets.len() == SETS_MAX || work.left() == 0 {
+            if gain <= 0 || sets.len() == SETS_MAX || work.remaining() == 0 {
                 break;
             }
             set.units.iter().for_each(|(kind, _)| left[*kind] -= 1);
@@ -100,8 +103,8 @@ fn units_of(kinds: &[usize], left: &[u32]) -> u32 {
     kinds.iter().map(|kind| left[*kind]).sum()
 }
 
-/// Builds a set from the most expensive unit of each of `size` titles, or of fewer titles if only those
-/// remain and they still form a valid set.
+/// Builds a set of `size` different items, taking the most expensive remaining unit of each. If fewer items
+/// remain, builds a smaller set, provided that it reaches a tier.
 fn next_set(
     titles: &BTreeMap<u32, Vec<usize>>,
     left: &[u32],
@@ -111,7 +114,7 @@ fn next_set(
 ) -> Option<ChosenSet> {
     let open = titles.values().filter_map(|of_title| {
         let units = units_of(of_title, left);
-        // Kinds are sorted most expensive first.
+        // Units are sorted most expensive first.
         let most_expensive = of_title.iter().find(|kind| left[**kind] > 0)?;
         Some((Reverse(units), *most_expensive))
     });

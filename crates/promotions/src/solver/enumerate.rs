@@ -1,4 +1,5 @@
-//! Enumerates every set with a positive gain, unless there are too many.
+//! Enumerates every set with a positive gain, unless there are too many. A set's gain is its discount minus
+//! the standalone discounts that its units give up.
 //!
 //! A set is built unit by unit, and is pruned once no further units can make its gain positive. A unit's gain
 //! is exact, except in distinct-item sets, where it is an upper bound.
@@ -9,17 +10,18 @@ use super::{
     distinct_set_discount, has_title, has_unit_left, percent_of, title_discount_bound,
 };
 
-/// The maximum number of sets to enumerate.
 const SETS_MAX: usize = 2_000;
 const STEPS_MAX: u64 = 20_000;
 /// The maximum number of units to enumerate sets over.
 const UNITS_MAX: u64 = 500;
 
-/// An offer's index, and the resource index of its limit if it has one.
+/// An offer's index and, if the offer has a limit, the index of the resource that represents that limit.
 type OfferWithLimit = (usize, Option<usize>);
 
-/// Enumerates the sets with a positive gain for a component's offers. Returns `None` if there are too many,
-/// or if one set's gain depends on the others, as it does under a cap.
+/// Enumerates the sets with a positive gain for a component's offers.
+///
+/// Returns `None` if there are too many sets. Also returns `None` if an offer has a cap, because the gain of
+/// each set then depends on the others.
 pub(super) fn sets(component: OfferComponent<'_>, work: &mut WorkBudget) -> Option<CandidateSets> {
     let OfferComponent {
         kinds,
@@ -40,15 +42,16 @@ pub(super) fn sets(component: OfferComponent<'_>, work: &mut WorkBudget) -> Opti
         sets: CandidateSets::new(kinds),
         units: Vec::new(),
         steps: 0,
-        steps_max: STEPS_MAX.min(work.left()),
+        steps_max: STEPS_MAX.min(work.remaining()),
     };
     let mut all = members.iter();
-    let whole = all.all(|&at| enumerator.offer(&offers[at], at, &bounds.eligible[at]));
+    let whole = all.all(|&at| enumerator.enumerate_offer(&offers[at], at, &bounds.eligible[at]));
     work.spend(enumerator.steps);
     whole.then_some(enumerator.sets)
 }
 
-/// A position in a set, with the gain of each eligible kind there, sorted by kind.
+/// A position in a set. `gains` lists each `UnitKind` that can fill the position and its gain there, sorted
+/// by index.
 #[derive(Clone)]
 struct Slot {
     part: usize,
@@ -60,7 +63,7 @@ struct Slot {
 struct Enumerator<'l> {
     kinds: &'l [UnitKind],
     sets: CandidateSets,
-    /// The kind and part of each unit in the set being built.
+    /// The units in the set being built, as (`UnitKind` index, set part) pairs.
     units: Vec<(usize, usize)>,
     steps: u64,
     steps_max: u64,
@@ -68,7 +71,7 @@ struct Enumerator<'l> {
 
 impl Enumerator<'_> {
     /// Enumerates an offer's sets and returns whether the enumeration is complete.
-    fn offer(&mut self, offer: &SetOffer, at: usize, eligible: &[usize]) -> bool {
+    fn enumerate_offer(&mut self, offer: &SetOffer, at: usize, eligible: &[usize]) -> bool {
         let limit = offer
             .sets_max
             .map(|max| self.sets.add_resource(max.min(UNITS_MAX as u32)));
@@ -94,7 +97,7 @@ impl Enumerator<'_> {
                 self.fill((at, limit), slots, start)
             }
             Shape::Cheapest { of, units, reward } => {
-                // Kinds are sorted most expensive first, so the paid units come first.
+                // Units are sorted most expensive first, so the paid positions come before the free ones.
                 let paid = self.slot(at, 0, eligible, |kind| -kind.standalone);
                 let free = |kind: &UnitKind| reward.discount_on(kind.value) - kind.standalone;
                 let free = self.slot(at, 0, eligible, free);
@@ -106,7 +109,7 @@ impl Enumerator<'_> {
                 let most =
                     |kind: &UnitKind| title_discount_bound(tiers, kind.value) - kind.standalone;
                 let gains = self.slot(at, 0, eligible, most).gains;
-                self.titles((at, limit), tiers, &gains, (0, 0, 0))
+                self.extend_distinct_set((at, limit), tiers, &gains, (0, 0, 0))
             }
         }
     }
@@ -138,13 +141,14 @@ impl Enumerator<'_> {
             rest += most;
             slot.rest = rest;
         }
-        self.next(offer, &slots, start)
+        self.fill_next_slot(offer, &slots, start)
     }
 
-    /// Fills the slots recursively. Within a part, kinds are in ascending order.
-    fn next(&mut self, offer: OfferWithLimit, slots: &[Slot], gain: i64) -> bool {
+    /// Fills the slots recursively. Units are added to a part in ascending index order, so that each set is
+    /// generated only once.
+    fn fill_next_slot(&mut self, offer: OfferWithLimit, slots: &[Slot], gain: i64) -> bool {
         let Some((slot, later)) = slots.split_first() else {
-            // An amount off cannot exceed the price of the units.
+            // A fixed-amount discount cannot exceed the price of the units.
             let nets = self.units.iter().map(|(kind, _)| &self.kinds[*kind]);
             let most: i64 = nets.map(|kind| kind.value - kind.standalone).sum();
             if gain.min(most) > 0 {
@@ -164,7 +168,7 @@ impl Enumerator<'_> {
                 return false;
             }
             self.units.push((kind, slot.part));
-            let whole = self.next(offer, later, gain + gains);
+            let whole = self.fill_next_slot(offer, later, gain + gains);
             self.units.pop();
             if !whole {
                 return false;
@@ -173,9 +177,8 @@ impl Enumerator<'_> {
         true
     }
 
-    /// Extends a distinct-item set with further titles in ascending order of kind, recording each
-    /// intermediate set.
-    fn titles(
+    /// Recursively extends a distinct-item set with further items, and records each intermediate set.
+    fn extend_distinct_set(
         &mut self,
         offer: OfferWithLimit,
         tiers: &[(u32, Reward)],
@@ -201,7 +204,7 @@ impl Enumerator<'_> {
             }
             let sums = (value + own.value, alone + own.standalone, so_far + more);
             self.units.push((kind, 0));
-            let whole = self.titles(offer, tiers, &gains[at + 1..], sums);
+            let whole = self.extend_distinct_set(offer, tiers, &gains[at + 1..], sums);
             self.units.pop();
             if !whole {
                 return false;
@@ -210,7 +213,7 @@ impl Enumerator<'_> {
         true
     }
 
-    /// Whether a unit of this kind remains that the set has not used.
+    /// Whether `kinds[kind]` has a unit that is not yet in the set being built.
     fn has_spare_unit(&self, kind: usize) -> bool {
         has_unit_left(&self.units, kind, self.kinds[kind].count as usize)
     }

@@ -1,25 +1,25 @@
-//! A label-setting algorithm for competing bundles, cheapest-free offers and distinct-item sets.
+//! A label-setting algorithm for competing bundles, "cheapest unit free" offers and distinct-item sets.
 //!
-//! Units are assigned one at a time, most expensive first. A label is a partial solution, reduced to the
-//! state that affects later decisions: how full each offer's open set is. Of two labels with the same state,
-//! only the one with the larger gain is kept, so the number of labels is bounded by the number of states
-//! rather than paths. All labels of one step are generated before those of the next (dynamic programming),
-//! and the best final label is optimal.
+//! Units are assigned one at a time, most expensive first. A label is a partial solution. Its state records
+//! only how full each offer's unfinished set is, because nothing else affects later decisions. If two labels
+//! have the same state, only the one with the larger gain is kept, so there are never more labels than
+//! states. All labels for one step are generated before those for the next (dynamic programming), and the
+//! best final label is optimal.
 //!
-//! A label that cannot beat the incumbent (the best known solution) is pruned. Dual prices on units and set
-//! positions bound the gain of the remaining units (LP duality): a unit adds at most its largest gain above a
-//! position's price, and the positions of a set together cost no more than the set. The bound uses exact
-//! fixed-point arithmetic.
+//! A label that cannot beat the incumbent (the best known solution) is pruned. The gain from the remaining
+//! units is bounded by LP duality. Each position in a set has a dual price, and these prices sum to at most
+//! the set's cost. A unit can then add no more than its gain in a position minus that position's price. The
+//! bound uses exact fixed-point arithmetic.
 //!
-//! The units of cheapest-free sets can be taken in price order. By an exchange argument, filling the sets
-//! from the most expensive unit down is never worse.
+//! "Cheapest unit free" sets can be filled in price order. An exchange argument shows that starting with the
+//! most expensive unit is never worse than any other order.
 //!
-//! If many offers compete, whole sets are enumerated and selected instead: either all sets with a positive
-//! gain (`enumerate`, `set_packing`) or, if there are too many, all that the bound allows
-//! (`instance::packing`). Label setting handles only the cases that remain undecided.
+//! If many offers compete, whole sets are enumerated and selected instead. `enumerate` and `set_packing`
+//! consider all sets with a positive gain. If there are too many, `instance::packing` considers only the sets
+//! that the bound does not rule out. Label setting handles the cases that remain undecided.
 //!
-//! The budget counts steps. If a step has too many labels, only the most promising are kept (beam search),
-//! and the result is not proven optimal.
+//! The work budget counts operations, not time. If a step has too many labels, only the most promising are
+//! kept (beam search), and the result is not proven optimal.
 
 mod instance;
 
@@ -38,10 +38,11 @@ use instance::{Choice, Digest, Instance, SCALE};
 
 /// If at least this many offers compete, try enumerating all sets first.
 const ENUMERATION_OFFERS_MIN: usize = 9;
-/// If one label's path through an instance takes at most this much work, run label setting right away,
-/// without an incumbent.
+/// If extending one label through all steps takes at most this much work, the search starts without first
+/// finding a greedy solution.
 const DIRECT_SEARCH_WORK_MAX: u64 = 300;
-/// If one label's path takes at most this much work, run label setting even when set packing is intractable.
+/// If set packing is intractable, label setting is still tried as long as extending one label through all
+/// steps takes at most this much work.
 const FALLBACK_SEARCH_WORK_MAX: u64 = 3_000;
 /// The maximum number of times that a better incumbent is used to refine the dual prices.
 const DUAL_REFINEMENTS_MAX: usize = 3;
@@ -51,34 +52,34 @@ const SINGLE_OFFER_WORK_MAX: u64 = 40_000;
 const ROUNDING_WORK_MAX: u64 = 50_000;
 /// The fixed setup work of a search for one offer.
 const INSTANCE_WORK: u64 = 100;
-/// If units × set size is at most this, a single-offer search would find the optimum, so its gain can be
-/// computed directly.
+/// The size limit (units × set size) for computing a single offer's gain with a formula. Up to this size, a
+/// search would find the same optimum.
 const CLOSED_FORM_SIZE_MAX: u64 = 2_000;
-/// The maximum number of offers that the greedy heuristic evaluates after taking the first.
+/// The maximum number of offers that the greedy heuristic evaluates after it has chosen its first offer.
 const GREEDY_TRIES_MAX: usize = 200;
-/// The beam width of the first search, which finds an incumbent for later searches to beat.
+/// The beam width for the first search, which finds an incumbent for later searches to beat.
 const INITIAL_BEAM_WIDTH: usize = 12;
-/// The beam width of a search for one offer.
+/// The beam width used when searching a single offer.
 const SINGLE_OFFER_BEAM_WIDTH: usize = 4_096;
-/// The beam widths of the later searches, as far as the budget allows. Each result lets the next search prune
-/// more.
+/// The beam widths of the later searches, which run in order until the budget is used up. Each result lets
+/// the next search prune more.
 const BEAM_WIDTHS: [usize; 4] = [64, 512, 4_096, 16_384];
-/// If one label's path takes more work than this, the initial beam search is skipped.
+/// The initial beam search is skipped if extending one label through all steps takes more work than this.
 const INITIAL_BEAM_WORK_MAX: u64 = 40_000;
-/// The work limit for the initial dual prices. `DUAL_WORK_MAX` applies if set packing did not settle the
-/// instance.
+/// The work limit for computing the initial dual prices. The higher `DUAL_WORK_MAX` applies if set packing
+/// did not find a proven optimum.
 const INITIAL_DUAL_WORK_MAX: u64 = 15_000;
 const DUAL_WORK_MAX: u64 = 60_000;
-/// The work per placement of rebuilding the instances.
+/// The work charged for each `Placement` (a set part that a unit can fill) when the instances are rebuilt.
 const PLACEMENT_WORK: u64 = 4;
 /// Marks an empty slot in the label hash table.
 const EMPTY_SLOT: u32 = u32::MAX;
 /// The maximum number of rounds of reduced-cost fixing.
 const FIXING_ROUNDS_MAX: u32 = 3;
 
-/// Returns the sets with the largest gain, and whether they are proven optimal. The exact search spends from
-/// `work` and the greedy heuristic from `greedy_work`. Solutions with a gain of `cutoff` or less may be
-/// ignored.
+/// Returns the sets with the largest gain, and whether they are proven optimal. The exact search uses the
+/// `work` budget, and the greedy heuristic uses `greedy_work`. Solutions with a gain of `cutoff` or less may
+/// be ignored.
 pub(super) fn solve(
     component: OfferComponent<'_>,
     cutoff: i64,
@@ -91,7 +92,7 @@ pub(super) fn solve(
         bounds,
         members,
     } = component;
-    if work.left() == 0 {
+    if work.remaining() == 0 {
         return (greedy(component, greedy_work).1, false);
     }
     let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
@@ -137,34 +138,32 @@ fn solve_by_labels(
     work: &mut WorkBudget,
     greedy_work: &mut WorkBudget,
 ) -> (Vec<ChosenSet>, bool) {
-    let OfferComponent {
-        kinds,
-        offers,
-        bounds,
-        members,
-    } = component;
+    let (kinds, offers, members) = (component.kinds, component.offers, component.members);
     let every: Vec<usize>;
     let among = match members {
-        [only] => &bounds.eligible[*only],
+        [only] => &component.bounds.eligible[*only],
         _ => {
             every = (0..kinds.len()).collect();
             &every
         }
     };
     let new_instance = || Instance::new(kinds, counts, offers, members, among);
-    let mut instance = new_instance();
-    let mut labels = Labels::default();
+    let (mut instance, mut labels) = (new_instance(), Labels::default());
     if instance.work_from(0) <= DIRECT_SEARCH_WORK_MAX {
         let first = beam_search(&instance, INITIAL_BEAM_WIDTH, work, 0, &mut labels);
         if !first.truncated {
-            return (instance.sets(&first.choices), instance.is_complete());
+            return (
+                instance.reconstruct_sets(&first.choices),
+                instance.is_complete(),
+            );
         }
     }
-    // An incumbent yields good dual prices, which guide the search and often prove optimality right away.
+    // Start with a greedy solution. Its gain helps to find good dual prices, which guide the search and often
+    // prove optimality right away.
     let (mut incumbent, mut sets) = greedy(component, greedy_work);
     incumbent = incumbent.max(cutoff);
     if members.len() < ENUMERATION_OFFERS_MIN
-        && let Some(found) = lagrangian::best(component, counts, incumbent, work)
+        && let Some(found) = lagrangian::solve(component, counts, incumbent, work)
     {
         if let Some((gain, better)) = found.better {
             (incumbent, sets) = (gain, better);
@@ -179,7 +178,7 @@ fn solve_by_labels(
         }
         let before = incumbent;
         work.spend(instance.optimize_duals(i128::from(incumbent) * SCALE, INITIAL_DUAL_WORK_MAX));
-        let packed = instance.pack(offers, incumbent, work);
+        let packed = instance.pack_sets(offers, incumbent, work);
         if let Some((gain, better)) = packed.better {
             (incumbent, sets) = (gain, better);
         }
@@ -191,8 +190,7 @@ fn solve_by_labels(
         }
         let found = beam_search(&instance, INITIAL_BEAM_WIDTH, work, incumbent, &mut labels);
         if found.gain > incumbent {
-            incumbent = found.gain;
-            sets = instance.sets(&found.choices);
+            (incumbent, sets) = (found.gain, instance.reconstruct_sets(&found.choices));
         }
         if !found.truncated {
             return (sets, instance.is_complete());
@@ -215,7 +213,8 @@ fn iterative_widening(
 ) -> (Vec<ChosenSet>, bool) {
     let mut left = component.kinds.to_vec();
     let of_instance = |place: &Placement| component.members.binary_search(&place.offer).is_ok();
-    // A kind belongs to the offers of only one component.
+    // Ignore units that belong to other components. No unit is eligible for offers in more than one
+    // component.
     for kind in left
         .iter_mut()
         .filter(|kind| !kind.placements.iter().any(of_instance))
@@ -229,7 +228,7 @@ fn iterative_widening(
             incumbent = gain;
             sets = better;
         }
-        if is_optimal || work.left() == 0 {
+        if is_optimal || work.remaining() == 0 {
             return (sets, is_optimal && instance.is_complete());
         }
     }
@@ -275,7 +274,12 @@ fn reduce_instances(
             let incumbent = wanted - bound_excluding(&instances, at);
             work.spend(instances[at].optimize_duals(incumbent, DUAL_WORK_MAX));
         }
-        if instances.iter().map(Instance::bound).sum::<i128>() < wanted + SCALE {
+        if instances
+            .iter()
+            .map(Instance::total_gain_bound)
+            .sum::<i128>()
+            < wanted + SCALE
+        {
             return None;
         }
         let mut fewer = false;
@@ -283,7 +287,7 @@ fn reduce_instances(
             let incumbent = wanted - bound_excluding(&instances, at);
             fewer |= instances[at].fix_by_reduced_cost(incumbent, &mut kinds);
         }
-        if !fewer || rounds == FIXING_ROUNDS_MAX || work.left() == 0 {
+        if !fewer || rounds == FIXING_ROUNDS_MAX || work.remaining() == 0 {
             return Some(instances);
         }
     }
@@ -299,7 +303,7 @@ fn improve(
     work: &mut WorkBudget,
 ) -> (Option<(i64, Vec<ChosenSet>)>, bool) {
     let places: usize = kinds.iter().map(|kind| kind.placements.len()).sum();
-    if PLACEMENT_WORK * places as u64 > work.left() {
+    if PLACEMENT_WORK * places as u64 > work.remaining() {
         return (None, false);
     }
     let wanted = i128::from(incumbent) * SCALE;
@@ -312,12 +316,12 @@ fn improve(
         .iter()
         .map(|instance| instance.work_from(0))
         .sum::<u64>()
-        > work.left()
+        > work.remaining()
     {
         return (None, false);
     }
     let (mut sets, mut gained, mut is_optimal) = (Vec::new(), 0, true);
-    let mut bounds: Vec<i128> = instances.iter().map(Instance::bound).collect();
+    let mut bounds: Vec<i128> = instances.iter().map(Instance::total_gain_bound).collect();
     let mut labels = Labels::default();
     for (at, instance) in instances.iter().enumerate() {
         let others: i128 = bounds.iter().sum::<i128>() - bounds[at];
@@ -335,7 +339,7 @@ fn improve(
         }
         is_optimal &= !found.truncated && instance.is_complete();
         gained += found.gain;
-        sets.extend(instance.sets(&found.choices));
+        sets.extend(instance.reconstruct_sets(&found.choices));
     }
     let sums: i128 = bounds.iter().sum();
     let is_optimal = is_optimal
@@ -349,12 +353,16 @@ fn bound_excluding(instances: &[Instance], at: usize) -> i128 {
         .iter()
         .enumerate()
         .filter(|(other, _)| *other != at);
-    others.map(|(_, instance)| instance.bound()).sum()
+    others
+        .map(|(_, instance)| instance.total_gain_bound())
+        .sum()
 }
 
-/// Repeatedly takes the offer with the largest positive gain on the remaining units, so the result is at
-/// least as good as any single offer. An offer's gain never increases as units are used up, so its previous
-/// gain or upper bound shows when it can be skipped (lazy greedy).
+/// Repeatedly applies the offer with the largest positive gain on the remaining units. The result is at least
+/// as good as any single offer.
+///
+/// An offer's gain never increases as units are used up, so an offer is reevaluated only when its last known
+/// gain is the largest (lazy greedy).
 pub(super) fn greedy(
     component: OfferComponent<'_>,
     work: &mut WorkBudget,
@@ -373,7 +381,7 @@ pub(super) fn greedy(
     let mut taken: (i64, Vec<ChosenSet>) = (0, Vec::new());
     let (mut tries, mut labels) = (0, Labels::default());
     while let Some((Reverse(upper_bound), offer)) = upper_bounds.pop_first() {
-        if upper_bound <= 0 || tries >= GREEDY_TRIES_MAX || work.left() == 0 {
+        if upper_bound <= 0 || tries >= GREEDY_TRIES_MAX || work.remaining() == 0 {
             break;
         }
         tries += usize::from(!taken.1.is_empty());
@@ -389,35 +397,8 @@ pub(super) fn greedy(
         let eligible = &bounds.eligible[offer];
         let supply = Supply::new(kinds, &left);
         let found = single_offer::best(supply, offer, &offers[offer], eligible, work);
-        let (gain, sets) = found.unwrap_or_else(|| {
-            let heuristic =
-                distinct_items::greedy_sets(kinds, &left, offer, offers, eligible, work);
-            if distinct_items::is_optimal_up_to_rounding(
-                kinds,
-                &left,
-                &offers[offer],
-                eligible,
-                &heuristic.1,
-            ) {
-                work.spend(INSTANCE_WORK);
-                return heuristic;
-            }
-            let instance = Instance::new(kinds, &left, offers, &[offer], eligible);
-            let mut own = work.sub_budget(SINGLE_OFFER_WORK_MAX);
-            let found = beam_search(
-                &instance,
-                SINGLE_OFFER_BEAM_WIDTH,
-                &mut own,
-                heuristic.0,
-                &mut labels,
-            );
-            work.spend(own.spent() + INSTANCE_WORK);
-            if found.gain > heuristic.0 {
-                (found.gain, instance.sets(&found.choices))
-            } else {
-                heuristic
-            }
-        });
+        let (gain, sets) = found
+            .unwrap_or_else(|| search_single_offer(component, &left, offer, work, &mut labels));
         if gain < next {
             upper_bounds.insert((Reverse(gain), offer));
             continue;
@@ -429,6 +410,45 @@ pub(super) fn greedy(
         taken.1.extend(sets);
     }
     taken
+}
+
+/// Searches for the best sets that one offer can form from the units in `left`. Returns the sets and their
+/// gain.
+fn search_single_offer(
+    component: OfferComponent<'_>,
+    left: &[u32],
+    offer: usize,
+    work: &mut WorkBudget,
+    labels: &mut Labels,
+) -> (i64, Vec<ChosenSet>) {
+    let (kinds, offers) = (component.kinds, component.offers);
+    let eligible = &component.bounds.eligible[offer];
+    let heuristic = distinct_items::greedy_sets(kinds, left, offer, offers, eligible, work);
+    if distinct_items::is_optimal_up_to_rounding(
+        kinds,
+        left,
+        &offers[offer],
+        eligible,
+        &heuristic.1,
+    ) {
+        work.spend(INSTANCE_WORK);
+        return heuristic;
+    }
+    let instance = Instance::new(kinds, left, offers, &[offer], eligible);
+    let mut own = work.sub_budget(SINGLE_OFFER_WORK_MAX);
+    let found = beam_search(
+        &instance,
+        SINGLE_OFFER_BEAM_WIDTH,
+        &mut own,
+        heuristic.0,
+        labels,
+    );
+    work.spend(own.spent() + INSTANCE_WORK);
+    if found.gain > heuristic.0 {
+        (found.gain, instance.reconstruct_sets(&found.choices))
+    } else {
+        heuristic
+    }
 }
 
 /// Computes the gain of a small "any n for a price" offer directly. Returns `None` for other offers, or if
@@ -505,15 +525,15 @@ fn beam_search(
         choices: Vec::new(),
         truncated: false,
     };
-    // The labels of all steps, and the offset at which each step starts, for backtracking.
+    // History for backtracking: the labels from every step, and the offset at which each step starts.
     let mut history: Vec<(u32, Choice)> = Vec::with_capacity(4 * instance.steps().len());
     let mut begins: Vec<usize> = Vec::with_capacity(instance.steps().len());
-    let (mut states, start) = instance.start();
+    let (mut states, start) = instance.initial_state();
     let mut heads = vec![(0_i64, start)];
     for step in 0..instance.steps().len() {
         extend_labels(instance, step, &states, &heads, incumbent, next);
         work.spend(next.generated.len() as u64 * instance.label_work());
-        let affordable = work.left() / instance.work_from(step + 1).max(1);
+        let affordable = work.remaining() / instance.work_from(step + 1).max(1);
         let affordable = usize::try_from(affordable).unwrap_or(width);
         found.truncated |= prune_labels(next, size, width.min(affordable).max(1));
         states.clear();
@@ -547,7 +567,7 @@ fn beam_search(
     found
 }
 
-/// Generates every successor of the given labels whose upper bound exceeds `incumbent`.
+/// Extends the given labels by one step. Keeps only the successors whose upper bound exceeds `incumbent`.
 fn extend_labels(
     instance: &Instance,
     step: usize,
@@ -572,7 +592,7 @@ fn extend_labels(
         let mut begun = *before_it;
         instance.begin_step(step, before, &mut begun);
         choices.clear();
-        instance.choices(step, before, choices);
+        instance.collect_choices(step, before, choices);
         for &choice in choices.iter() {
             let from = next_states.len();
             next_states.extend_from_slice(before);
@@ -596,9 +616,9 @@ fn extend_labels(
     }
 }
 
-/// Keeps the best label for each state, and then at most `width` labels with the highest upper bounds. The
+/// Keeps the best label for each state, and then keeps the `width` labels with the highest upper bounds. The
 /// label with the best complete solution is always kept, so that the search has a result. Returns whether the
-/// beam dropped any label.
+/// width limit dropped any label.
 fn prune_labels(labels: &mut Labels, size: usize, width: usize) -> bool {
     let Labels {
         states,
@@ -698,7 +718,7 @@ mod tests {
         }
     }
 
-    /// Generates random kinds, each eligible for some parts of these offers.
+    /// Generates random `UnitKind`s, each eligible for some parts of these offers.
     fn kinds(offers: &[SetOffer], rng: &mut SplitMix) -> Vec<UnitKind> {
         let parts_of = |offer: &SetOffer| match &*offer.shape {
             Shape::Parts { parts, .. } => parts.len(),
@@ -828,14 +848,14 @@ mod tests {
             );
             let mut reduced = kinds.clone();
             let best = reduce(&mut reduced, &offers);
-            let offer_bounds = OfferBounds::of(&reduced, &offers, &best);
+            let offer_bounds = OfferBounds::new(&reduced, &offers, &best);
             let component = OfferComponent {
                 kinds: &reduced,
                 offers: &offers,
                 bounds: &offer_bounds,
                 members: &all,
             };
-            let Some(found) = lagrangian::best(component, &counts, 0, &mut work) else {
+            let Some(found) = lagrangian::solve(component, &counts, 0, &mut work) else {
                 continue;
             };
             decided += 1;

@@ -1,10 +1,13 @@
-//! Solves a few offers that share units, provided that `single_offer` can solve each by itself.
+//! Solves a small number of offers that share units. Each offer must be one that `single_offer` can solve on
+//! its own.
 //!
-//! Units get prices, and each offer independently finds its best sets at those prices. The gains of these
-//! sets plus the total price of all units are an upper bound on the total gain (a Lagrangian relaxation of
-//! the unit counts). Prices rise for units in short supply and fall for the others (subgradient method),
-//! which lowers the bound. To get a feasible solution, the offers take turns choosing from the remaining
-//! units at those prices. If that solution reaches the bound, it is optimal.
+//! This is a Lagrangian relaxation of the unit counts. Each unit gets a dual price, and each offer
+//! independently finds its best sets at those prices. Adding the gains of these sets to the dual prices of
+//! all units gives an upper bound on the total gain. The subgradient method lowers the bound by raising the
+//! prices of units in short supply and lowering the others.
+//!
+//! To get a feasible solution, the offers take turns choosing from the remaining units. If that solution
+//! reaches the bound, it is optimal.
 
 use super::presolve::OfferBounds;
 use super::single_offer::{self, ScoredSets, Supply};
@@ -14,10 +17,10 @@ use super::{OfferComponent, SetOffer, UnitKind, WorkBudget, gain_of};
 const SCALE: i64 = 1 << 8;
 /// The maximum number of subgradient iterations.
 const ITERATIONS_MAX: u32 = 60;
-/// The number of iterations without a better bound after which the step is halved.
+/// The step size is halved after this many iterations without a better bound.
 const PATIENCE: u32 = 4;
 const FULL_STEP: i64 = 64;
-/// Larger unit prices are left to other solvers, so that no product overflows.
+/// The highest unit price that this solver handles. The limit prevents overflow in multiplications.
 const VALUE_MAX: i64 = 1 << 32;
 
 pub(super) struct SearchResult {
@@ -32,7 +35,7 @@ struct Relaxation {
     /// The upper bound, including the total price of the units, scaled by `SCALE`.
     bound: i64,
     sets: Vec<ScoredSets>,
-    /// Supply minus demand for each kind. Negative if the offers want more units than exist.
+    /// Supply minus demand for each `UnitKind`. Negative if the offers want more units than exist.
     surplus: Vec<i64>,
 }
 
@@ -45,7 +48,7 @@ struct Offers<'o> {
 }
 
 /// Tries to beat `incumbent`. Returns `None` if `single_offer` cannot solve one of the offers.
-pub(super) fn best(
+pub(super) fn solve(
     component: OfferComponent<'_>,
     counts: &[u32],
     mut incumbent: i64,
@@ -101,7 +104,7 @@ pub(super) fn best(
             }
         }
         let norm: i64 = surplus.iter().map(|surplus| surplus * surplus).sum();
-        if norm == 0 || step == 0 || work.left() == 0 {
+        if norm == 0 || step == 0 || work.remaining() == 0 {
             break;
         }
         let step_size = (relaxation.bound - incumbent * SCALE) / FULL_STEP * step / norm;
@@ -113,7 +116,7 @@ pub(super) fn best(
 }
 
 impl Offers<'_> {
-    fn best_of(
+    fn best_sets_for(
         &self,
         offer: usize,
         left: &[u32],
@@ -137,7 +140,7 @@ impl Offers<'_> {
             surplus: self.counts.iter().map(|count| i64::from(*count)).collect(),
         };
         for &offer in self.component {
-            let (gain, sets) = self.best_of(offer, self.counts, prices, work)?;
+            let (gain, sets) = self.best_sets_for(offer, self.counts, prices, work)?;
             relaxation.bound += gain;
             let units = sets.iter().flat_map(|set| &set.units);
             units.for_each(|(kind, _)| relaxation.surplus[*kind] -= 1);
@@ -164,7 +167,7 @@ impl Offers<'_> {
             let sets = if fits || chosen.is_empty() {
                 relaxation.sets[at].1.clone()
             } else {
-                self.best_of(offer, &left, prices, work)?.1
+                self.best_sets_for(offer, &left, prices, work)?.1
             };
             for set in &sets {
                 gain += gain_of(set, self.kinds, self.offers);

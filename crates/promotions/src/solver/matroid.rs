@@ -1,24 +1,26 @@
 //! Solves offers of the form "any n for a price".
 //!
 //! Given the number of sets for each promotion, the best units can be found exactly. A unit's value in a set
-//! does not depend on the promotion, so the feasible selections of units form a transversal matroid. Greedily
-//! adding the most expensive unit reachable by an augmenting path is therefore optimal (Edmonds and Fulkerson
-//! 1965).
+//! does not depend on the promotion, so the feasible selections of units form a transversal matroid. It is
+//! therefore optimal to greedily add the most expensive unit that an augmenting path can reach (Edmonds and
+//! Fulkerson 1965).
 //!
-//! The numbers of sets are found by branch and bound over the promotions in id order. The gain is submodular
-//! in those numbers: making other sets never increases a set's gain. So each promotion stops at its first set
-//! without a gain, and the remaining promotions can add at most the sum of what each would add by itself.
+//! The number of sets for each promotion is found by branch and bound, visiting the promotions in id order.
+//! The gain is submodular: adding other sets never increases a set's gain. This gives two pruning rules:
+//!
+//! - Once a set has no gain, no more sets are tried for that promotion.
+//! - The combined gain of the remaining promotions is at most the sum of their individual gains.
 //!
 //! Promotions that share no unit are solved separately. The search budget counts steps rather than time, so
-//! slow and fast lanes find the same result. If the budget runs out, the result is the best found so far,
-//! which is never worse than the greedy solution but is not `proven`.
+//! slow and fast lanes find the same result. If the budget runs out, the best result so far is returned. It
+//! is never worse than the greedy solution, but is not `proven`.
 
 use std::collections::BTreeMap;
 
 use super::WorkBudget;
 
-/// The maximum number of steps in one search, about a millisecond on a slow lane. A step checks whether one
-/// promotion can transfer a unit to another or take a free one.
+/// The maximum number of steps in one search. This many steps take about a millisecond on a slow lane. A step
+/// checks whether one promotion can transfer a unit to another or take an unassigned unit.
 const STEPS_MAX: u64 = 100_000;
 
 /// A group of identical units.
@@ -37,7 +39,7 @@ pub(crate) struct SetOffer {
     pub price: i64,
 }
 
-/// The sets of one promotion.
+/// The sets chosen for one promotion.
 pub(crate) struct Choice {
     pub promotion: usize,
     /// The total price of the promotion's sets, in minor units.
@@ -52,7 +54,7 @@ pub(crate) struct Chosen {
     pub proven: bool,
 }
 
-/// Chooses the sets that lower the sum of `net` the most.
+/// Chooses the sets that give the largest total discount on the units' `net` prices.
 pub(crate) fn choose_sets(
     units: &[UnitGroup],
     work: &mut WorkBudget,
@@ -71,36 +73,36 @@ pub(crate) fn choose_sets(
     chosen
 }
 
-/// Promotions that compete for units, directly or through others.
+/// A group of promotions that compete for units, either directly or through other promotions.
 struct Component {
     /// Sorted in ascending order.
     promotions: Vec<usize>,
     offers: Vec<SetOffer>,
     /// Sorted by descending price.
     kinds: Vec<Kind>,
-    /// For each promotion, the kinds that it can take.
+    /// For each promotion, the entries of `kinds` that it can use.
     allowed: Vec<BitSet>,
 }
 
-/// Units that no promotion of the component can tell apart.
+/// A group of units that are interchangeable for all promotions of the component.
 struct Kind {
     net: i64,
     count: u32,
-    /// Indexes into the caller's units.
+    /// Indexes into the `units` passed to `choose_sets`.
     members: Vec<usize>,
 }
 
-/// A set of kinds.
+/// A set of small integers, stored as bits.
 #[derive(Clone)]
 struct BitSet(Vec<u64>);
 
 impl BitSet {
-    fn none(kinds: usize) -> BitSet {
+    fn empty(kinds: usize) -> BitSet {
         BitSet(vec![0; kinds.div_ceil(64)])
     }
 
-    fn of(kinds: impl ExactSizeIterator<Item = bool>) -> BitSet {
-        let mut bits = BitSet::none(kinds.len());
+    fn from_flags(kinds: impl ExactSizeIterator<Item = bool>) -> BitSet {
+        let mut bits = BitSet::empty(kinds.len());
         for (place, there) in kinds.enumerate() {
             bits.put(place, there);
         }
@@ -120,7 +122,7 @@ impl BitSet {
         self.0.iter().zip(&other.0).all(|(a, b)| a & !b == 0)
     }
 
-    /// Returns the first kind that is in both sets.
+    /// Returns the smallest element that is in both sets.
     fn first_common(&self, other: &BitSet) -> Option<usize> {
         let both = self.0.iter().zip(&other.0).map(|(a, b)| a & b);
         both.enumerate()
@@ -154,8 +156,8 @@ fn components(units: &[UnitGroup], offer: impl Fn(usize) -> Option<SetOffer>) ->
         .collect()
 }
 
-/// Drops each offer that another dominates, meaning that the other has the same set size, costs no more and
-/// covers all of the same units. Of two equal offers, the first is kept.
+/// Drops an offer if another one has the same set size, costs no more and covers all of the same units. If
+/// two offers are equal, the first is kept.
 fn drop_dominated(
     units: usize,
     members: &BTreeMap<usize, Vec<usize>>,
@@ -170,7 +172,7 @@ fn drop_dominated(
         same_size.sort_unstable();
         let mut kept: Vec<BitSet> = Vec::new();
         for (_, promotion) in same_size {
-            let mut own = BitSet::none(units);
+            let mut own = BitSet::empty(units);
             members[promotion].iter().for_each(|at| own.put(*at, true));
             if kept.iter().any(|better| own.is_subset(better)) {
                 _ = offers.remove(promotion)
@@ -245,15 +247,15 @@ impl Component {
         Component {
             offers: promotions.iter().map(|p| offers[p]).collect(),
             allowed: (0..promotions.len())
-                .map(|place| BitSet::of(allowed(place)))
+                .map(|place| BitSet::from_flags(allowed(place)))
                 .collect(),
             promotions,
             kinds: kinds.into_values().collect(),
         }
     }
 
-    /// Distributes the taken units of each kind to the promotions, earlier members first. Sets without a gain
-    /// are dropped: an optimal solution has none, but an interrupted search may.
+    /// Converts a solution into the units that each promotion takes. Drops promotions whose sets have no
+    /// gain, which can happen only if the search was interrupted.
     fn choices(&self, units: &[UnitGroup], taken: &Incumbent) -> Vec<Choice> {
         let mut choices: Vec<Choice> = self
             .promotions
@@ -295,17 +297,17 @@ impl Component {
 
 /// The best solution found so far.
 struct Incumbent {
-    /// The number of sets of each promotion.
+    /// The number of sets for each promotion.
     sets: Vec<u32>,
-    /// For each promotion, the number of units that it takes of each kind.
+    /// For each promotion, the number of units that it takes from each entry of `Component::kinds`.
     by_promotion: Vec<Vec<u32>>,
     gain: i128,
 }
 
-/// One change of a `State`.
+/// A reversible change to the search state.
 #[derive(Clone, Copy)]
 enum Move {
-    /// A promotion takes a free unit.
+    /// A promotion takes an unassigned unit.
     Take { by: usize, kind: usize },
     /// A promotion transfers a unit to another.
     Transfer { from: usize, to: usize, kind: usize },
@@ -317,15 +319,16 @@ enum Move {
 struct State<'c> {
     component: &'c Component,
     sets: Vec<u32>,
-    /// The promotions that have a set, in the order in which they got their first.
+    /// The promotions that have at least one set, in the order in which they completed their first set.
     holders: Vec<usize>,
     by_promotion: Vec<Vec<u32>>,
-    /// For each promotion, the kinds of which it holds a unit.
+    /// For each promotion, the entries of `Component::kinds` from which it holds a unit.
     held: Vec<BitSet>,
-    /// The number of unassigned units of each kind. `free` marks the kinds that have any.
+    /// The number of unassigned units in each entry of `Component::kinds`. `free` has a bit for each nonzero
+    /// count.
     left: Vec<u32>,
     free: BitSet,
-    /// The total discount from the sets. It is wider than an amount because it is a sum of products.
+    /// The total discount from the sets. This is a sum of products, so it could overflow an `i64`.
     gain: i128,
     moves: Vec<Move>,
 }
@@ -338,9 +341,9 @@ impl<'c> State<'c> {
             sets: vec![0; promotions],
             holders: Vec::new(),
             by_promotion: vec![vec![0; kinds.len()]; promotions],
-            held: vec![BitSet::none(kinds.len()); promotions],
+            held: vec![BitSet::empty(kinds.len()); promotions],
             left: kinds.iter().map(|kind| kind.count).collect(),
-            free: BitSet::of(kinds.iter().map(|kind| kind.count > 0)),
+            free: BitSet::from_flags(kinds.iter().map(|kind| kind.count > 0)),
             gain: 0,
             moves: Vec::new(),
         }
@@ -405,7 +408,8 @@ struct Search<'c> {
     component: &'c Component,
     state: State<'c>,
     best: Incumbent,
-    /// For each promotion, an upper bound on the gain of it and all later promotions when every unit is free.
+    /// For each promotion, an upper bound on the combined gain of that promotion and all later ones, assuming
+    /// that no unit is assigned yet.
     gain_from: Vec<i128>,
     steps: u64,
     steps_max: u64,
@@ -429,7 +433,7 @@ impl<'c> Search<'c> {
             state,
             gain_from: vec![0; promotions + 1],
             steps: 0,
-            steps_max: STEPS_MAX.min(work.left()),
+            steps_max: STEPS_MAX.min(work.remaining()),
             reached: Vec::new(),
             transfers: vec![None; promotions],
         };
@@ -480,9 +484,10 @@ impl<'c> Search<'c> {
         self.state.undo_to(0);
     }
 
-    /// Tries every number of sets of `promotion` that can still improve on the best solution. The gain
-    /// available to later promotions only decreases as sets are made, so the last computed value remains a
-    /// valid bound.
+    /// Tries each number of sets for `promotion` that could still improve on the best solution.
+    ///
+    /// Adding sets can only reduce the gain available to later promotions, so `rest_adds_max` remains a valid
+    /// bound without being recomputed.
     fn branch(&mut self, promotion: usize) {
         let before = self.state.moves.len();
         let (rest, promotions) = (promotion + 1, self.component.offers.len());
@@ -513,8 +518,8 @@ impl<'c> Search<'c> {
         gain
     }
 
-    /// Makes one more set of a promotion from the best available units. Changes nothing and returns false if
-    /// there are too few units or the set has no gain.
+    /// Builds one more set for a promotion from the best available units. Changes nothing and returns false
+    /// if there are too few units or the set has no gain.
     fn make_gaining_set(&mut self, promotion: usize) -> bool {
         let before = (self.state.moves.len(), self.state.gain);
         let units = self.component.offers[promotion].units;
@@ -529,8 +534,8 @@ impl<'c> Search<'c> {
         gains
     }
 
-    /// Adds the most expensive reachable unit to the sets of `promotion`, either directly or along an
-    /// augmenting path on which each promotion passes one of its units to the next.
+    /// Adds the most expensive reachable unit to the sets for `promotion`. The unit is added either directly
+    /// or through an augmenting path, in which each promotion passes one of its units to the next.
     fn add_unit(&mut self, promotion: usize) -> bool {
         self.find_augmenting_paths(promotion);
         self.steps += self.reached.len() as u64;
@@ -551,8 +556,8 @@ impl<'c> Search<'c> {
         true
     }
 
-    /// Searches breadth-first for the promotions through which a new unit can reach `promotion`. For each,
-    /// records the promotion that it would pass a unit to and that unit's kind.
+    /// Runs a breadth-first search for promotions that can pass a unit to `promotion`, directly or through
+    /// others. For each one found, `transfers` records the unit that it would pass on and the recipient.
     fn find_augmenting_paths(&mut self, promotion: usize) {
         self.transfers.fill(None);
         self.reached.clear();

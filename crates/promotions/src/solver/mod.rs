@@ -1,9 +1,12 @@
 //! Assigns units to sets so that the customer saves the most.
 //!
-//! A set is the units of one multi-buy, such as three for a price, a bundle, two with the cheaper one free,
-//! or several distinct items (called titles here). Every unit is in at most one set, and a unit in no set
-//! keeps its standalone discount. So the gain of a set is its discount minus the standalone discounts of its
-//! units.
+//! Terms used in the solver:
+//!
+//! - A *set* is the units of one multi-buy, such as three for a price, a bundle, two with the cheaper one
+//!   free, or several distinct items. Every unit is in at most one set.
+//! - The *gain* of a set is its discount minus the standalone discounts that its units would otherwise get.
+//! - A *kind* is a `UnitKind`: a group of interchangeable units.
+//! - A *title* identifies an item in an offer that requires distinct items.
 //!
 //! Offers that share no unit are solved separately. If all competing offers are "any n for a price",
 //! `matroid` solves them. `single_offer` solves most offers that compete with no other. Everything else goes
@@ -32,7 +35,7 @@ use presolve::OfferBounds;
 /// A list of placements, shared between many units.
 pub(crate) type Placements = Rc<[Placement]>;
 
-/// Units that no offer can tell apart.
+/// A group of units that are interchangeable for every offer.
 #[derive(Clone, Debug)]
 pub(crate) struct UnitKind {
     /// The unit price before set discounts, in minor units.
@@ -64,7 +67,7 @@ pub(crate) enum Reward {
 }
 
 impl Reward {
-    /// Returns the discount on `price`, which is between zero and `price`.
+    /// Returns the discount on `price`. The result is between zero and `price`.
     #[inline]
     pub fn discount_on(self, price: i64) -> i64 {
         match self {
@@ -93,8 +96,8 @@ fn wide_percent_of(minor: i64, rate: Rate) -> i64 {
     money.share(rate, Rounding::HalfUp).minor()
 }
 
-/// Returns a unit's discount in a part of a set. If the set has a fixed price, this is the unit's whole
-/// value.
+/// Returns a unit's contribution to the discount of a set. If the set has a fixed price, this is the unit's
+/// whole price, and the caller subtracts the set price separately.
 fn part_discount(value: i64, reward: Reward, whole: Reward) -> i64 {
     match whole {
         Reward::Nothing => reward.discount_on(value),
@@ -110,7 +113,7 @@ pub(crate) enum Shape {
     /// A fixed number of units for each part, with either a per-unit reward for each part or one reward for
     /// the whole set.
     Parts { parts: Vec<Part>, whole: Reward },
-    /// Any `of` units, of which the cheapest `units` each get `reward`.
+    /// A set of any `of` units, in which the cheapest `units` units each get `reward`.
     Cheapest { of: u32, units: u32, reward: Reward },
     /// Units of distinct items, with tiers in ascending order. See `tier_of`.
     Different { tiers: Vec<(u32, Reward)> },
@@ -132,11 +135,10 @@ pub(crate) struct SetOffer {
     pub cap: Option<i64>,
 }
 
-/// A set that was chosen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ChosenSet {
     pub offer: usize,
-    /// The kind and part of each unit, with one entry per unit.
+    /// The units in the set, as (`UnitKind` index, set part) pairs.
     pub units: Vec<(usize, usize)>,
 }
 
@@ -158,8 +160,8 @@ pub(crate) struct Selection {
 }
 
 impl SetOffer {
-    /// Returns the discount on a set whose units have these prices and parts. The discount is per unit if the
-    /// offer specifies which units get it, and for the whole set otherwise.
+    /// Returns the discount on a set, given the price and part of each unit. If the offer specifies which
+    /// units are discounted, returns one amount per unit. Otherwise, returns one amount for the whole set.
     pub fn discount(&self, units: &[(i64, usize)]) -> Discount {
         let whole = units.iter().map(|(value, _)| value).sum();
         match &*self.shape {
@@ -229,15 +231,14 @@ fn gain_of(set: &ChosenSet, kinds: &[UnitKind], offers: &[SetOffer]) -> i64 {
     offers[set.offer].total_discount(&units) - standalone.sum::<i64>()
 }
 
-/// The discount on a set.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Discount {
     PerUnit(Vec<i64>),
     Whole(i64),
 }
 
-/// Returns the tier for a set with this many distinct titles, or `None` if there is none. A percentage tier
-/// applies to at least its number of titles, and a fixed-price tier to exactly that number.
+/// Returns the tier for a set of `titles` different items, or `None` if there is none. A percentage tier
+/// requires at least its number of items, and a fixed-price tier requires exactly that number.
 fn tier_of(tiers: &[(u32, Reward)], titles: usize) -> Option<(u32, Reward)> {
     let reached = tiers.iter().rev();
     let mut reached = reached.skip_while(|(from, _)| *from as usize > titles);
@@ -246,7 +247,7 @@ fn tier_of(tiers: &[(u32, Reward)], titles: usize) -> Option<(u32, Reward)> {
     (!is_priced || *from as usize == titles).then_some((*from, *reward))
 }
 
-/// Returns the discount on a set with this many distinct titles and a total price of `worth`.
+/// Returns the discount on a set of `titles` different items with a total price of `worth`.
 fn distinct_set_discount(tiers: &[(u32, Reward)], titles: usize, worth: i64) -> Option<i64> {
     let (_, reward) = tier_of(tiers, titles)?;
     Some(reward.discount_on(worth))
@@ -263,12 +264,13 @@ fn title_discount_bound(tiers: &[(u32, Reward)], value: i64) -> i64 {
     adds.max().unwrap_or(0) + 1
 }
 
-/// Whether a partial set, given as (kind, part) pairs, uses fewer than `available` units of a kind.
+/// Whether `kind` has a unit left for a partial set, that is, whether the set uses fewer than `available`
+/// units of that kind. `kind` is a `UnitKind` index.
 fn has_unit_left(set: &[(usize, usize)], kind: usize, available: usize) -> bool {
     set.iter().filter(|(other, _)| *other == kind).count() < available
 }
 
-/// Whether a partial set already has a unit with the same title as `kind`.
+/// Whether a partial set already contains the same item as the `UnitKind` at index `kind`.
 fn has_title<T: PartialEq>(
     set: &[(usize, usize)],
     kind: usize,
@@ -277,8 +279,8 @@ fn has_title<T: PartialEq>(
     set.iter().any(|(other, _)| title(*other) == title(kind))
 }
 
-/// The work budget for pricing a basket, over all phases: about 10 ns per unit. A step that has started is
-/// finished, so a little more may be spent.
+/// The work budget for pricing a basket, over all phases. One unit of work takes about 10 ns. A step that has
+/// started always finishes, so the budget may be slightly exceeded.
 pub(crate) const WORK_MAX: u64 = 900_000;
 
 /// `1 / GREEDY_BUDGET_DIVISOR` of the budget is reserved for the greedy solution.
@@ -299,7 +301,7 @@ impl WorkBudget {
         }
     }
 
-    pub fn left(&self) -> u64 {
+    pub fn remaining(&self) -> u64 {
         self.left
     }
 
@@ -312,8 +314,8 @@ impl WorkBudget {
         self.spent = self.spent.saturating_add(steps);
     }
 
-    /// Returns a sub-budget of at most `most` steps. The caller must charge its usage to this budget with
-    /// `spend` afterward.
+    /// Returns a sub-budget of at most `most` steps. Afterward, the caller must call `spend` on this budget
+    /// to account for the steps used.
     pub fn sub_budget(&self, most: u64) -> WorkBudget {
         WorkBudget::new(self.left.min(most))
     }
@@ -328,10 +330,10 @@ pub(crate) enum SearchStrategy {
     Greedy,
 }
 
-/// Chooses the sets with the largest total gain. Kinds must be sorted most expensive first.
+/// Chooses the sets with the largest total gain. `kinds` must be sorted most expensive first.
 ///
-/// The caller has no use for a gain of `cutoff` or less, which prunes much of the search. If no solution
-/// gains more, the returned sets are arbitrary, and `proven` reports whether that was established.
+/// Solutions that gain `cutoff` or less are ignored, which prunes much of the search. If no solution beats
+/// `cutoff`, the returned sets are arbitrary. In that case, `proven` means that no such solution exists.
 pub(crate) fn choose(
     mut kinds: Vec<UnitKind>,
     offers: &[SetOffer],
@@ -344,7 +346,7 @@ pub(crate) fn choose(
         proven: true,
     };
     let best = presolve::reduce(&mut kinds, offers);
-    // Most kinds are now in no offer, so the search gets only the others.
+    // After presolve, most units are in no offer. Leave those out of the search.
     let original_index =
         Vec::from_iter((0..kinds.len()).filter(|at| !kinds[*at].placements.is_empty()));
     if original_index.is_empty() {
@@ -352,14 +354,14 @@ pub(crate) fn choose(
     }
     kinds.retain(|kind| !kind.placements.is_empty());
     let kinds = kinds.as_slice();
-    let bounds = OfferBounds::of(kinds, offers, &best);
+    let bounds = OfferBounds::new(kinds, offers, &best);
     let mut components = components(kinds, offers.len());
-    // Solve the smallest components first, so that one that cannot finish does not use up the budget of the
-    // others.
+    // Solve the smallest components first, so that a hard component cannot use up the budget before the
+    // others are solved.
     components.sort_by_cached_key(|component| (component.len(), component[0]));
-    // The reserve gives every component at least a greedy solution.
-    let mut greedy_work = work.sub_budget(work.left() / GREEDY_BUDGET_DIVISOR);
-    let mut exact = work.sub_budget(work.left() - greedy_work.left());
+    // Reserve part of the budget so that every component gets at least a greedy solution.
+    let mut greedy_work = work.sub_budget(work.remaining() / GREEDY_BUDGET_DIVISOR);
+    let mut exact = work.sub_budget(work.remaining() - greedy_work.remaining());
     let last = components.len().saturating_sub(1);
     for (place, members) in components.iter().enumerate() {
         let gained = || {
@@ -398,7 +400,7 @@ pub(crate) fn choose(
     chosen
 }
 
-/// Groups of offers that share units, directly or through others.
+/// Returns the groups of offers that share units, either directly or through other offers.
 fn components(kinds: &[UnitKind], offers: usize) -> Vec<Vec<usize>> {
     let mut parents: Vec<usize> = (0..offers).collect();
     fn find(parents: &mut [usize], mut at: usize) -> usize {

@@ -11,9 +11,10 @@ use super::{
     Part, Placements, Reward, SetOffer, Shape, UnitKind, part_discount, title_discount_bound,
 };
 
-/// The maximum number of offers with the same signature to compare with each other.
+/// The maximum number of offers to compare with each other. Only offers with the same set structure are
+/// compared.
 const COMPARED_MAX: usize = 160;
-/// The maximum table size (units × set size) for computing the best sets of a cheapest-free offer.
+/// The maximum table size (units × set size) for computing the best sets of a "cheapest unit free" offer.
 const TABLE_MAX: usize = 16_384;
 /// The gain of a set that cannot be completed.
 const INFEASIBLE: i64 = i64::MIN;
@@ -41,7 +42,7 @@ fn ones(row: &[u64]) -> impl Iterator<Item = usize> {
 }
 
 impl IncidenceMatrix {
-    fn of<'p>(
+    fn new<'p>(
         lists: impl ExactSizeIterator<Item = &'p Placements>,
         offers: &[SetOffer],
     ) -> IncidenceMatrix {
@@ -82,7 +83,7 @@ impl IncidenceMatrix {
         })
     }
 
-    /// Drops offers that have an unfillable part, and offers for which another is at least as good on all of
+    /// Drops an offer if one of its parts cannot be filled, or if another offer is at least as good on all of
     /// the same units.
     fn drop_dominated(&mut self, offers: &[SetOffer]) {
         let mut signatures = Vec::new();
@@ -134,16 +135,17 @@ impl IncidenceMatrix {
     }
 }
 
-/// Removes from the lists any offers that can never matter, regardless of the units' prices.
+/// Removes an offer from the placement lists if it can never be chosen, whatever the unit prices are.
 pub(crate) fn drop_dominated(lists: &mut [&mut Placements], offers: &[SetOffer]) {
-    let mut matrix = IncidenceMatrix::of(lists.iter().map(|places| &**places), offers);
+    let mut matrix = IncidenceMatrix::new(lists.iter().map(|places| &**places), offers);
     matrix.drop_dominated(offers);
     matrix.write_back(lists.iter_mut().map(|places| &mut **places));
 }
 
-/// Removes placements that cannot matter. Returns an upper bound on the gain of one set of each offer.
+/// Removes the placements that no optimal solution needs. Returns, for each offer, an upper bound on the gain
+/// of a single set.
 pub(super) fn reduce(kinds: &mut [UnitKind], offers: &[SetOffer]) -> Vec<i64> {
-    let mut matrix = IncidenceMatrix::of(kinds.iter().map(|kind| &kind.placements), offers);
+    let mut matrix = IncidenceMatrix::new(kinds.iter().map(|kind| &kind.placements), offers);
     let mut filter = GainFilter {
         kinds,
         width: matrix.width,
@@ -155,7 +157,7 @@ pub(super) fn reduce(kinds: &mut [UnitKind], offers: &[SetOffer]) -> Vec<i64> {
         let is_possible = matrix.has_every_part(at);
         let rows = matrix.rows_mut(at);
         if is_possible {
-            best[at] = filter.offer(&offer.shape, rows).unwrap_or(0);
+            best[at] = filter.filter_offer(&offer.shape, rows).unwrap_or(0);
         }
         if best[at] <= 0 {
             rows.fill(0);
@@ -170,14 +172,14 @@ pub(super) fn reduce(kinds: &mut [UnitKind], offers: &[SetOffer]) -> Vec<i64> {
 pub(super) struct OfferBounds {
     /// An upper bound on each offer's gain: the gain of its best set times the maximum number of sets.
     pub gain_max: Vec<i64>,
-    /// The kinds that are eligible for each offer, in ascending order.
+    /// For each offer, the indexes of the `UnitKind`s that it can use, in ascending order.
     pub eligible: Vec<Vec<usize>>,
 }
 
 impl OfferBounds {
     /// Computes the bounds. `best` is the result of [`reduce`].
-    pub fn of(kinds: &[UnitKind], offers: &[SetOffer], best: &[i64]) -> OfferBounds {
-        let matrix = IncidenceMatrix::of(kinds.iter().map(|kind| &kind.placements), offers);
+    pub fn new(kinds: &[UnitKind], offers: &[SetOffer], best: &[i64]) -> OfferBounds {
+        let matrix = IncidenceMatrix::new(kinds.iter().map(|kind| &kind.placements), offers);
         let mut bounds = OfferBounds {
             gain_max: vec![0; offers.len()],
             eligible: vec![Vec::new(); offers.len()],
@@ -195,7 +197,8 @@ impl OfferBounds {
     }
 }
 
-/// Returns the maximum number of sets of an offer, given the number of units available for each part.
+/// Returns the maximum number of sets that an offer can form, given the number of units available for each
+/// part.
 fn max_sets(offer: &SetOffer, units: impl Iterator<Item = i64>) -> i64 {
     let needed = |part: usize| match &*offer.shape {
         Shape::Parts { parts, .. } => parts[part].units,
@@ -220,8 +223,8 @@ fn pack_signature(mut parts: impl ExactSizeIterator<Item = (u32, u8)>) -> Option
     })
 }
 
-/// Returns an offer's signature and a score that ranks it among offers with the same signature. Returns
-/// `None` if a single number cannot rank it.
+/// Returns an offer's set structure and a score. Among offers with the same structure, a better offer has a
+/// higher score. Returns `None` if the offer cannot be ranked by a single number.
 pub(crate) fn signature(offer: &SetOffer) -> Option<(Signature, i64)> {
     if offer.sets_max.is_some() || offer.cap.is_some() {
         return None;
@@ -266,23 +269,23 @@ fn reward_score(reward: Reward) -> (u8, i64) {
     }
 }
 
-/// Finds an offer's best set, and removes the kinds that are in no set with a positive gain.
+/// Finds an offer's best set, and removes the units that cannot be in any set with a positive gain.
 struct GainFilter<'k> {
     kinds: &'k [UnitKind],
     width: usize,
-    /// Each kind with the gain of one unit. This and `table` are scratch buffers that are reused between
-    /// offers.
+    /// (`UnitKind` index, gain per unit) pairs. `units` and `table` are scratch buffers that are reused
+    /// between offers.
     units: Vec<(usize, i64)>,
     table: Vec<i64>,
 }
 
 impl GainFilter<'_> {
     /// Returns an upper bound on the gain of the best set, or `None` if there are too few units for one.
-    fn offer(&mut self, shape: &Shape, rows: &mut [u64]) -> Option<i64> {
+    fn filter_offer(&mut self, shape: &Shape, rows: &mut [u64]) -> Option<i64> {
         match shape {
-            Shape::Parts { parts, whole } => self.parts(parts, *whole, rows),
+            Shape::Parts { parts, whole } => self.filter_parts(parts, *whole, rows),
             Shape::Cheapest { of, units, reward } => {
-                self.cheapest(*of as usize, *units as usize, *reward, rows)
+                self.filter_cheapest(*of as usize, *units as usize, *reward, rows)
             }
             Shape::Different { tiers } => {
                 let kinds = || ones(rows).map(|at| &self.kinds[at]);
@@ -294,9 +297,9 @@ impl GainFilter<'_> {
         }
     }
 
-    /// Fills each part independently. The best set that contains a given kind has it in place of the weakest
-    /// unit of that part.
-    fn parts(&mut self, parts: &[Part], whole: Reward, rows: &mut [u64]) -> Option<i64> {
+    /// Handles an offer with parts. The best set fills each part with its best units. For any other unit, the
+    /// best set that contains it is found by swapping it with the worst unit in the same part.
+    fn filter_parts(&mut self, parts: &[Part], whole: Reward, rows: &mut [u64]) -> Option<i64> {
         let mut gain = match whole {
             Reward::Price(price) => -price,
             Reward::Amount(off) => off,
@@ -337,10 +340,16 @@ impl GainFilter<'_> {
         Some(gain)
     }
 
-    /// Handles a cheapest-free offer. A set takes its units most expensive first, and the last `free` get the
-    /// reward. The best set that contains a given unit combines the best prefix before it with the best
-    /// suffix after it.
-    fn cheapest(&mut self, of: usize, free: usize, reward: Reward, row: &mut [u64]) -> Option<i64> {
+    /// Handles a "cheapest unit free" offer. A set's units are ordered most expensive first, and the last
+    /// `free` units get the reward. The best set that contains a given unit consists of the best prefix
+    /// before that unit and the best suffix after it.
+    fn filter_cheapest(
+        &mut self,
+        of: usize,
+        free: usize,
+        reward: Reward,
+        row: &mut [u64],
+    ) -> Option<i64> {
         self.units.clear();
         let mut alone_min = i64::MAX;
         for at in ones(row) {
@@ -367,7 +376,8 @@ impl GainFilter<'_> {
             let off = if taken + free >= of { off } else { 0 };
             off - self.kinds[at].standalone
         };
-        // For each unit and each number of units already taken, the best gain from completing the set.
+        // The table holds the best gain from completing the set. It is indexed by unit and by the number of
+        // units already taken.
         let ends = &mut self.table;
         ends.clear();
         ends.resize((count + 1) * states, INFEASIBLE);

@@ -1,15 +1,15 @@
 //! Selects among enumerated sets to maximize the total gain (weighted set packing).
 //!
-//! Each kind of unit gets a dual price, such that no set gains more than the price of its units. The total
-//! price of all units is then an upper bound on any solution (LP duality). The loss (reduced cost) of a set
-//! is the price of its units minus its gain, and the loss of an unused unit is its price. A solution falls
-//! short of the bound by the sum of its losses.
+//! Each *kind* (group of interchangeable units) gets a dual price, such that no set gains more than the price
+//! of its units. The total price of all units is then an upper bound on any solution (LP duality). The *loss*
+//! (reduced cost) of a set is the price of its units minus its gain. The loss of an unused unit is its price.
+//! A solution's gain equals the bound minus the sum of its losses.
 //!
 //! The prices are optimized by the subgradient method. Sets whose loss is too large are dropped, and
 //! subproblems that share no unit are solved separately. The search branches on the kind with the fewest
-//! options, smallest loss first.
+//! options, and tries the option with the smallest loss first.
 //!
-//! All arithmetic is on integers. The budget counts steps, and always suffices to find some solution.
+//! All arithmetic is on integers. The budget counts steps, and is always large enough to find a solution.
 
 mod duals;
 mod sets;
@@ -21,20 +21,18 @@ pub(super) use sets::CandidateSets;
 const SCALE: i64 = 1 << 12;
 /// The maximum scaled value of all units together, chosen so that no sum overflows.
 const TOTAL_VALUE_MAX: i64 = 1 << 46;
-/// The maximum number of steps in one search.
 const STEPS_MAX: u64 = 25_000;
 /// The passes of the search, as (subgradient iterations, search steps). The result of one pass lets the next
 /// prune more.
 const PASSES: [(u32, u64); 2] = [(40, 5_000), (40, STEPS_MAX)];
-/// The fixed cost of a search node, in steps. `PRICED_PER_STEP` and `STEPS_PER_WORK` convert priced entries
-/// to steps and steps to work.
+/// The fixed cost of a search node, in steps. Pricing `PRICED_PER_STEP` entries counts as one step, and
+/// `STEPS_PER_WORK` steps count as one unit of work.
 const NODE_STEPS: u64 = 30;
 const PRICED_PER_STEP: u64 = 4;
 const STEPS_PER_WORK: u64 = 2;
-/// The index given to a kind that no set uses.
+/// The index given to a resource that no set uses.
 const UNUSED: usize = usize::MAX;
 
-/// The result of a set packing search.
 pub(super) struct PackingResult {
     pub gain: i64,
     pub sets: Vec<ChosenSet>,
@@ -43,7 +41,7 @@ pub(super) struct PackingResult {
 }
 
 /// Selects the sets with the largest total gain, ignoring solutions that gain `cutoff` or less. Returns
-/// `None` if the amounts are too large or there are too many kinds.
+/// `None` if the amounts are too large or the sets use too many different resources.
 pub(super) fn choose(
     sets: &CandidateSets,
     cutoff: i64,
@@ -63,7 +61,8 @@ pub(super) fn choose(
     }
 }
 
-/// Runs the search with bit sets of `W` words. Most problems need very few words, which is fast.
+/// Runs the search with bit sets of `W` words. Most problems need only a small `W`, which makes the search
+/// faster.
 fn solve_with_bit_width<const W: usize>(
     sets: &CandidateSets,
     numbers: &[usize],
@@ -73,17 +72,20 @@ fn solve_with_bit_width<const W: usize>(
     let mut search = Search::<W>::new(sets, numbers);
     let (gain, chosen) = search.run(
         cutoff.max(0) * SCALE,
-        STEPS_MAX.min(work.left().saturating_mul(STEPS_PER_WORK)),
+        STEPS_MAX.min(work.remaining().saturating_mul(STEPS_PER_WORK)),
     );
     work.spend(search.steps / STEPS_PER_WORK);
     PackingResult {
         gain: gain / SCALE,
-        sets: chosen.into_iter().map(|set| sets.chosen(set)).collect(),
+        sets: chosen
+            .into_iter()
+            .map(|set| sets.to_chosen_set(set))
+            .collect(),
         proven: !search.truncated,
     }
 }
 
-/// A bit set of kinds.
+/// A bit set with one bit per resource (a group of identical units, or a limit).
 type BitSet<const W: usize> = [u64; W];
 
 /// A candidate set, as a column of the packing problem.
@@ -100,13 +102,13 @@ struct Column<const W: usize> {
     from: usize,
     to: usize,
     bits: BitSet<W>,
-    /// Whether the set uses more than one unit of some kind.
+    /// Whether the set uses more than one unit of the same resource.
     has_repeats: bool,
     /// Whether the branch that selects this column has already been explored.
     explored: bool,
 }
 
-/// A group of kinds and the columns that use them, as ranges in `Search::kinds` and `Search::open`.
+/// A group of resources and the columns that use them, as ranges in `Search::kinds` and `Search::open`.
 #[derive(Clone, Copy)]
 struct Subproblem {
     kinds: (usize, usize),
@@ -114,21 +116,23 @@ struct Subproblem {
 }
 
 impl Subproblem {
-    fn sets(self) -> usize {
+    fn set_count(self) -> usize {
         self.open.1 - self.open.0
     }
 }
 
-/// The branch-and-bound search. It considers only the kinds that some set uses, renumbered from zero.
+/// The branch-and-bound search. It considers only the resources that some set uses, renumbered from zero.
 struct Search<const W: usize> {
-    /// Once prices are feasible, the columns are sorted by ascending loss, as is every list of columns.
+    /// The candidate sets. After `make_dual_feasible`, this and every other list of columns is sorted by
+    /// ascending reduced cost.
     columns: Vec<Column<W>>,
-    /// The (kind, count) entries of all columns, concatenated.
+    /// The (resource, count) entries of all columns, concatenated.
     uses: Vec<(usize, i64)>,
-    /// The kinds that still have units. `used` holds the kinds that the current subproblem's columns use.
+    /// The resources that still have units. `used` holds the resources that the current subproblem's columns
+    /// use.
     available: BitSet<W>,
     used: BitSet<W>,
-    /// The remaining units of each kind.
+    /// The remaining units of each resource.
     left: Vec<i64>,
     prices: Vec<i64>,
     chosen: Vec<usize>,
@@ -137,19 +141,23 @@ struct Search<const W: usize> {
     steps_max: u64,
     /// Whether branches were skipped because the step limit was reached.
     truncated: bool,
-    /// Stacks that grow with the search depth: the open kinds, the open columns, and the pending branches. A
-    /// branch is a loss and either a column to select or `None` to leave the rest of the kind unused.
+    /// Stacks that grow with the search depth. They hold the undecided resources, the undecided columns, and
+    /// the pending branches.
+    ///
+    /// Each branch is a (reduced cost, column to select) pair. If the column is `None`, the branch leaves the
+    /// resource's remaining units unused.
     kinds: Vec<usize>,
     open: Vec<usize>,
     branches: Vec<(i64, Option<usize>)>,
-    /// The number of open columns that use each kind. `parents` is a union-find forest over the kinds.
+    /// The number of undecided columns that use each resource. `parents` is a union-find forest over the
+    /// resources.
     column_counts: Vec<u32>,
     parents: Vec<usize>,
 }
 
 impl<const W: usize> Search<W> {
     fn new(sets: &CandidateSets, numbers: &[usize]) -> Search<W> {
-        // Of sets that use the same units, keep only the best.
+        // If several sets use the same units, keep only the best.
         let mut order: Vec<usize> = (0..sets.len()).collect();
         let used = |set: usize| sets.uses(set).iter().map(|(kind, _)| *kind);
         order.sort_unstable_by(|&a, &b| {
@@ -182,14 +190,14 @@ impl<const W: usize> Search<W> {
         search
     }
 
-    /// Removes each set for which another gains at least as much from a subset of its units.
+    /// Removes a set if another set gains at least as much from a subset of its units.
     fn remove_dominated(&mut self) {
         let mut order: Vec<(i64, usize)> = (self.columns.iter().enumerate())
             .map(|(at, column)| (-column.gain, at))
             .collect();
         order.sort_unstable();
-        // Keep a linked list of the retained columns for each first kind: `last` holds the heads and `before`
-        // the links.
+        // The retained columns are stored in linked lists, grouped by their first resource. `last` holds the
+        // heads and `before` holds the links.
         let mut last: Vec<Option<usize>> = vec![None; self.left.len()];
         let mut before: Vec<Option<usize>> = vec![None; self.columns.len()];
         let mut is_kept = vec![false; self.columns.len()];
@@ -219,7 +227,7 @@ impl<const W: usize> Search<W> {
             && (!self.columns[column].has_repeats || self.uses(column).iter().all(available))
     }
 
-    /// Updates a kind's bit in `available`.
+    /// Updates a resource's bit in `available`.
     fn update_available(&mut self, kind: usize) {
         let (word, bit) = (&mut self.available[kind / 64], 1 << (kind % 64));
         if self.left[kind] > 0 {
@@ -271,7 +279,7 @@ impl<const W: usize> Search<W> {
             self.make_dual_feasible();
             self.steps_max = steps_max.min(self.steps + steps);
             self.truncated = false;
-            if let Some(better) = self.best(all, gain.max(cutoff) + SCALE) {
+            if let Some(better) = self.best_gain(all, gain.max(cutoff) + SCALE) {
                 gain = better;
                 let columns = std::mem::take(&mut self.chosen);
                 chosen = self.sets_of(&columns);
@@ -346,10 +354,10 @@ impl<const W: usize> Search<W> {
 
     /// Returns the best gain from the remaining units if it is at least `needed`, and appends the selected
     /// columns to `chosen`.
-    fn best(&mut self, among: Subproblem, needed: i64) -> Option<i64> {
+    fn best_gain(&mut self, among: Subproblem, needed: i64) -> Option<i64> {
         let (kinds, open) = (self.kinds.len(), self.open.len());
         let found = match self.reduce(among, needed) {
-            Some(part) if part.sets() == 0 => Some(0),
+            Some(part) if part.set_count() == 0 => Some(0),
             Some(part) => self.solve_components(part, needed),
             None => None,
         };
@@ -358,8 +366,8 @@ impl<const W: usize> Search<W> {
         found
     }
 
-    /// Removes the sets that no longer fit or whose loss is too large. Returns the reduced subproblem, or
-    /// `None` if it cannot gain `needed`.
+    /// Removes the sets that no longer fit or whose reduced cost is too large. Returns the smaller
+    /// subproblem, or `None` if its gain cannot reach `needed`.
     fn reduce(&mut self, among: Subproblem, needed: i64) -> Option<Subproblem> {
         self.steps += NODE_STEPS;
         let mut slack_left = self.bound(among) - needed;
@@ -382,13 +390,14 @@ impl<const W: usize> Search<W> {
         Some(part)
     }
 
-    /// Whether any open column from index `from` on has a loss above `slack_left`.
+    /// Whether any column in `open[from..]` has a reduced cost above `slack_left`.
     fn exceeds_slack(&self, from: usize, slack_left: i64) -> bool {
         let last = self.open[from..].last();
         last.is_some_and(|open| self.columns[*open].loss > slack_left)
     }
 
-    /// Returns the subproblem formed by the kinds and columns pushed since the stacks had these lengths.
+    /// Returns a subproblem made up of the entries at the top of the stacks, starting at the offsets `kinds`
+    /// and `open`.
     fn subproblem_since(&self, kinds: usize, open: usize) -> Subproblem {
         Subproblem {
             kinds: (kinds, self.kinds.len()),
@@ -396,8 +405,9 @@ impl<const W: usize> Search<W> {
         }
     }
 
-    /// Pushes the subproblem's columns that still fit, are unexplored and have a loss of at most
-    /// `slack_left`, and records their kinds in `used`.
+    /// Pushes each column that can still be selected onto `open`, and records its resources in `used`. A
+    /// column in the subproblem can be selected if it fits, is unexplored, and has a reduced cost of at most
+    /// `slack_left`.
     fn push_feasible_columns(&mut self, among: Subproblem, slack_left: i64) {
         let open = &self.open[among.open.0..among.open.1];
         let few = open.partition_point(|open| self.columns[*open].loss <= slack_left);
@@ -419,7 +429,7 @@ impl<const W: usize> Search<W> {
         self.open.truncate(kept);
     }
 
-    /// Removes the open columns from index `from` on whose loss exceeds `slack_left`, and recomputes `used`.
+    /// Removes the columns in `open[from..]` whose reduced cost exceeds `slack_left`, and recomputes `used`.
     fn prune_columns(&mut self, from: usize, slack_left: i64) {
         while self.exceeds_slack(from, slack_left) {
             self.open.pop();
@@ -431,7 +441,7 @@ impl<const W: usize> Search<W> {
         self.steps += (self.open.len() - from) as u64;
     }
 
-    /// Counts the columns that use each of a subproblem's kinds.
+    /// Counts the columns that use each of a subproblem's resources.
     fn count_columns(&mut self, part: Subproblem) {
         for kind in &self.kinds[part.kinds.0..part.kinds.1] {
             self.column_counts[*kind] = 0;
@@ -444,7 +454,7 @@ impl<const W: usize> Search<W> {
         }
     }
 
-    /// Whether the columns connect all kinds of the most recently reduced subproblem.
+    /// Whether the columns connect all resources of `part`, which must be the latest result of `reduce`.
     fn is_connected(&self, part: Subproblem) -> bool {
         let open = &self.open[part.open.0..part.open.1];
         let mut bound = self.columns[open[0]].bits;
@@ -462,7 +472,7 @@ impl<const W: usize> Search<W> {
         }
     }
 
-    /// Unions the kinds that share a column in the subproblem.
+    /// Updates the union-find forest by merging resources that share a column.
     fn union_kinds(&mut self, part: Subproblem) {
         for kind in &self.kinds[part.kinds.0..part.kinds.1] {
             self.parents[*kind] = *kind;
@@ -478,8 +488,8 @@ impl<const W: usize> Search<W> {
         }
     }
 
-    /// Removes the kinds from index `from` on that no open column uses, and returns the total price of their
-    /// units.
+    /// Removes the resources in `kinds[from..]` that no remaining column uses, and returns the total dual
+    /// price of their units.
     fn remove_unused_kinds(&mut self, from: usize) -> i64 {
         let (mut lost, mut kept) = (0, from);
         for at in from..self.kinds.len() {
@@ -524,7 +534,7 @@ impl<const W: usize> Search<W> {
             }
             parts.push(self.subproblem_since(kinds, open));
         }
-        parts.sort_by_key(|part| part.sets());
+        parts.sort_by_key(|part| part.set_count());
         let mut remaining_bound: i64 = parts.iter().map(|part| self.bound(*part)).sum();
         let (start, mut gained) = (self.chosen.len(), 0);
         for part in parts {
@@ -538,8 +548,8 @@ impl<const W: usize> Search<W> {
         Some(gained)
     }
 
-    /// Selects the kind with the fewest branches, pushes its branches in order of ascending loss, and returns
-    /// the kind.
+    /// Selects the resource with the fewest branches and returns it. Pushes its branches in order of
+    /// ascending reduced cost.
     fn push_branches(&mut self, part: Subproblem, slack_left: i64) -> Option<usize> {
         let left_out = |kind: usize| self.prices[kind] * self.left[kind];
         let priced = self.kinds[part.kinds.0..part.kinds.1].iter().copied();
@@ -599,8 +609,8 @@ impl<const W: usize> Search<W> {
         best
     }
 
-    /// Explores one branch: either selects a column and then marks it as explored, or leaves the rest of the
-    /// kind unused.
+    /// Explores one branch. Selects `column` and marks it as explored afterward. If `column` is `None`,
+    /// leaves the remaining units of the resource `kind` unused instead.
     fn explore_branch(
         &mut self,
         part: Subproblem,
@@ -611,7 +621,7 @@ impl<const W: usize> Search<W> {
         let Some(column) = column else {
             let left = std::mem::take(&mut self.left[kind]);
             self.update_available(kind);
-            let found = self.best(part, needed);
+            let found = self.best_gain(part, needed);
             self.left[kind] = left;
             self.update_available(kind);
             return found;
@@ -619,7 +629,7 @@ impl<const W: usize> Search<W> {
         let gain = self.columns[column].gain;
         self.chosen.push(column);
         self.take(column, -1);
-        let found = self.best(part, needed - gain);
+        let found = self.best_gain(part, needed - gain);
         self.take(column, 1);
         self.columns[column].explored = true;
         Some(gain + found?)
@@ -636,12 +646,11 @@ fn is_subset<const W: usize>(bits: &BitSet<W>, others: &BitSet<W>) -> bool {
     both.all(|(own, other)| own & !other == 0)
 }
 
-/// Whether the bit for `kind` is set.
 fn has_bit(bits: &[u64], kind: usize) -> bool {
     bits[kind / 64] & 1 << (kind % 64) != 0
 }
 
-/// Returns the root of a kind in the union-find forest.
+/// Returns the root of `at` in the union-find forest.
 fn find_root(parents: &mut [usize], mut at: usize) -> usize {
     while parents[at] != at {
         parents[at] = parents[parents[at]];
@@ -706,7 +715,7 @@ mod tests {
             let result = choose(&sets, 0, &mut WorkBudget::new(u64::MAX)).unwrap();
             assert_eq!((result.gain, result.proven), (best, true), "seed {seed}");
             let gains = result.sets.iter().map(|chosen| {
-                let same = |set: &usize| sets.chosen(*set) == *chosen;
+                let same = |set: &usize| sets.to_chosen_set(*set) == *chosen;
                 let gains = (0..sets.len()).filter(same).map(|set| sets.gains[set]);
                 gains.max().unwrap_or(0)
             });

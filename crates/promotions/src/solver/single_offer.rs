@@ -1,19 +1,20 @@
 //! Solves a single offer that competes with no other, without searching.
 //!
-//! In a set made of parts, a unit's gain does not depend on the other units, and only the number of sets
-//! links the parts. So sets are added one at a time, each with the units that add the most, which may move
-//! units between parts. This is a transportation problem, solved by shortest augmenting paths. Each
-//! additional set gains at most as much as the previous one.
+//! In a set made of parts, a unit's gain does not depend on the other units. The only constraint between
+//! parts is that all must be filled the same number of times. Sets are therefore added one at a time, using
+//! the units that gain the most. Adding a set may move units between parts. This is a transportation problem,
+//! solved by shortest augmenting paths. Each additional set gains at most as much as the previous one.
 //!
-//! For sets that discount their cheapest units, the most expensive units belong together, so a dynamic
-//! program over the number of units in the last set decides each unit.
+//! For sets that discount their cheapest units, it is best to group the most expensive units together. A
+//! dynamic program visits the units in price order and decides whether to take each one. Its state is the
+//! number of units in the unfinished set.
 
 use super::{ChosenSet, Part, Reward, SetOffer, Shape, UnitKind, WorkBudget, part_discount};
 
 /// The maximum number of parts in a set.
 const PARTS_MAX: usize = 8;
-/// The fixed work charged for each offer. `VISITS_PER_WORK` unit visits count as one unit of work, and offers
-/// that need more than `QUEUE_MAX` visits are left to the search.
+/// The fixed work charged for each offer. In addition, every `VISITS_PER_WORK` units examined count as one
+/// unit of work. Offers that would need more than `VISITS_MAX` visits are left to the general search.
 const OFFER_WORK: u64 = 60;
 const VISITS_PER_WORK: usize = 4;
 const VISITS_MAX: usize = 200_000;
@@ -25,10 +26,10 @@ pub(super) type ScoredSets = (i64, Vec<ChosenSet>);
 #[derive(Clone, Copy)]
 pub(super) struct Supply<'s> {
     pub kinds: &'s [UnitKind],
-    /// The number of available units of each kind.
+    /// The number of available units of each entry of `kinds`.
     pub left: &'s [u32],
-    /// Optional Lagrange multipliers (an extra cost per unit of each kind) and their fixed-point scale. If
-    /// present, all gains use that scale too.
+    /// Optional Lagrange multipliers (an extra cost per unit, indexed like `kinds`) and their fixed-point
+    /// scale. If present, all gains use that scale too.
     pub multipliers: Option<(&'s [i64], i64)>,
 }
 
@@ -56,8 +57,8 @@ impl<'s> Supply<'s> {
     }
 }
 
-/// Finds the optimal sets for one offer from the available units. `eligible` lists the kinds that can be in
-/// its sets. Returns `None` if the offer needs a search.
+/// Finds the optimal sets for one offer from the available units. `eligible` lists the indexes of the
+/// `UnitKind`s that the offer can use. Returns `None` if the offer needs the general search.
 pub(super) fn best(
     supply: Supply<'_>,
     place: usize,
@@ -83,9 +84,9 @@ pub(super) fn best(
             let sets_max = sets_max.unwrap_or(usize::MAX);
             // Nearly all sets have one or two parts, which need much smaller tables.
             match parts.len() {
-                1 => Assignment::<2>::best(offer, supply, sets_max, work),
-                2 => Assignment::<3>::best(offer, supply, sets_max, work),
-                _ => Assignment::<{ PARTS_MAX + 1 }>::best(offer, supply, sets_max, work),
+                1 => Assignment::<2>::solve(offer, supply, sets_max, work),
+                2 => Assignment::<3>::solve(offer, supply, sets_max, work),
+                _ => Assignment::<{ PARTS_MAX + 1 }>::solve(offer, supply, sets_max, work),
             }
         }
         Shape::Cheapest { of, units, reward } => {
@@ -123,9 +124,10 @@ pub(super) fn best(
     }
 }
 
-/// Decides by dynamic programming which units to take, most expensive first. `gain` returns a unit's gain
-/// given the number of units taken before it. That number runs up to `taken_max`, or restarts with each set
-/// if there is no limit.
+/// Decides by dynamic programming which units to take, most expensive first.
+///
+/// `gain` returns a unit's gain given the number of units taken before it. If `taken_max` is set, that number
+/// counts all units taken. Otherwise, it counts only the units in the current set.
 fn solve_cheapest_free(
     order: &[usize],
     of: usize,
@@ -135,7 +137,7 @@ fn solve_cheapest_free(
     let states = taken_max.map_or(of, |max| max + 1);
     let mut best: Vec<Option<i64>> = vec![None; states];
     best[0] = Some(0);
-    // For backtracking: whether each unit was taken to reach each state.
+    // Records whether each unit was taken on the way to each state. Used for backtracking.
     let mut is_taken = vec![false; order.len() * states];
     let mut before = best.clone();
     for (unit, at) in order.iter().enumerate() {
@@ -167,8 +169,8 @@ fn solve_cheapest_free(
     (gain, units)
 }
 
-/// The units of one kind and their distribution over the parts. The last position holds the units that are in
-/// no set.
+/// Records how the units of one `UnitKind` are distributed among an offer's parts. The position after the
+/// last part holds the units that are in no set.
 struct Row<const N: usize> {
     kind: usize,
     value: i64,
@@ -185,7 +187,7 @@ struct Assignment<const N: usize> {
 }
 
 impl<const N: usize> Assignment<N> {
-    fn best(
+    fn solve(
         (place, parts, whole): (usize, &[Part], Reward),
         supply: (Supply<'_>, &[usize]),
         sets_max: usize,
@@ -198,7 +200,7 @@ impl<const N: usize> Assignment<N> {
             Reward::Price(price) => -price,
         };
         let gain = assignment.fill(parts, each * supply.0.scale(), sets_max, work);
-        Some((gain, assignment.sets(place, parts, whole)?))
+        Some((gain, assignment.build_sets(place, parts, whole)?))
     }
 
     fn new(
@@ -298,7 +300,7 @@ impl<const N: usize> Assignment<N> {
 
     /// Builds the sets, grouping the most expensive units of each part together. Returns `None` if a set is
     /// worth less than its discount.
-    fn sets(&self, offer: usize, parts: &[Part], whole: Reward) -> Option<Vec<ChosenSet>> {
+    fn build_sets(&self, offer: usize, parts: &[Part], whole: Reward) -> Option<Vec<ChosenSet>> {
         let mut sets: Vec<(i64, ChosenSet)> = Vec::new();
         for (part, needed) in parts.iter().enumerate() {
             let units = self.rows.iter().flat_map(|row| {

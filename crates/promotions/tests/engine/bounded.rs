@@ -14,14 +14,14 @@ fn book(text: &str) -> CompiledBook {
 }
 
 /// Prices the basket and returns the work that it took.
-fn check(what: &str, book: &CompiledBook, basket: &Basket) -> u64 {
+fn check(label: &str, book: &CompiledBook, basket: &Basket) -> u64 {
     let (pricing, work) = evaluate_with_work(book, basket, &Shopper::default(), PRICING_TIME);
-    assert!(work <= EVALUATION_WORK_MAX, "{what}: {work}");
-    assert!(!pricing.total().is_negative(), "{what}");
+    assert!(work <= EVALUATION_WORK_MAX, "{label}: {work}");
+    assert!(!pricing.total().is_negative(), "{label}");
     work
 }
 
-/// Builds a basket of `items` products at different prices, with `pieces` of each.
+/// Builds a basket with `items` differently priced products and `pieces` units of each.
 fn basket(items: usize, pieces: i64) -> Basket {
     let mut rng = SplitMix(items as u64);
     let lines = (0..items).map(|item| {
@@ -49,7 +49,7 @@ fn adversarial_baskets_stay_within_the_budget() {
     let titles = "different = [{ titles = 2, percent_off = 6 }, { titles = 4, percent_off = 21 }]";
     let thirds = "cheapest = { of = 3 }";
     let sixes = "n_for = { units = 6, price = \"15.00\" }";
-    let most_expensive = "dearest = { of = 4, percent_off = 60 }";
+    let most_expensive = "most_expensive = { of = 4, percent_off = 60 }";
     let all = |keys: &str| format!("{keys}\neverything = true");
     let everything: Vec<String> = [titles, thirds, sixes, most_expensive].map(all).to_vec();
     let exclusive = |number: usize| {
@@ -69,13 +69,13 @@ fn adversarial_baskets_stay_within_the_budget() {
     let mut most = 0;
     for (items, pieces) in [(5, 100_000), (20, 3), (40, 60), (300, 7), (1_000, 1)] {
         let basket = basket(items, pieces);
-        for (what, promotions) in [
+        for (label, promotions) in [
             ("everything", &everything),
             ("exclusive", &alone),
             ("sets", &sets),
         ] {
-            let what = format!("{what} on {items} lines of {pieces}");
-            most = most.max(check(&what, &book_of(promotions), &basket));
+            let label = format!("{label} on {items} lines of {pieces}");
+            most = most.max(check(&label, &book_of(promotions), &basket));
         }
     }
     assert!(
@@ -84,9 +84,12 @@ fn adversarial_baskets_stay_within_the_budget() {
     );
 }
 
-/// Regression test for two fuzzer findings. The upper bound included tiers that the basket had too few titles
-/// for, which misled the search until it returned no discount. And when every unit already had the best rate,
-/// the search spent its whole budget looking for better rounding.
+/// Regression test for two fuzzer findings:
+///
+/// - The upper bound included tiers that needed more different items than the basket had. This misled the
+///   search into returning no discount.
+/// - When every unit already had the best rate, the search spent its whole budget looking for better
+///   rounding.
 #[test]
 fn distinct_item_sets_need_little_work() {
     let check = |tiers: &str, (items, pieces): (usize, i64), percent: i64| {

@@ -6,7 +6,7 @@
 use money::{Rate, Rounding};
 use proptest::prelude::*;
 
-use crate::common::{basket, book, priced, usd};
+use crate::common::{basket, book, price_and_check, usd};
 
 /// A promotion over some of the items i0 … i4.
 #[derive(Clone, Debug)]
@@ -17,7 +17,7 @@ enum Deal {
     Cheapest(usize, usize, u32, Vec<u8>),
     /// The cheapest units each get a fixed price.
     CheapestFor(usize, usize, i64, Vec<u8>),
-    /// The cheapest unit gets an amount off.
+    /// The cheapest unit gets a fixed amount off.
     CheapestLess(usize, i64, Vec<u8>),
     MostExpensive(usize, u32, Vec<u8>),
     /// A fixed price for one unit from each part.
@@ -91,7 +91,10 @@ impl Deal {
                 list(i)
             ),
             Deal::MostExpensive(of, p, i) => {
-                format!("dearest = {{ of = {of}, percent_off = {p} }}; {}", list(i))
+                format!(
+                    "most_expensive = {{ of = {of}, percent_off = {p} }}; {}",
+                    list(i)
+                )
             }
             Deal::Bundle(p, parts) => {
                 let parts: Vec<String> = parts
@@ -145,8 +148,8 @@ impl Deal {
         }
     }
 
-    /// Returns the discount on a set of (item, price) units sorted most expensive first, or `None` if they do
-    /// not form a valid set.
+    /// Returns the discount on a set, or `None` if the set is not valid. The units are (item, price) pairs,
+    /// sorted most expensive first.
     fn off(&self, set: &[(u8, i64)]) -> Option<i64> {
         let all = |items: &[u8]| set.iter().all(|(item, _)| items.contains(item));
         let whole: i64 = set.iter().map(|(_, price)| price).sum();
@@ -213,8 +216,8 @@ fn fits(set: &[(u8, i64)], parts: &[Vec<u8>]) -> bool {
     })
 }
 
-/// Returns the largest possible discount by recursively trying the first unit in every possible set, and in
-/// none.
+/// Returns the largest possible discount. Tries placing the first unit in every possible set, as well as
+/// leaving it out, and recurses on the remaining units.
 fn brute_force_best(deals: &[Deal], units: &[(u8, i64)], made: &mut Vec<usize>) -> i64 {
     let Some((&first, rest)) = units.split_first() else {
         return 0;
@@ -266,7 +269,7 @@ fn check(deals: &[Deal], lines: &[(u8, i64, i64)]) -> Result<(), TestCaseError> 
         .map(|(item, pieces, price)| format!("i{item} {pieces} {price}"))
         .collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    let pricing = priced(&book(&texts), &basket(&words));
+    let pricing = price_and_check(&book(&texts), &basket(&words));
     let mut units: Vec<(u8, i64)> = lines
         .iter()
         .flat_map(|&(item, pieces, price)| (0..pieces).map(move |_| (item, price)))
@@ -278,8 +281,8 @@ fn check(deals: &[Deal], lines: &[(u8, i64, i64)]) -> Result<(), TestCaseError> 
     Ok(())
 }
 
-/// Regression test for one title at two prices. Choices referred to open sets by position, but forgetting the
-/// last title reordered the sets in between.
+/// Regression test for a distinct-item set with one item at two prices. The solver referred to unfinished
+/// sets by position, but reordered them before using those positions.
 #[test]
 fn one_title_at_two_prices_is_one_title() {
     let titles = [Deal::Different(5, 21, vec![3, 4])];
@@ -304,7 +307,7 @@ proptest! {
             .map(|((pieces, price), item)| format!("i{item} {pieces} {price}"))
             .collect();
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        let pricing = priced(&book(&[&text]), &basket(&words));
+        let pricing = price_and_check(&book(&[&text]), &basket(&words));
         let units = lines.iter();
         let mut units: Vec<i64> = units
             .flat_map(|&(pieces, price)| (0..pieces).map(move |_| price))

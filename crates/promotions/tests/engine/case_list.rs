@@ -1,7 +1,7 @@
-//! Lists the worked examples behind the tests in `cases`, and checks that each one has a test.
+//! Lists the worked examples that the tests in `cases` are based on, and checks that each one has a test.
 //!
-//! The examples come from a third-party file, `cases.json`. If that file is in the `LANEMESH_DATA` directory,
-//! or in a `promotions` directory next to it, this list is compared with it.
+//! The examples come from a third-party file, `cases.json`. The list is checked against that file if it is
+//! available, either in the `LANEMESH_DATA` directory or in a sibling directory named `promotions`.
 
 use std::path::PathBuf;
 
@@ -49,11 +49,12 @@ pub fn assert_case(id: &str, basket: &Basket, pricing: &Pricing) {
     let listed = CASES.iter().find(|(listed, ..)| *listed == id);
     let (_, discount, total) = listed.unwrap_or_else(|| panic!("the case {id} is not listed"));
     assert_eq!(pricing.total().minor(), *discount, "{id}");
-    assert_eq!(with_tax(pricing, basket).1, *total, "{id}");
+    assert_eq!(tax_and_total(pricing, basket).1, *total, "{id}");
 }
 
-/// Returns the tax added to the discounted lines, computed as the register does, and the total including it.
-pub fn with_tax(pricing: &Pricing, basket: &Basket) -> (i64, i64) {
+/// Returns the tax on the discounted lines and the total including that tax. The tax is computed the same way
+/// as on the register.
+pub fn tax_and_total(pricing: &Pricing, basket: &Basket) -> (i64, i64) {
     let (mut tax, mut total) = (0, 0);
     for line in &basket.lines {
         let net = line.extended - pricing.line_discount(line.line);

@@ -1,9 +1,9 @@
-//! Worked examples from other promotion engines, each run with the matching settings. Engines differ in where
-//! a remainder goes, whether percentages chain or add, and which exclusive promotion wins. Each test names
-//! the cases from `case_list` that it covers.
+//! Worked examples from other promotion engines, each run with the settings that match that engine. Engines
+//! differ in how they allocate remainders, whether percentages compound or add, and which exclusive promotion
+//! wins. Each test names the cases from `case_list` that it covers.
 
-use crate::case_list::{assert_case, with_tax};
-use crate::common::{NOON, basket, book, book_with, net, priced, unit_prices, usd};
+use crate::case_list::{assert_case, tax_and_total};
+use crate::common::{NOON, basket, book, book_with, net_total, price_and_check, unit_prices, usd};
 use money::Money;
 use promotions::{Explanation, Pricing, ReturnPolicy, Shopper, explain};
 
@@ -20,7 +20,7 @@ fn summarize(pricing: &Pricing) -> Vec<String> {
 
 fn check_in(keys: &str, promotions: &[&str], lines: &[&str], expected: &[&str]) -> Pricing {
     let basket = basket(lines);
-    let pricing = priced(&book_with(keys, promotions), &basket);
+    let pricing = price_and_check(&book_with(keys, promotions), &basket);
     assert_eq!(summarize(&pricing), expected, "{promotions:?} {lines:?}");
     assert!(pricing.proven, "{promotions:?} {lines:?}");
     pricing
@@ -84,8 +84,8 @@ fn distinct_titles_are_grouped_optimally() {
             .collect();
         let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
         let basket = crate::common::basket(&lines);
-        let pricing = priced(&book(&[books]), &basket);
-        assert_eq!(net(&pricing, &basket), expected, "{copies:?}");
+        let pricing = price_and_check(&book(&[books]), &basket);
+        assert_eq!(net_total(&pricing, &basket), expected, "{copies:?}");
         assert!(pricing.proven);
         (basket, pricing)
     };
@@ -116,7 +116,8 @@ fn an_exclusive_promotion_excludes_all_others() {
     let fifth = r#"fifth: total_percent_off = 20; priority = 1; exclusive = "always""#;
     let lines = ["mug 1 10000"];
     check_case("stack-03", &[ten, fifth], &lines, &["fifth 2000: 1=2000"]);
-    // It wins even though others would save more, unless it is exclusive only if better.
+    // An exclusive promotion wins even if the others would save more, unless it has `exclusive =
+    // "if-better"`.
     let half = "half: total_percent_off = 50";
     check(&[half, fifth], &["mug 1 10000"], &["fifth 2000: 1=2000"]);
     let better = fifth.replace("always", "if-better");
@@ -139,7 +140,7 @@ fn groups_compound_within_and_compete_across() {
         &["a 1000: 1=1000", "b 1800: 1=1800"],
     );
     assert_case("concur-01", &basket(&["p 1 10000"]), &pricing);
-    // The reverse: take the best promotion of each group, and apply the groups in sequence.
+    // Now do the opposite: take the best promotion from each group, and apply the groups in sequence.
     let groups = "[[group]]\nid = \"first\"\n[[group]]\nid = \"second\"\n";
     check_in(
         groups,
@@ -180,7 +181,7 @@ fn percentages_chain_or_add() {
         &["p 1 10000"],
         &["ten 1000: 1=1000"],
     );
-    // Total discounts chain, unless their group adds them.
+    // Discounts on totals are applied one after another, unless their group has `within = "add"`.
     let totals = [
         r#"five: total_percent_off = 5; group = "g""#,
         r#"ten: total_percent_off = 10; priority = 1; group = "g""#,
@@ -210,7 +211,7 @@ fn a_threshold_uses_the_running_total_and_reports_the_shortfall() {
     let book = book(&promotions);
     let explained = explain(&book, &basket(&lines), &Shopper::default(), NOON);
     let second = &explained.verdicts[1];
-    // The running total is 94.50, so exceeding 100.00 takes another 5.51.
+    // The running total is 94.50, so the customer must spend another 5.51 to exceed 100.00.
     assert_eq!(second.why, Explanation::ShortOfAmount { amount: usd(551) });
     // Based on the list price, the threshold is reached.
     let on_list = promotions[1].replace(", of = \"running\"", "");
@@ -256,7 +257,7 @@ fn a_promotion_can_have_two_benefits() {
     let jackets = r#"jackets: needs = [{ spend = "500.00" }]; [[promotion.gives]]; percent_off = 20; items = ["jacket"]; [[promotion.gives]]; total_amount_off = "50.00""#;
     let lines = ["jacket 7 10000"];
     check_case("cross-02", &[jackets], &lines, &["jackets 19000: 1=19000"]);
-    // Of that discount, 140.00 is on the jackets themselves.
+    // The 20% off the jackets accounts for 140.00 of the 190.00 discount.
     let line_alone =
         r#"jackets: percent_off = 20; items = ["jacket"]; needs = [{ spend = "500.00" }]"#;
     check(&[line_alone], &lines, &["jackets 14000: 1=14000"]);
@@ -268,7 +269,8 @@ fn a_promotion_can_have_two_benefits() {
 
 #[test]
 fn sets_repeat_and_need_the_free_unit_in_the_basket() {
-    // "Buy three, get one free" means one of every four. With 75 units, 18 are free and three are left over.
+    // "Buy three, get one free" makes one unit in every four free. With 75 units, there are 18 complete sets
+    // and three units left over.
     let of_four = r#"cabinets: cheapest = { of = 4 }; items = ["cabinet"]"#;
     let pricing = check(
         &[of_four],
@@ -276,12 +278,12 @@ fn sets_repeat_and_need_the_free_unit_in_the_basket() {
         &["cabinets 576000: 1=576000"],
     );
     assert_eq!(pricing.applied[0].times, 18);
-    // With 75 paid units, 25 are free.
+    // With 100 units, the customer pays for 75 and gets 25 free.
     let lines = ["cabinet 100 32000"];
     let pricing = check(&[of_four], &lines, &["cabinets 800000: 1=800000"]);
     assert_eq!(pricing.applied[0].times, 25);
     assert_case("bxgy-02", &basket(&lines), &pricing);
-    // One of every three free: 25 of 75.
+    // If one unit in every three is free, 25 of the 75 units are free.
     let of_three =
         r#"cabinets: cheapest = { of = 3 }; items = ["cabinet"]; spread_over = "reward""#;
     let pricing = check(
@@ -318,8 +320,12 @@ fn sets_repeat_and_need_the_free_unit_in_the_basket() {
 fn tax_is_computed_on_the_discounted_price() {
     let check = |promotion: &str, line: &str, expected: (i64, i64)| {
         let basket = crate::common::basket(&[line]);
-        let pricing = priced(&book(&[promotion]), &basket);
-        assert_eq!(with_tax(&pricing, &basket), expected, "{promotion} {line}");
+        let pricing = price_and_check(&book(&[promotion]), &basket);
+        assert_eq!(
+            tax_and_total(&pricing, &basket),
+            expected,
+            "{promotion} {line}"
+        );
         (basket, pricing)
     };
     let fifth = r#"fifth: percent_off = 20; items = ["cabinet"]; needs = [{ spend = "320.00", tax = "net" }]"#;
@@ -341,8 +347,8 @@ fn discounts_never_exceed_the_total_and_skip_fees() {
     let ten = r#"ten: total_amount_off = "10.00""#;
     let lines = ["item 1 100 tax:20", "shipping 1 500 fee"];
     let pricing = check_case("floor-01", &[ten], &lines, &["ten 100: 1=100"]);
-    assert_eq!(with_tax(&pricing, &basket(&lines)), (0, 500));
-    // Unless the promotion is for fees.
+    assert_eq!(tax_and_total(&pricing, &basket(&lines)), (0, 500));
+    // Fees are discounted only by promotions that select fees.
     let free = r#"free-delivery: percent_off = 100; fees = true; items = ["shipping"]; needs = [{ spend = "1.00" }]"#;
     check(&[free], &lines, &["free-delivery 500: 2=500"]);
 }
@@ -404,9 +410,9 @@ fn a_set_discount_is_spread_over_qualifying_and_rewarded_units() {
     let pricing = check_case("return-00", &[ties], &lines, &["ties 200: 1=132 2=68"]);
     assert_eq!(unit_prices(&pricing, 1), [1000, 967, 967, 967, 967]);
     assert_eq!(unit_prices(&pricing, 2), [1000, 966, 966]);
-    // The two shirts of a set carry 66 of its 100 discount.
+    // Each set saves 100 cents, of which 66 cents go to its two shirts.
     assert_case("return-01", &basket(&lines), &pricing);
-    let refund = pricing.refund(1, 0, 2, ReturnPolicy::Prorated);
+    let refund = pricing.refund_amount(1, 0, 2, ReturnPolicy::Prorated);
     assert_eq!(refund, Some(usd(1934)));
     // Alternatively, only the rewarded units carry the discount.
     let kept = format!("{ties}; spread_over = \"reward\"");
@@ -419,7 +425,7 @@ fn buy_two_get_one_free() {
     let free = r#"free: cheapest = { of = 3 }; items = ["a"]"#;
     let lines = ["a 3 1399"];
     let pricing = check_case("return-04", &[free], &lines, &["free 1399: 1=1399"]);
-    let refund = pricing.refund(1, 0, 3, ReturnPolicy::Prorated);
+    let refund = pricing.refund_amount(1, 0, 3, ReturnPolicy::Prorated);
     assert_eq!(refund, Some(usd(2798)));
     let paid: Money = pricing
         .units

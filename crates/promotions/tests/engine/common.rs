@@ -53,7 +53,7 @@ fn line(text: &str, number: u32) -> BasketLine {
             Quantity::parse(weight.trim_end_matches("lb"), Unit::Pound).unwrap()
         }
         weight if weight.ends_with('g') => {
-            Quantity::grams(weight.trim_end_matches('g').parse().unwrap())
+            Quantity::from_grams(weight.trim_end_matches('g').parse().unwrap())
         }
         pieces => Quantity::each(pieces.parse().unwrap()),
     };
@@ -106,7 +106,7 @@ fn compiled(text: &str) -> CompiledBook {
 }
 
 /// Prices a basket at noon for an anonymous customer, and checks the invariants of the result.
-pub fn priced(book: &CompiledBook, basket: &Basket) -> Pricing {
+pub fn price_and_check(book: &CompiledBook, basket: &Basket) -> Pricing {
     let pricing = evaluate(book, basket, &Shopper::default(), NOON);
     assert_invariants(&pricing, basket);
     pricing
@@ -148,7 +148,7 @@ pub fn assert_invariants(pricing: &Pricing, basket: &Basket) {
 }
 
 /// Returns the basket's total after all discounts, before added tax.
-pub fn net(pricing: &Pricing, basket: &Basket) -> i64 {
+pub fn net_total(pricing: &Pricing, basket: &Basket) -> i64 {
     let gross: i64 = basket.lines.iter().map(|line| line.extended.minor()).sum();
     gross - pricing.total().minor()
 }

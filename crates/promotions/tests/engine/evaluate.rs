@@ -16,7 +16,7 @@ fn basket(lines: &[&str]) -> Basket {
     let line = |text: &&str| {
         let words: Vec<&str> = text.split(' ').collect();
         let quantity = match words[3].strip_suffix('g') {
-            Some(grams) => Quantity::grams(grams.parse().unwrap()),
+            Some(grams) => Quantity::from_grams(grams.parse().unwrap()),
             None => Quantity::each(words[3].parse().unwrap()),
         };
         let unit_price = usd(words[4].parse().unwrap());
@@ -82,7 +82,7 @@ fn percent_off_is_rounded_per_unit() {
     check(&[tenth], &["1 apple fruit 3 333"], &["a 99: 1=99"]);
     check(&[tenth], &["1 apple fruit 3 5"], &["a 3: 1=3"]);
     check(&[tenth], &["1 apple fruit 3 4"], &[]);
-    // A weighed line is one unit: 0.455 kg at 3.99 is 1.82.
+    // A weighed line is one unit. Here, 0.455 kg at 3.99 per kg costs 1.82.
     check(&[tenth], &["1 apple fruit 455g 399"], &["a 18: 1=18"]);
     let eighth = r#"a: percent_off = 12.5; items = ["apple"]"#;
     check(&[eighth], &["1 apple fruit 1 200"], &["a 25: 1=25"]);
@@ -145,7 +145,8 @@ fn a_unit_gets_only_the_better_of_two_promotions() {
         &["1 apple fruit 1 100", "2 pear fruit 1 100"],
         &["ten 10: 1=10", "twenty 20: 2=20"],
     );
-    // Three for 2.50 saves 0.50, whereas 10% saves 0.30. The fourth unit gets the 10%.
+    // On three units, "three for 2.50" saves 0.50, whereas 10% off saves only 0.30. The fourth unit gets 10%
+    // off.
     check(
         &[tenth, three],
         &["1 apple fruit 4 100"],
@@ -170,8 +171,8 @@ fn a_unit_gets_only_the_better_of_two_promotions() {
 
 #[test]
 fn competing_sets_are_optimized_together() {
-    // Two y for 2.90 is the best single set (1.10) but leaves x unpaired. Pairing x with y and y with z saves
-    // 1.30.
+    // The best single set is two units of y for 2.90, which saves 1.10 but leaves x unpaired. Pairing one y
+    // with x and the other with z saves 1.30.
     let a = r#"a: n_for = { units = 2, price = "3.00" }; items = ["x", "y"]"#;
     let b = r#"b: n_for = { units = 2, price = "2.90" }; items = ["y", "z"]"#;
     check(
@@ -227,15 +228,15 @@ fn ineligible_lines_and_baskets_get_no_discount() {
     check(&[], &["1 apple fruit 1 100"], &[]);
     let lines = basket(&["1 apple fruit 1 100"]);
     let empty = evaluate(&CompiledBook::empty(), &lines, &Shopper::default(), NOON);
-    assert_eq!(empty, Pricing::none(Currency::USD));
+    assert_eq!(empty, Pricing::no_discounts(Currency::USD));
     let euros = Basket::new(Currency::EUR, Vec::new());
     let pricing = evaluate(&book(&[tenth]), &euros, &Shopper::default(), NOON);
-    assert_eq!(pricing, Pricing::none(Currency::EUR));
+    assert_eq!(pricing, Pricing::no_discounts(Currency::EUR));
 }
 
 #[test]
 fn a_line_whose_price_does_not_divide_keeps_its_sum() {
-    // Three for 1.00, priced as a whole: 34, 33 and 33 cents.
+    // The line costs 1.00 in total, so its three units cost 34, 33 and 33 cents.
     let mut lines = basket(&["1 apple fruit 3 33"]);
     lines.lines[0].extended = usd(100);
     let half = book(&[r#"a: percent_off = 50; departments = ["fruit"]"#]);

@@ -51,8 +51,8 @@ fn losers_beyond_the_repricing_limit_are_reported_as_not_chosen() {
         NOON,
     );
     let count = |is: fn(&Explanation) -> bool| {
-        let whys = explained.verdicts.iter().map(|verdict| &verdict.why);
-        whys.filter(|why| is(why)).count()
+        let explanations = explained.verdicts.iter().map(|verdict| &verdict.why);
+        explanations.filter(|why| is(why)).count()
     };
     assert_eq!(count(|why| matches!(why, Explanation::Applied { .. })), 1);
     assert_eq!(

@@ -1,7 +1,7 @@
 //! Tests the parsing of promotion files and its error messages.
 
 use money::Currency;
-use promotions::{BenefitKind, CompiledBook, FileReward, PromotionFile, PromotionFileProblem};
+use promotions::{BenefitKind, CompiledBook, PromotionFile, PromotionFileProblem, RewardSpec};
 
 const FULL: &str = r#"
 schema = 1
@@ -57,9 +57,9 @@ fn parses_a_full_file() {
         BenefitKind::Unit { steps, .. } => steps[0].1.clone(),
         other => panic!("{other:?}"),
     };
-    assert!(matches!(reward(wine), FileReward::Percent(rate) if rate.to_string() == "12.5%"));
+    assert!(matches!(reward(wine), RewardSpec::Percent(rate) if rate.to_string() == "12.5%"));
     assert!(
-        matches!(reward(soap), FileReward::Amount(off) if off.text == "0.40" && off.line == 27)
+        matches!(reward(soap), RewardSpec::Amount(off) if off.text == "0.40" && off.line == 27)
     );
     assert_eq!(
         CompiledBook::compile(&file, Currency::USD).unwrap().len(),
@@ -79,7 +79,8 @@ fn summarize(problems: &[PromotionFileProblem]) -> Vec<String> {
 
 #[test]
 fn errors_have_a_line_number_and_a_hint() {
-    // Checks the errors for one promotion with the given lines, which start at line 4.
+    // Checks the errors reported for a single promotion. `lines` is its body, which starts at line 4 of the
+    // file.
     let check = |lines: &str, expected: &[&str]| {
         let text = format!("schema = 1\n\n[[promotion]]\n{lines}");
         let problems = PromotionFile::parse(&text).unwrap_err();
@@ -91,7 +92,7 @@ fn errors_have_a_line_number_and_a_hint() {
         &with("percent_of = 10"),
         &["line 4: unknown key 'percent_of': did you mean percent_off?"],
     );
-    let keys = "id, name, gives, percent_off, amount_off, price, steps, n_for, cheapest, dearest, set, different, total_percent_off, total_amount_off, total_steps, prices, points, points_per, points_times, next_coupon, items, departments, brands, exclude_items, match, everything, fees, full_price, price_from, price_to, attributes, except, same_item, equal_or_lesser, cheapest_only, from, until, weekdays, times, month_days, weeks, windows, every_days, zone, tiers, needs, who, where, coupon, tender, group, phase, priority, exclusive, of, limit, cap, remainder, spread_over, stamp_card, allowance, add_gift, funded_by, printed_only";
+    let keys = "id, name, gives, percent_off, amount_off, price, steps, n_for, cheapest, most_expensive, set, different, total_percent_off, total_amount_off, total_steps, prices, points, points_per, points_times, next_coupon, items, departments, brands, exclude_items, match, everything, fees, full_price, price_from, price_to, attributes, except, same_item, equal_or_lesser, cheapest_only, from, until, weekdays, times, month_days, weeks, windows, every_days, zone, tiers, needs, who, where, coupon, tender, group, phase, priority, exclusive, of, limit, cap, remainder, spread_over, stamp_card, allowance, add_gift, funded_by, printed_only";
     check(
         &with("percent_off = 10\ncolour = \"red\""),
         &[&format!(

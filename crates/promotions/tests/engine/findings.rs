@@ -269,7 +269,7 @@ fn reports_shadowed_promotions_using_catalog_prices() {
         false,
     );
     check("price = \"0.75\"\nitems = [\"1\"]", dairy, true);
-    // Three for the price of two is a third off. Two for 2.80 is 30% off the most expensive item.
+    // "Three for the price of two" is a third off. "Two for 2.80" is 30% off for the most expensive item.
     let items = "items = [\"1\", \"2\"]";
     check(&format!("cheapest = {{ of = 4 }}\n{items}"), dairy, true);
     check(&format!("cheapest = {{ of = 3 }}\n{items}"), dairy, false);
@@ -295,8 +295,8 @@ fn reports_shadowed_promotions_using_catalog_prices() {
     };
     check(&set("0.90"), dairy, true);
     check(&set("0.91"), dairy, false);
-    // The rival must be active whenever the other promotion is, and a unit must be able to get only one of
-    // them.
+    // A promotion is shadowed only if the better promotion is active whenever it is, and the two cannot
+    // stack.
     let ten = "percent_off = 10\nitems = [\"1\"]";
     check(
         &format!("{ten}\ntiers = [\"gold\"]\nweekdays = [\"fri\"]"),
@@ -401,14 +401,14 @@ fn hints_include_promotions_that_reward_other_items() {
         &["soup 2 130"],
         &["Add 1 more: The bowls", "Spend 2.40 more: The mug"],
     );
-    // Once the requirement is met, the rewarded item itself is missing.
+    // Once the requirement is met, the hint suggests adding the rewarded item itself.
     check(
         &["soup 3 100"],
         &["Add 1 more: The bowls", "Spend 2.00 more: The mug"],
     );
     check(&["tea 1 500"], &["Add 1 more: The mug"]);
     check(&["milk 1 100"], &["Add 1 more: The club"]);
-    // Nobody adds a delivery to get it free.
+    // The free-delivery hint appears only if the basket already has a delivery.
     let delivered = ["tea 1 400", "delivery 1 90 fee"];
     check(
         &delivered,

@@ -93,8 +93,8 @@ fn formerly_slow_baskets_stay_within_the_budget() {
 /// Generates valid or nearly valid GS1 element strings and scale labels from application identifiers, digits
 /// and separators.
 fn mutated_code(rng: &mut SplitMix) -> Vec<u8> {
-    // Includes net weight (310x) and amount payable without and with a currency (392x, 393x), with both valid
-    // and excessive numbers of decimal places.
+    // Includes the identifiers for net weight (310x), amount payable (392x) and amount payable with a
+    // currency (393x). Some specify a valid number of decimal places, and some specify too many.
     let parts = [
         "(01)09521234543213",
         "3100",

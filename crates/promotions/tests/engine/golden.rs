@@ -18,7 +18,7 @@ fn hash(hash: u64, bytes: &[u8]) -> u64 {
 }
 
 /// If this hash changes, then prices or their serialization have changed. Such a change must be intentional,
-/// and lanes running releases from before and after it must not be mixed in one store.
+/// and a store must not mix lanes that have the change with lanes that do not.
 const GOLDEN: u64 = 0xffb9_4838_ac81_9356;
 
 #[test]

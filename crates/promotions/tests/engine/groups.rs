@@ -1,10 +1,10 @@
-//! Tests how the promotions in a group are applied: either just one (on units or on a total), or all of them
-//! stacked.
+//! Tests how the promotions in a group are applied. Either they all stack, or only one applies. That one may
+//! be a per-unit discount or a discount on a total.
 
 use promotions::{Shopper, explain};
 use proptest::prelude::*;
 
-use crate::common::{NOON, basket, book, book_with, priced};
+use crate::common::{NOON, basket, book, book_with, price_and_check};
 
 /// Checks the discount of each promotion in a group, written like `ten 100, spend 50`.
 fn check(group: &str, promotions: &[&str], lines: &[&str], expected: &str) {
@@ -14,7 +14,7 @@ fn check(group: &str, promotions: &[&str], lines: &[&str], expected: &str) {
         .map(|keys| format!("{keys}; group = \"g\""));
     let in_group: Vec<String> = in_group.collect();
     let in_group: Vec<&str> = in_group.iter().map(String::as_str).collect();
-    let pricing = priced(&book_with(&group, &in_group), &basket(lines));
+    let pricing = price_and_check(&book_with(&group, &in_group), &basket(lines));
     let shown = pricing.applied.iter();
     let shown = shown.map(|applied| format!("{} {}", applied.promotion, applied.amount.minor()));
     let shown: Vec<String> = shown.collect();
@@ -40,7 +40,8 @@ fn a_best_group_chooses_between_unit_and_total_discounts() {
         check(&["shirt 1 5000", "mug 1 4000"], "shirts 1000");
         check(&["shirt 1 5000", "mug 1 6000"], "tenth 1100");
     }
-    // A discount on part of the basket leaves the other items to other promotions.
+    // A discount on the total of some items does not stop other promotions from applying to the remaining
+    // items.
     let mugs = r#"mugs: total_amount_off = "3.00"; items = ["mug"]"#;
     check(
         best,
@@ -82,17 +83,18 @@ fn explanations_name_the_winner_and_the_margin() {
                     "shirts: percent_off = 20; items = [\"shirt\"]; group = \"g\"; priority = {one}"
                 ),
                 &format!("tenth: total_percent_off = 10; group = \"g\"; priority = {other}"),
-                // This promotion applies in every case, so it is never named as the winner.
+                // This promotion is outside the group and always applies, so no explanation names it as the
+                // winner.
                 "two: total_amount_off = \"2.00\"",
             ],
         );
         let explained = explain(&book, &basket(lines), &Shopper::default(), NOON);
-        let whys = explained
+        let explanations = explained
             .verdicts
             .iter()
             .map(|verdict| verdict.why.to_string());
-        let whys: Vec<String> = whys.take(2).collect();
-        assert_eq!(whys, expected, "{keys} {priorities:?} {lines:?}");
+        let explanations: Vec<String> = explanations.take(2).collect();
+        assert_eq!(explanations, expected, "{keys} {priorities:?} {lines:?}");
     };
     let few = ["shirt 1 5000", "mug 1 4000"];
     let many = ["shirt 1 5000", "mug 1 6000"];
@@ -187,7 +189,11 @@ fn limited_promotions_stack_with_the_rest_of_their_group() {
 #[test]
 fn a_cap_covers_all_benefits_of_a_promotion() {
     let both = r#"both: cap = "6.00"; [[promotion.gives]]; percent_off = 10; items = ["tea"]; [[promotion.gives]]; total_amount_off = "5.00""#;
-    let both_of = |lines: &[&str]| priced(&book(&[both]), &basket(lines)).total().minor();
+    let both_of = |lines: &[&str]| {
+        price_and_check(&book(&[both]), &basket(lines))
+            .total()
+            .minor()
+    };
     assert_eq!(both_of(&["tea 1 500"]), 450 + 50);
     assert_eq!(both_of(&["tea 1 4000"]), 600);
     assert_eq!(both_of(&["tea 1 9000"]), 600);
@@ -195,7 +201,7 @@ fn a_cap_covers_all_benefits_of_a_promotion() {
         "percent_off = 10; items = [\"tea\"]",
         "total_percent_off = 10",
     );
-    let off = priced(&book(&[&twice]), &basket(&["tea 1 4000"])).total();
+    let off = price_and_check(&book(&[&twice]), &basket(&["tea 1 4000"])).total();
     assert_eq!(off.minor(), 600);
 }
 
@@ -247,14 +253,16 @@ fn off(deals: &Deals, lines: &[String]) -> i64 {
     let deals: Vec<String> = deals.collect();
     let deals: Vec<&str> = deals.iter().map(String::as_str).collect();
     let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
-    priced(&book(&deals), &basket(&lines)).total().minor()
+    price_and_check(&book(&deals), &basket(&lines))
+        .total()
+        .minor()
 }
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(150))]
 
-    /// The reference tries each total discount by itself, with the unit discounts applied to the items that
-    /// it does not cover.
+    /// The reference implementation tries each discount on a total in turn, and applies the per-unit
+    /// discounts to the items outside that total.
     #[test]
     fn a_best_group_matches_brute_force(
         units in prop::collection::vec((unit_discount(), items()), 1..=3),
@@ -277,12 +285,13 @@ proptest! {
         let all: Vec<String> = all.collect();
         let all: Vec<&str> = all.iter().map(String::as_str).collect();
         let words: Vec<&str> = lines.iter().map(String::as_str).collect();
-        let pricing = priced(&book_with("[[group]]\nid = \"g\"", &all), &basket(&words));
+        let pricing = price_and_check(&book_with("[[group]]\nid = \"g\"", &all), &basket(&words));
         prop_assert!(pricing.proven);
         prop_assert_eq!(pricing.total().minor(), best, "{:?} {:?}", all, words);
     }
 
-    /// Additive discounts are independent, apart from the choice of units for a limited one.
+    /// In an additive group, each discount is independent of the others, so the total is the sum of the
+    /// individual discounts.
     #[test]
     fn an_additive_group_gives_the_sum_of_its_promotions(
         deals in prop::collection::vec((1..=30_u32, items(), 0..=3_u32, 0..=1_u32), 1..=3),
@@ -309,7 +318,7 @@ proptest! {
         let all: Vec<&str> = all.iter().map(String::as_str).collect();
         let words: Vec<&str> = lines.iter().map(String::as_str).collect();
         let group = "[[group]]\nid = \"g\"\nwithin = \"add\"";
-        let pricing = priced(&book_with(group, &all), &basket(&words));
+        let pricing = price_and_check(&book_with(group, &all), &basket(&words));
         prop_assert!(pricing.proven);
         prop_assert_eq!(pricing.total().minor(), each, "{:?} {:?}", all, words);
     }

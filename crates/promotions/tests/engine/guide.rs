@@ -9,7 +9,7 @@ use promotions::{
     ReturnPolicy, Shopper, WallTime, evaluate, reprice,
 };
 
-use crate::common::{NOON, assert_invariants, basket, net, present_coupon, unit_prices, usd};
+use crate::common::{NOON, assert_invariants, basket, net_total, present_coupon, unit_prices, usd};
 
 pub const GUIDE: &str = include_str!(concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -34,9 +34,9 @@ fn dollars(text: &str) -> Money {
 }
 
 impl Example {
-    /// Parses an example from basket lines, coupon barcodes that start with a parenthesis, and settings such
-    /// as `who: employee`.
-    fn read(text: &str) -> Example {
+    /// Parses an example. It consists of basket lines, coupon barcodes (which start with a parenthesis) and
+    /// settings such as `who: employee`.
+    fn parse(text: &str) -> Example {
         let words = quoted(text);
         let is_line = |text: &&str| !text.starts_with('(') && !text.contains(": ");
         let (lines, others): (Vec<&str>, Vec<&str>) = words.into_iter().partition(is_line);
@@ -56,8 +56,8 @@ impl Example {
 
     fn set(&mut self, key: &str, value: &str) {
         match key {
-            "who" => self.who(value),
-            "where" => self.place(value),
+            "who" => self.set_customer(value),
+            "where" => self.set_location(value),
             "at" => self.at = instant(value),
             "coupon" => *self.basket.coupons.entry(value.to_owned()).or_default() += 1,
             "pays" => {
@@ -73,7 +73,7 @@ impl Example {
         }
     }
 
-    fn who(&mut self, text: &str) {
+    fn set_customer(&mut self, text: &str) {
         let customer = &mut self.customer;
         match text.split(' ').collect::<Vec<_>>()[..] {
             ["employee"] => customer.employee = true,
@@ -120,7 +120,7 @@ impl Example {
         }
     }
 
-    fn place(&mut self, text: &str) {
+    fn set_location(&mut self, text: &str) {
         let place = &mut self.basket.place;
         match text.split(' ').collect::<Vec<_>>()[..] {
             ["self-checkout"] => place.self_checkout = true,
@@ -179,17 +179,22 @@ fn manual_discount(text: &str) -> ManualDiscount {
     }
 }
 
-/// Checks `8.50 each 4.25 4.25 and give 5 points; 1 of tea back: 4.25 prorated`.
+/// Checks an example from the guide. The expected result is written like `8.50 each 4.25 4.25 and give 5
+/// points; 1 of tea back: 4.25 prorated`.
 fn check(book: &CompiledBook, text: &str) {
     let (words, expected) = text.rsplit_once(" cost ").expect(text);
-    let example = Example::read(words);
+    let example = Example::parse(words);
     let pricing = example.priced(book);
     assert!(pricing.proven, "{text}");
     let (expected, back) = expected.split_once("; ").unwrap_or((expected, ""));
     let mut given = expected.split(" and give ");
     let cost = given.next().unwrap_or_default();
     let (cost, each) = cost.split_once(" each ").unwrap_or((cost, ""));
-    assert_eq!(usd(net(&pricing, &example.basket)), dollars(cost), "{text}");
+    assert_eq!(
+        usd(net_total(&pricing, &example.basket)),
+        dollars(cost),
+        "{text}"
+    );
     if !each.is_empty() {
         let lines = example.basket.lines.iter();
         let got: Vec<i64> = lines
@@ -209,7 +214,7 @@ fn check(book: &CompiledBook, text: &str) {
             (None, None) => panic!("unknown reward in the guide: {given}"),
         }
     }
-    assert_eq!(pricing.points_total(), points, "{text}");
+    assert_eq!(pricing.total_points(), points, "{text}");
     let next: Vec<&str> = pricing
         .next_coupons
         .iter()
@@ -221,18 +226,21 @@ fn check(book: &CompiledBook, text: &str) {
     }
 }
 
-/// Checks `2 of tea back: 8.00 prorated, 9.00 keeping the benefit, 7.50 repriced`.
+/// Checks the expected refunds of an example, written like `2 of tea back: 8.00 prorated, 9.00 keeping the
+/// benefit, 7.50 repriced`.
 fn check_refund(book: &CompiledBook, example: &Example, pricing: &Pricing, text: &str) {
-    let (what, refunds) = text.split_once(" back: ").expect(text);
-    let (count, item) = what.split_once(" of ").expect(text);
+    let (returned, refunds) = text.split_once(" back: ").expect(text);
+    let (count, item) = returned.split_once(" of ").expect(text);
     let count: u32 = count.parse().unwrap();
     let mut lines = example.basket.lines.iter();
     let line = lines.find(|line| line.item.0 == item).expect(text);
     for refund in refunds.split(", ") {
         let (amount, policy) = refund.split_once(' ').expect(text);
         let got = match policy {
-            "prorated" => pricing.refund(line.line, 0, count, ReturnPolicy::Prorated),
-            "keeping the benefit" => pricing.refund(line.line, 0, count, ReturnPolicy::KeepBenefit),
+            "prorated" => pricing.refund_amount(line.line, 0, count, ReturnPolicy::Prorated),
+            "keeping the benefit" => {
+                pricing.refund_amount(line.line, 0, count, ReturnPolicy::KeepBenefit)
+            }
             "repriced" => {
                 let sold = u32::try_from(line.quantity.pieces().unwrap()).unwrap();
                 let kept = BTreeMap::from([(line.line, sold - count)]);
@@ -245,7 +253,7 @@ fn check_refund(book: &CompiledBook, example: &Example, pricing: &Pricing, text:
     }
 }
 
-/// Checks all examples in a document and returns their number.
+/// Checks all examples in a document and returns how many there were.
 fn check_all(text: &str) -> usize {
     let mut checked = 0;
     for section in text.split("```toml\n").skip(1) {

@@ -5,8 +5,8 @@ use promotions::{
 };
 use proptest::prelude::*;
 
-use crate::case_list::with_tax;
-use crate::common::{NOON, assert_invariants, basket, book, priced};
+use crate::case_list::tax_and_total;
+use crate::common::{NOON, assert_invariants, basket, book, price_and_check};
 
 /// One promotion of each kind, over the items i0 … i4.
 const KINDS: [&str; 15] = [
@@ -17,7 +17,7 @@ const KINDS: [&str; 15] = [
     r#"n_for = { units = 3, price = "2.00" }; items = ["i0", "i1", "i2", "i3"]"#,
     r#"cheapest = { of = 3 }; items = ["i1", "i2", "i3", "i4"]"#,
     r#"cheapest = { of = 2, percent_off = 45 }; items = ["i0", "i4"]"#,
-    r#"dearest = { of = 4, percent_off = 60 }; everything = true"#,
+    r#"most_expensive = { of = 4, percent_off = 60 }; everything = true"#,
     r#"set = { price = "2.10", parts = [{ items = ["i0"] }, { units = 2, items = ["i1", "i3"] }] }"#,
     r#"set = { parts = [{ units = 2, items = ["i3"] }, { percent_off = 50, items = ["i4", "i0"] }] }; spread_over = "reward""#,
     r#"different = [{ titles = 2, percent_off = 6 }, { titles = 4, percent_off = 21 }]; everything = true"#,
@@ -77,8 +77,8 @@ proptest! {
         let text = format!(
             "off: total_amount_off = \"{}.{:02}\"; tax = \"gross\"", off / 100, off % 100
         );
-        let (_, before) = with_tax(&priced(&book(&[]), &basket), &basket);
-        let (_, after) = with_tax(&priced(&book(&[&text]), &basket), &basket);
+        let (_, before) = tax_and_total(&price_and_check(&book(&[]), &basket), &basket);
+        let (_, after) = tax_and_total(&price_and_check(&book(&[&text]), &basket), &basket);
         let away = (before - after - off.min(before)).unsigned_abs() as usize;
         prop_assert!(away <= lines.len() + 1, "{words:?} {off}: {before} {after}");
     }
@@ -87,7 +87,7 @@ proptest! {
     fn explain_and_evaluate_give_the_same_valid_pricing(kinds in kinds(), lines in lines()) {
         let book = book(&strs(&promotions(&kinds)));
         let basket = basket(&strs(&words(&lines)));
-        let pricing = priced(&book, &basket);
+        let pricing = price_and_check(&book, &basket);
         let explained = explain(&book, &basket, &Shopper::default(), NOON);
         assert_invariants(&explained.pricing, &basket);
         prop_assert_eq!(explained.pricing, pricing);
@@ -98,7 +98,7 @@ proptest! {
         kinds in kinds(), lines in lines(), turn in any::<prop::sample::Index>(),
     ) {
         let basket = basket(&strs(&words(&lines)));
-        let expected = priced(&book(&strs(&promotions(&kinds))), &basket);
+        let expected = price_and_check(&book(&strs(&promotions(&kinds))), &basket);
         let mut turned = promotions(&kinds);
         if !turned.is_empty() {
             let by = turn.index(turned.len());
@@ -110,20 +110,20 @@ proptest! {
             moved.lines.rotate_left(by);
             moved.lines[..by].reverse();
         }
-        prop_assert_eq!(priced(&book(&strs(&turned)), &moved), expected);
+        prop_assert_eq!(price_and_check(&book(&strs(&turned)), &moved), expected);
     }
 
     #[test]
     fn no_single_promotion_is_better(kinds in kinds(), lines in lines()) {
-        // Use only competing promotions. Total discounts apply afterward and are not optimized jointly with
-        // them.
+        // Leave out the discounts on totals. They apply afterward, and are not optimized together with the
+        // promotions that compete for units.
         let kinds: Vec<usize> = kinds.into_iter().filter(|kind| ![11, 12].contains(kind)).collect();
         let lines: Vec<Line> = lines.into_iter().map(|(i, n, p, _)| (i, n, p, false)).collect();
         let basket = basket(&strs(&words(&lines)));
-        let all = priced(&book(&strs(&promotions(&kinds))), &basket);
+        let all = price_and_check(&book(&strs(&promotions(&kinds))), &basket);
         let all = all.total().minor();
         for kind in kinds {
-            let alone = priced(&book(&strs(&promotions(&[kind]))), &basket).total().minor();
+            let alone = price_and_check(&book(&strs(&promotions(&[kind]))), &basket).total().minor();
             prop_assert!(alone <= all, "p{} gives {} alone, all give {}", kind, alone, all);
         }
     }
@@ -136,9 +136,9 @@ proptest! {
         prop_assume!(!other.contains("total_"));
         let basket = basket(&strs(&words(&lines)));
         let mut more = promotions(&kinds);
-        let expected = priced(&book(&strs(&more)), &basket);
+        let expected = price_and_check(&book(&strs(&more)), &basket);
         more.push(format!("a: {other}"));
-        prop_assert_eq!(priced(&book(&strs(&more)), &basket), expected);
+        prop_assert_eq!(price_and_check(&book(&strs(&more)), &basket), expected);
     }
 
     #[test]
@@ -231,11 +231,11 @@ fn an_unproven_result_is_no_worse_than_greedy() {
             .map(|item| format!("i{item} {} {}", 1 + roll(4), 150 + roll(300)))
             .collect();
         let basket = basket(&strs(&lines));
-        let all = priced(&book(&strs(&promotions)), &basket);
+        let all = price_and_check(&book(&strs(&promotions)), &basket);
         assert_invariants(&all, &basket);
         unproven += usize::from(!all.proven);
         for promotion in &promotions {
-            let alone = priced(&book(&[promotion]), &basket).total();
+            let alone = price_and_check(&book(&[promotion]), &basket).total();
             assert!(
                 alone <= all.total(),
                 "seed {seed}: {promotion} gives {alone} alone"
@@ -260,7 +260,9 @@ fn greedy_discount(promotions: &[String], lines: &[String]) -> i64 {
     let mut sum = 0;
     loop {
         let on_left = basket(&left);
-        let offers = promotions.iter().map(|p| priced(&book(&[p]), &on_left));
+        let offers = promotions
+            .iter()
+            .map(|p| price_and_check(&book(&[p]), &on_left));
         let best = offers.max_by_key(|pricing| pricing.total().minor());
         let Some(best) = best.filter(|best| best.total().minor() > 0) else {
             return sum;

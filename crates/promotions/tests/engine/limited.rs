@@ -3,12 +3,12 @@
 
 use promotions::workload::SplitMix;
 
-use crate::common::{basket, book, priced};
+use crate::common::{basket, book, price_and_check};
 
 #[test]
 fn the_heaviest_line_gets_an_amount_off_each_kilogram() {
     let book = book(&["p: amount_off = '1.00'; everything = true; limit = { basket = 1 }"]);
-    let pricing = priced(&book, &basket(&["ham 500g 2000", "melon 3000g 200"]));
+    let pricing = price_and_check(&book, &basket(&["ham 500g 2000", "melon 3000g 200"]));
     assert_eq!(pricing.total().minor(), 300);
 }
 
@@ -16,7 +16,7 @@ fn the_heaviest_line_gets_an_amount_off_each_kilogram() {
 fn a_cap_with_floors_is_optimal_or_marked_unproven() {
     let book =
         book(&["p: percent_off = 50; everything = true; cap = '20.00'; limit = { basket = 1 }"]);
-    let pricing = priced(&book, &basket(&["gin 1 2000 floor:1900", "wine 1 1000"]));
+    let pricing = price_and_check(&book, &basket(&["gin 1 2000 floor:1900", "wine 1 1000"]));
     assert!(pricing.total().minor() == 500 || !pricing.proven);
 }
 
@@ -45,7 +45,7 @@ fn limited_discounts_are_optimal_with_floors() {
         gains.sort_unstable();
         best += gains.iter().rev().take(limit).sum::<i64>();
         let basket = basket(&Vec::from_iter(lines.iter().map(String::as_str)));
-        let pricing = priced(&book(&[&limited, &plain]), &basket);
+        let pricing = price_and_check(&book(&[&limited, &plain]), &basket);
         assert_eq!(pricing.total().minor(), best, "{limited} {plain} {lines:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! Tests of the promotion file format, and that the engine's discounts are correct and optimal.
+//! Tests the promotion file format, and checks that the engine's discounts are correct and optimal.
 
 mod bounded;
 mod brute_force;

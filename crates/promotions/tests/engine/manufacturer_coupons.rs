@@ -4,7 +4,7 @@ use promotions::{CompiledBook, Explanation, Shopper, explain};
 
 use crate::common::{NOON, basket, book, present_coupon};
 
-/// The barcode prefix for company 0036000, offer 123456, up to and including the save value.
+/// The start of a coupon barcode for company 0036000 and offer 123456. It ends with the coupon's value.
 const BARCODE_PREFIX: &str = "(8110)100360001234563100";
 
 fn coupon_book() -> CompiledBook {
@@ -62,7 +62,7 @@ fn every_kind_of_requirement_is_enforced() {
 
 #[test]
 fn additional_purchases_combine_as_the_barcode_specifies() {
-    // Two of the first company, or three of 4006381.
+    // The coupon requires two units from the first company, or three from company 4006381.
     let any = "1201101013085014006381";
     check(1, any, &[TWO_COLAS], "gives 100");
     check(1, any, &[PENS], "gives 100");
@@ -76,7 +76,8 @@ fn additional_purchases_combine_as_the_barcode_specifies() {
     let same = "120110111108509";
     check(1, same, &[TWO_COLAS], "wants 1 units");
     check(1, same, &[TWO_COLAS, COLA], "gives 100");
-    // One unit from the first company, plus either three from 4006381 or a sale total of 20.00.
+    // The coupon requires one unit from the first company, plus either three units from company 4006381 or a
+    // sale total of 20.00.
     let other = "110110121308501400638124200020009";
     check(1, other, &[COLA, PENS], "gives 100");
     check(1, other, &[COLA, "bread 1 1850"], "gives 100");

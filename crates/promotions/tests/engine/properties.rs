@@ -90,7 +90,7 @@ fn priced(deals: &[Deal], lines: &[Line]) -> Pricing {
     evaluate(&book, &basket(lines), &Shopper::default(), PRICING_TIME)
 }
 
-/// The largest discount, by trying every choice for every unit.
+/// Returns the largest possible discount, found by trying every choice for every unit.
 fn brute_force_best(deals: &[Deal], lines: &[Line]) -> i64 {
     let units: Vec<(u8, i64)> = lines
         .iter()

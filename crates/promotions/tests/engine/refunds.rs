@@ -6,30 +6,30 @@ use money::Money;
 use promotions::{ReturnPolicy, Shopper, reprice};
 use proptest::prelude::*;
 
-use crate::common::{NOON, basket, book, priced, usd};
+use crate::common::{NOON, basket, book, price_and_check, usd};
 
 const TIES: &str = r#"ties: set = { parts = [{ units = 2, items = ["shirt"] }, { units = 1, items = ["tie"], percent_off = 10 }] }"#;
 
 #[test]
 fn returning_part_of_a_set_forfeits_its_share_of_the_discount() {
     let lines = basket(&["shirt 5 1000", "tie 3 1000"]);
-    let pricing = priced(&book(&[TIES]), &lines);
+    let pricing = price_and_check(&book(&[TIES]), &lines);
     let prorated =
-        |line, before, count| pricing.refund(line, before, count, ReturnPolicy::Prorated);
+        |line, before, count| pricing.refund_amount(line, before, count, ReturnPolicy::Prorated);
     assert_eq!(prorated(1, 0, 2), Some(usd(1934)));
     assert_eq!(prorated(1, 2, 3), Some(usd(967 * 2 + 1000)));
     assert_eq!(prorated(2, 0, 1), Some(usd(966)));
     assert_eq!(prorated(1, 4, 2), None);
     assert_eq!(prorated(3, 0, 1), None);
-    assert_eq!(pricing.paid(), usd(7800));
+    assert_eq!(pricing.total_paid(), usd(7800));
 }
 
 #[test]
 fn refunds_can_keep_the_benefit_or_reprice() {
     let kept = format!("{TIES}; spread_over = \"reward\"");
     let lines = basket(&["shirt 5 1000", "tie 3 1000"]);
-    let pricing = priced(&book(&[&kept]), &lines);
-    let refund = |line, count| pricing.refund(line, 0, count, ReturnPolicy::KeepBenefit);
+    let pricing = price_and_check(&book(&[&kept]), &lines);
+    let refund = |line, count| pricing.refund_amount(line, 0, count, ReturnPolicy::KeepBenefit);
     assert_eq!(refund(1, 5), Some(usd(5000)));
     assert_eq!(refund(2, 1), Some(usd(1000)));
     assert_eq!(refund(2, 3), Some(usd(2800)));
@@ -46,7 +46,8 @@ fn refunds_can_keep_the_benefit_or_reprice() {
     check(&[(1, 3)], 1000, 900);
     check(&[(1, 0)], 1900, 2900);
     check(&[(1, 0), (2, 0)], 4800, 3000);
-    // Returning a tie breaks the second set, so the refund is 1000 minus the set's discount of 100.
+    // Returning two ties breaks the second set, so the refund is their price (2000 cents) minus that set's
+    // discount (100 cents).
     check(&[(2, 1)], 0, 1900);
     check(&[(2, 2)], 500, 500);
 }
@@ -55,13 +56,13 @@ fn refunds_can_keep_the_benefit_or_reprice() {
 fn buy_two_get_one_free_refunds_the_amount_paid() {
     let free = r#"free: cheapest = { of = 3 }; items = ["a"]"#;
     let lines = basket(&["a 3 1399"]);
-    let pricing = priced(&book(&[free]), &lines);
+    let pricing = price_and_check(&book(&[free]), &lines);
     assert_eq!(
-        pricing.refund(1, 0, 3, ReturnPolicy::Prorated),
+        pricing.refund_amount(1, 0, 3, ReturnPolicy::Prorated),
         Some(usd(2798))
     );
     let each: Vec<i64> = (0..3)
-        .filter_map(|before| pricing.refund(1, before, 1, ReturnPolicy::Prorated))
+        .filter_map(|before| pricing.refund_amount(1, before, 1, ReturnPolicy::Prorated))
         .map(Money::minor)
         .collect();
     assert_eq!(each, [932, 933, 933]);
@@ -84,12 +85,12 @@ proptest! {
             .map(|(item, (count, price))| format!("i{item} {count} {price}"))
             .collect();
         let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
-        let pricing = priced(&book(&deals), &basket(&lines));
+        let pricing = price_and_check(&book(&deals), &basket(&lines));
         let mut returned = vec![0_u32; pieces.len()];
         let mut sum = usd(0);
         let return_units = |line: usize, count: u32, returned: &mut [u32]| {
             let count = count.min(pieces[line].0 - returned[line]);
-            let refund = pricing.refund(line as u32 + 1, returned[line], count, policy).unwrap();
+            let refund = pricing.refund_amount(line as u32 + 1, returned[line], count, policy).unwrap();
             returned[line] += count;
             refund
         };
@@ -100,7 +101,7 @@ proptest! {
         for line in 0..pieces.len() {
             sum += return_units(line, u32::MAX, &mut returned);
         }
-        prop_assert_eq!(sum, pricing.paid());
+        prop_assert_eq!(sum, pricing.total_paid());
         let gross: i64 = pieces.iter().map(|(count, price)| i64::from(*count) * price).sum();
         prop_assert_eq!(sum.minor(), gross - pricing.total().minor());
     }

@@ -11,7 +11,8 @@ use promotions::{
     check, evaluate,
 };
 
-/// Noon on 2026-05-04. No time- or tier-restricted promotion applies then to an anonymous customer.
+/// Noon on 2026-05-04. At this time, an anonymous customer gets none of the promotions that are restricted by
+/// time or tier.
 const MONDAY: Instant = Instant {
     unix_ms: (20_577 * 24 + 12) * 3_600_000,
     offset_minutes: 0,
@@ -60,7 +61,7 @@ fn sample_promotions_cover_every_kind() {
     let file = promotions();
     let gives = file.promotions.iter().flat_map(|p| &p.benefits);
     let kinds: BTreeSet<&str> = gives
-        .map(|give| match &give.kind {
+        .map(|benefit| match &benefit.kind {
             BenefitKind::Unit { steps, .. } if steps.len() > 1 => "steps",
             BenefitKind::Unit { .. } => "unit",
             BenefitKind::NFor { .. } => "n-for",

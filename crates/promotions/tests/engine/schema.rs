@@ -8,7 +8,8 @@ use serde_json::Value;
 
 use crate::guide::{GUIDE, IN_USE};
 
-/// Returns the keys that the parser accepts in the table where `file` has the unknown key `zzzzzzzzzzzz`.
+/// Returns the keys that the parser accepts in one table. `file` marks that table with the unknown key
+/// `zzzzzzzzzzzz`.
 fn accepted_keys(file: &str) -> BTreeSet<String> {
     let problems = PromotionFile::parse(file).unwrap_err();
     let hints = problems.iter().map(|problem| problem.hint.as_str());

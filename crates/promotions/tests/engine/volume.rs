@@ -2,12 +2,13 @@
 
 use promotions::workload::SplitMix;
 
-use crate::common::{basket, book, priced};
+use crate::common::{basket, book, price_and_check};
 
 #[test]
 fn a_step_counts_only_its_own_units_and_the_result_is_optimal() {
     let mut rng = SplitMix(3);
-    // The second discount's items overlap with, equal, are a subset of, or are a superset of the first's.
+    // The second discount's items overlap with the first discount's in four ways: partly, exactly, as a
+    // subset and as a superset.
     let seconds = ["['b', 'c']", "['a', 'b']", "['b']", "['a', 'b', 'c']"];
     for second in seconds.into_iter().cycle().take(200) {
         let mut steps = |items| {
@@ -43,7 +44,7 @@ fn a_step_counts_only_its_own_units_and_the_result_is_optimal() {
         let [first, second, rest] = [&all[..1], &all[1..2], &all[2..]].map(|promotions| {
             let book = book(promotions);
             (0..128)
-                .map(|mask| priced(&book, &some(mask)).total().minor())
+                .map(|mask| price_and_check(&book, &some(mask)).total().minor())
                 .collect::<Vec<_>>()
         });
         let splits =
@@ -51,7 +52,7 @@ fn a_step_counts_only_its_own_units_and_the_result_is_optimal() {
         let best = splits
             .map(|(a, b)| first[a] + second[b] + rest[127 - a - b])
             .max();
-        let pricing = priced(&book(&all), &some(127));
+        let pricing = price_and_check(&book(&all), &some(127));
         assert_eq!(
             (Some(pricing.total().minor()), pricing.proven),
             (best, true),

@@ -62,8 +62,8 @@ pub fn code(bytes: &[u8]) {
     check_invariants(&COMPILED, &basket);
 }
 
-/// Decodes a basket with five bytes per line: item, pieces and price. Values are either small or as large as
-/// allowed.
+/// Decodes a basket. Each line takes five bytes, which encode its item, number of pieces and price. Values
+/// are either small or as large as allowed.
 pub fn basket_of(bytes: &[u8]) -> Basket {
     let line = |(number, bytes): (usize, &[u8])| {
         let item = ItemId(format!("i{}", bytes[0] % 6));
@@ -78,7 +78,7 @@ pub fn basket_of(bytes: &[u8]) -> Basket {
             _ => small,
         };
         let quantity = match bytes[4] % 8 {
-            7 => Quantity::grams(i64::from(bytes[1]) * 37),
+            7 => Quantity::from_grams(i64::from(bytes[1]) * 37),
             _ => Quantity::each(pieces),
         };
         let mut line = BasketLine::new(

@@ -1,5 +1,6 @@
 //! Loads a store's items and baskets from the `LANEMESH_DATA` directory, or generates synthetic ones. Also
-//! generates a book of mixed promotions on the best-selling items, so that they compete.
+//! generates a book with many kinds of promotion. They all target the best-selling items, so that they
+//! compete.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -76,8 +77,8 @@ fn real(dir: &Path) -> Option<(Vec<Product>, Vec<Vec<BasketLine>>)> {
     Some((products, baskets))
 }
 
-/// Generates `count` promotions on the store's best-selling items, covering every kind that competes for
-/// units.
+/// Generates `count` promotions on the store's best-selling items. Includes every kind of promotion that
+/// competes for units.
 pub fn mixed(store: &Store, count: usize) -> String {
     let mut sold: BTreeMap<&str, usize> = BTreeMap::new();
     for line in store.baskets.iter().flatten() {
@@ -141,7 +142,7 @@ fn competing(popular: &[&Product], number: usize, rng: &mut SplitMix) -> String 
             rate + 50,
             list(rng, 6)
         ),
-        7 => format!("dearest = {{ of = {units}, percent_off = {rate} }}\n{category}"),
+        7 => format!("most_expensive = {{ of = {units}, percent_off = {rate} }}\n{category}"),
         8 => format!(
             "set = {{ price = {for_price}, parts = [{{ {} }}, {{ units = {}, {} }}] }}",
             list(rng, 3),

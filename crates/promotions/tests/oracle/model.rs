@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use money::{Currency, Money, Rate, Rounding};
 use promotions::{
-    Basket, BasketLine, FileAmount, FileReward, Benefit, BenefitKind, PromotionFile, RewardedUnits, Selector,
+    Basket, BasketLine, FileAmount, RewardSpec, Benefit, BenefitKind, PromotionFile, RewardedUnits, Selector,
 };
 
 /// An integer program that maximizes the total `gain`. Each column is an integer variable from 0 to `most`.
@@ -101,11 +101,11 @@ fn percent(minor: i64, rate: Rate) -> i64 {
 }
 
 /// Returns the discount that a reward gives on one unit.
-fn off(reward: &FileReward, price: i64) -> i64 {
+fn off(reward: &RewardSpec, price: i64) -> i64 {
     match reward {
-        FileReward::Percent(rate) => percent(price, *rate),
-        FileReward::Amount(amount) => minor(amount).min(price),
-        FileReward::Price(amount) => (price - minor(amount)).max(0),
+        RewardSpec::Percent(rate) => percent(price, *rate),
+        RewardSpec::Amount(amount) => minor(amount).min(price),
+        RewardSpec::Price(amount) => (price - minor(amount)).max(0),
     }
 }
 
@@ -119,7 +119,7 @@ impl ProgramBuilder<'_> {
                 price,
             } => {
                 let parts = [(selector, *units, None)];
-                self.set(&parts, Some(&FileReward::Price(price.clone())), limit);
+                self.set(&parts, Some(&RewardSpec::Price(price.clone())), limit);
             }
             BenefitKind::OfEvery {
                 selector,
@@ -142,7 +142,7 @@ impl ProgramBuilder<'_> {
                 rewarded: RewardedUnits::Cheapest,
             } => self.cheapest(selector, (*of, *units), reward, limit),
             BenefitKind::Set { parts, reward } => {
-                let parts: Vec<(&Selector, u32, Option<&FileReward>)> = parts
+                let parts: Vec<(&Selector, u32, Option<&RewardSpec>)> = parts
                     .iter()
                     .map(|part| (&part.selector, part.units, part.reward.as_ref()))
                     .collect();
@@ -161,7 +161,8 @@ impl ProgramBuilder<'_> {
         self.program.columns.len() - 1
     }
 
-    /// Adds a column for the units of each line that the selector matches.
+    /// Adds one column for each line that the selector matches. The column counts the units taken from that
+    /// line.
     fn units(
         &mut self,
         selector: &Selector,
@@ -185,7 +186,7 @@ impl ProgramBuilder<'_> {
         self.program.rows.push(Row { terms, least, most });
     }
 
-    fn unit(&mut self, selector: &Selector, steps: &[(u32, FileReward)], limit: Option<f64>) {
+    fn unit(&mut self, selector: &Selector, steps: &[(u32, RewardSpec)], limit: Option<f64>) {
         let there: f64 = (self.lines.iter()).filter(|line| takes(selector, line)).map(pieces).sum();
 let mut chosen = Vec::new();
 for (from, reward) in steps.iter().filter(|(from, _)| f64::from(*from) <= there) {
@@ -193,8 +194,8 @@ let columns = self.units(selector, |price| off(reward, price), f64::INFINITY);
 let mut terms: Vec<_> = columns.iter().map(|(_, column)| (*column, 1.0)).collect();
 if let Some(limit) = limit { self.row(terms.clone(), 0.0, limit); }
 if matches!(steps, [(1, _)]) { return; }
-// A step must have either no units or enough of them. Units beyond its limit count if no other promotion
-// takes them.
+// A step must either be unused or have at least its minimum number of units. Units beyond the promotion's
+// limit get no discount, but still count toward the minimum unless another promotion takes them.
 let idle = self.units(selector, |_| 0, f64::INFINITY);
 terms.extend(idle.iter().map(|(_, column)| (*column, 1.0)));
 let step = self.column(0, 1.0);
@@ -206,25 +207,26 @@ chosen.push((step, 1.0));
 if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
 }
 
-    /// Models a bundle: one variable counts the sets, and each part must supply its units for all of them.
+    /// Models a bundle. One variable counts the sets, and each part must have enough units for that many
+    /// sets.
     fn set(
         &mut self,
-        parts: &[(&Selector, u32, Option<&FileReward>)],
-        whole: Option<&FileReward>,
+        parts: &[(&Selector, u32, Option<&RewardSpec>)],
+        whole: Option<&RewardSpec>,
         limit: Option<f64>,
     ) {
         let gain = match whole {
-            Some(FileReward::Price(price)) => -minor(price),
-            Some(FileReward::Amount(amount)) => minor(amount),
-            Some(FileReward::Percent(_)) | None => 0,
+            Some(RewardSpec::Price(price)) => -minor(price),
+            Some(RewardSpec::Amount(amount)) => minor(amount),
+            Some(RewardSpec::Percent(_)) | None => 0,
         };
         let all: f64 = self.lines.iter().map(pieces).sum();
         let sets = self.column(gain, limit.unwrap_or(all).min(all));
         for (selector, units, reward) in parts {
             let gain = |price: i64| match (whole, reward) {
-                (Some(FileReward::Price(_)), _) => price,
-                (Some(FileReward::Percent(rate)), _) => percent(price, *rate),
-                (Some(FileReward::Amount(_)), _) | (None, None) => 0,
+                (Some(RewardSpec::Price(_)), _) => price,
+                (Some(RewardSpec::Percent(rate)), _) => percent(price, *rate),
+                (Some(RewardSpec::Amount(_)), _) | (None, None) => 0,
                 (None, Some(reward)) => off(reward, price),
             };
             let columns = self.units(selector, gain, f64::INFINITY);
@@ -235,13 +237,13 @@ if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
         }
     }
 
-    /// Models "the cheapest of every `of` units is rewarded". Above any price, the number of rewarded units
-    /// must not exceed the number of complete groups of paid units.
+    /// Models an offer that rewards the cheapest unit out of every `of` units. Each rewarded unit needs `of -
+    /// 1` paid units that cost at least as much. This gives one constraint per price.
     fn cheapest(
         &mut self,
         selector: &Selector,
         (of, units): (u32, u32),
-        reward: &FileReward,
+        reward: &RewardSpec,
         limit: Option<f64>,
     ) {
         assert_eq!(units, 1, "the model supports only one rewarded unit per set");
@@ -272,9 +274,10 @@ if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
         }
     }
 
-    /// Models each distinct-item set separately: its titles, the tier that it reaches, and its discount,
-    /// which is a percentage of the whole set rounded half up.
-    fn different(&mut self, selector: &Selector, tiers: &[(u32, FileReward)], limit: Option<f64>) {
+    /// Models a "buy N different items" offer. Each possible set has its own variables for its items, the
+    /// tier that it reaches, and its discount. The discount is a percentage of the whole set, rounded half
+    /// up.
+    fn different(&mut self, selector: &Selector, tiers: &[(u32, RewardSpec)], limit: Option<f64>) {
         let there: f64 = (self.lines.iter())
             .filter(|line| takes(selector, line))
             .map(pieces)
@@ -297,18 +300,18 @@ if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
             let given = self.column(1, big);
             let mut one: Vec<(usize, f64)> = Vec::new();
             for (titles, reward) in tiers {
-                let FileReward::Percent(rate) = reward else {
+                let RewardSpec::Percent(rate) = reward else {
                     panic!("the model supports only percentage tiers for distinct-item sets");
                 };
                 let tier = self.column(0, 1.0);
                 one.push((tier, 1.0));
-                // A tier requires its number of titles.
+                // A tier can be selected only if the set has enough different items.
                 let mut terms: Vec<(usize, f64)> =
                     units.iter().map(|(_, column)| (*column, 1.0)).collect();
                 terms.push((tier, -f64::from(*titles)));
                 self.row(terms, 0.0, f64::INFINITY);
-                // If this tier is selected, discount ≤ share + ½. The largest such integer is the share
-                // rounded half up.
+                // If this tier is selected, the discount is at most the exact (unrounded) discount plus ½.
+                // The largest integer within that bound is the exact discount rounded half up.
                 let share = rate.millionths() as f64 / 1e6;
                 let price = |at: usize| self.lines[at].unit_price.minor() as f64;
                 let mut terms: Vec<(usize, f64)> = units

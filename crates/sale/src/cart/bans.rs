@@ -7,11 +7,11 @@ use model::{Cart, CartPhase, LocalTime, Refusal};
 
 use crate::Context;
 
-/// How long a payment that began before a ban may take to finish.
+/// How long a customer may take to finish paying if a sales ban starts during payment.
 const PAYMENT_GRACE_MS: u64 = 10 * 60 * 1000;
 
 pub(crate) fn check_item(item: &Item, ctx: &Context<'_>) -> Result<(), Refusal> {
-    check(&item.description, |filter| filter.matches_item(item), ctx)
+    check_not_banned(&item.description, |filter| filter.matches_item(item), ctx)
 }
 
 pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
@@ -23,15 +23,15 @@ pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> 
         .live_lines()
         .filter(|line| line.detail.returned.is_none())
     {
-        check(&line.description, |filter| line.matches_filter(filter), ctx)?;
-        for part in line.parts(ctx.reference) {
+        check_not_banned(&line.description, |filter| line.matches_filter(filter), ctx)?;
+        for part in line.kit_components(ctx.reference) {
             check_item(&part, ctx)?;
         }
     }
     Ok(())
 }
 
-fn check(
+fn check_not_banned(
     description: &str,
     matches_filter: impl Fn(&ItemFilter) -> bool,
     ctx: &Context<'_>,
@@ -58,7 +58,7 @@ fn is_in_force(ban: &SalesBan, now: LocalTime) -> bool {
                 .any(|day| day == weekday || date.ends_with(day))
     };
     // Times in hh:mm format can be compared as strings.
-    let (today, time) = (now.civil().date(), &*now.hour_minute());
+    let (today, time) = (now.to_civil().date(), &*now.format_time());
     let from = ban.from.as_deref().unwrap_or("00:00");
     let until = ban.until.as_deref().unwrap_or("24:00");
     if from < until {

@@ -12,7 +12,7 @@ use crate::cart::items::FoundItem;
 use crate::pricing::terms;
 
 /// The result of looking up a code.
-pub(crate) enum Found {
+pub(crate) enum CodeMatch {
     Item(Box<FoundItem>),
     Coupon(Coupon),
 }
@@ -24,10 +24,10 @@ pub(crate) enum Coupon {
     Standard(Box<CouponCode>),
 }
 
-/// Looks up a code. Exact item and customer codes are tried first, then scale labels, then corrections of
-/// garbled input.
-pub(crate) fn find(code: &str, ctx: &Context<'_>) -> Result<Found, Refusal> {
-    let refusal = match read(code, &[], ctx) {
+/// Looks up a code. Exact item and customer codes are tried first, then scale labels. If none matches, the
+/// code is assumed to be garbled and corrections are tried.
+pub(crate) fn find_code(code: &str, ctx: &Context<'_>) -> Result<CodeMatch, Refusal> {
+    let refusal = match find_exact(code, &[], ctx) {
         Ok(found) => return Ok(found),
         Err(refusal) => refusal,
     };
@@ -39,32 +39,33 @@ pub(crate) fn find(code: &str, ctx: &Context<'_>) -> Result<Found, Refusal> {
         return Err(refusal);
     }
     let layouts = &ctx.reference.settings().embedded_codes;
-    read(code, layouts, ctx).or_else(|refusal| guess(code, layouts, ctx).unwrap_or(Err(refusal)))
+    find_exact(code, layouts, ctx)
+        .or_else(|refusal| find_corrected(code, layouts, ctx).unwrap_or(Err(refusal)))
 }
 
-/// Tries to correct a garbled code. Returns the item if exactly one matches, or a refusal if the scanner's
-/// keyboard layout is wrong.
-fn guess(
+/// Tries to correct a garbled code. Returns the item if the corrections match exactly one item. Returns a
+/// refusal if none matches and the scanner's keyboard layout is wrong.
+fn find_corrected(
     code: &str,
     layouts: &[EmbeddedLayout],
     ctx: &Context<'_>,
-) -> Option<Result<Found, Refusal>> {
+) -> Option<Result<CodeMatch, Refusal>> {
     let retyped = keyboard_layout_candidates(code);
     let whole = retyped
         .iter()
-        .map(|code| read(code, &[], ctx).or_else(|_| read(code, layouts, ctx)));
+        .map(|code| find_exact(code, &[], ctx).or_else(|_| find_exact(code, layouts, ctx)));
     let numbers = retyped.iter().map(String::as_str).chain([code]);
     // Never read a price from a label whose check digit was guessed.
     let completed = numbers
         .flat_map(truncation_candidates)
-        .map(|code| read(&code, &[], ctx));
+        .map(|code| find_exact(&code, &[], ctx));
     let mut items = whole.chain(completed).filter_map(|found| match found {
-        Ok(Found::Item(found)) => Some(found),
+        Ok(CodeMatch::Item(found)) => Some(found),
         _ => None,
     });
     if let Some(first) = items.next() {
         let is_only = items.all(|other| other.item.id == first.item.id);
-        return is_only.then_some(Ok(Found::Item(first)));
+        return is_only.then_some(Ok(CodeMatch::Item(first)));
     }
     let meant = retyped.iter().find(|meant| Gtin::parse(meant).is_ok())?;
     let is_garbled = !code.contains(|c: char| c.is_ascii_digit());
@@ -75,15 +76,18 @@ fn guess(
     })
 }
 
-/// Looks up a code exactly as written.
-fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Found, Refusal> {
+fn find_exact(
+    code: &str,
+    layouts: &[EmbeddedLayout],
+    ctx: &Context<'_>,
+) -> Result<CodeMatch, Refusal> {
     // Try internal codes first, because some are as long as a GTIN but have no check digit.
     let internal = ItemCode::Internal(code.to_owned());
     if let Some(item) = ctx.reference.item_by_code(&internal) {
-        return Ok(Found::Item(Box::new(FoundItem::plain(item))));
+        return Ok(CodeMatch::Item(Box::new(FoundItem::from_item(item))));
     }
     if let Some(presented) = terms::find_coupon(ctx.book, code) {
-        return Ok(Found::Coupon(Coupon::InBook(presented)));
+        return Ok(CodeMatch::Coupon(Coupon::InBook(presented)));
     }
     let settings = ctx.reference.settings();
     let rules = CodeRules {
@@ -97,14 +101,14 @@ fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Fou
     })?;
     let scanned = match scanned {
         ScannedCode::Item(scanned) => scanned,
-        ScannedCode::Coupon(coupon) => return Ok(Found::Coupon(Coupon::Standard(coupon))),
+        ScannedCode::Coupon(coupon) => return Ok(CodeMatch::Coupon(Coupon::Standard(coupon))),
     };
     let item = ctx.reference.item_by_code(&scanned.code);
     let item = item.ok_or_else(|| Refusal::UnknownCode {
         scanned: display_code(code),
     })?;
-    // A manufacturer's code may include the weight of a pack sold by the piece, but a scale label with a
-    // weight only makes sense for a weighed item.
+    // If the item is sold by the piece, refuse a scale label that contains a weight. A manufacturer's code is
+    // accepted, because it may state the weight of the pack.
     if matches!(scanned.code, ItemCode::Embedded(_))
         && scanned.weight.is_some()
         && item.sold_by == Unit::Each
@@ -112,20 +116,20 @@ fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Fou
         let description = item.description;
         return Err(Refusal::LabelNotForPieces { description });
     }
-    Ok(Found::Item(Box::new(FoundItem {
+    Ok(CodeMatch::Item(Box::new(FoundItem {
         quantity: scanned.weight.or(scanned.count),
         price: scanned.price,
         marks: scanned.marks,
         read_as: Some(code.to_owned()),
-        ..FoundItem::plain(item)
+        ..FoundItem::from_item(item)
     })))
 }
 
 /// Looks up an item by its code, refusing coupons.
 pub(crate) fn find_item(code: &str, ctx: &Context<'_>) -> Result<FoundItem, Refusal> {
-    match find(code, ctx)? {
-        Found::Item(found) => Ok(*found),
-        Found::Coupon(_) => Err(Refusal::BadCode {
+    match find_code(code, ctx)? {
+        CodeMatch::Item(found) => Ok(*found),
+        CodeMatch::Coupon(_) => Err(Refusal::BadCode {
             scanned: display_code(code),
             reason: Box::new(Reason::CouponNotAnItem),
         }),

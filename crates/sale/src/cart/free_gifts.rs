@@ -1,4 +1,4 @@
-//! Free gifts that the register adds automatically (`add_gift`).
+//! Free gifts that the register adds automatically for promotions with `add_gift`.
 //!
 //! A gift is added only by the command that earns it, so a gift that the cashier voids is not added again. A
 //! gift is removed when it is no longer free, or when the cashier scans the same item.
@@ -10,10 +10,10 @@ use promotions::{CompiledBook, PromotionId};
 use crate::cart::items::{FoundItem, ScanDetails};
 use crate::cart::scan;
 use crate::pricing::limits;
-use crate::{Context, evolve, price};
+use crate::{Context, evolve, price_cart};
 
-/// Appends events that add or remove the gifts that a command earns or loses.
-pub(crate) fn with_gifts(
+/// Appends events that add the gifts earned by a command and remove the gifts that it forfeits.
+pub(crate) fn append_gift_events(
     register: &Register,
     mut events: Vec<Event>,
     ctx: &Context<'_>,
@@ -93,8 +93,8 @@ fn earned_gift(
         quantity: Some("1"),
         ..ScanDetails::default()
     };
-    let found = FoundItem::plain(ctx.reference.item(item)?);
-    let mut events = scan::add(register, found, &item.0, &one, ctx).ok()?;
+    let found = FoundItem::from_item(ctx.reference.item(item)?);
+    let mut events = scan::add_item(register, found, &item.0, &one, ctx).ok()?;
     let [Event::Cart(CartEvent::LineAdded { line, .. })] = events.as_mut_slice() else {
         return None;
     };
@@ -106,8 +106,8 @@ fn earned_gift(
         .filter(|_| is_free(with, number, Some(promotion), (book, ctx)))
 }
 
-/// Whether at least one unit on a line is free, due to the promotion `by` or, if that is `None`, to any
-/// promotion.
+/// Whether the promotion `by` makes at least one unit on a line free. If `by` is `None`, any promotion
+/// counts.
 fn is_free(
     mut register: Register,
     line: u32,
@@ -126,7 +126,7 @@ fn is_free(
     };
     let mut lines = cart
         .live_lines()
-        .zip(price(cart, book, ctx.now, currency).lines);
+        .zip(price_cart(cart, book, ctx.now, currency).lines);
     lines.any(|(own, total)| {
         let gave = |by: &PromotionId| total.promotions.iter().any(|off| off.promotion == by.0);
         own.number == line && total.discount >= own.unit_price && by.is_none_or(gave)

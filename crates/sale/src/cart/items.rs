@@ -10,7 +10,7 @@ use money::{Money, Quantity, QuantityError, Unit};
 use crate::Context;
 use crate::input::{parse_amount, parse_number};
 
-/// Validates the details entered with a code against the item's requirements, and stores them in `found`.
+/// Checks that the details entered with a code meet the item's requirements, and stores them in `found`.
 pub(crate) fn apply_details(
     found: &mut FoundItem,
     code: &str,
@@ -18,11 +18,11 @@ pub(crate) fn apply_details(
     cart: Option<&Cart>,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    open_price(found, code, details.price, ctx)?;
+    apply_open_price(found, code, details.price, ctx)?;
     serial(found, code, details, cart)
 }
 
-/// Applies a typed lot number, and refuses a lot-tracked item without one.
+/// Applies a lot number entered by the cashier. Refuses a lot-tracked item that has no lot number.
 pub(crate) fn lot(found: &mut FoundItem, code: &str, typed: Option<&str>) -> Result<(), Refusal> {
     if let (None, Some(typed)) = (&found.marks.lot, typed) {
         found.marks.lot = Some(parse_number(typed)?);
@@ -37,8 +37,9 @@ pub(crate) fn lot(found: &mut FoundItem, code: &str, typed: Option<&str>) -> Res
     }
 }
 
-/// Applies a typed price. It is required for open-price items and refused for all others.
-pub(crate) fn open_price(
+/// Applies a price entered by the cashier. A price is required for open-price items and refused for all
+/// others.
+pub(crate) fn apply_open_price(
     found: &mut FoundItem,
     code: &str,
     price: Option<&str>,
@@ -50,7 +51,7 @@ pub(crate) fn open_price(
             let currency = ctx.reference.settings().currency;
             let price = parse_amount(text, Money::zero(currency))?;
             if price.is_zero() {
-                return Err(Refusal::amount(Reason::ZeroPrice));
+                return Err(Refusal::bad_amount(Reason::ZeroPrice));
             }
             found.typed_price = Some(price);
             Ok(())
@@ -127,7 +128,7 @@ fn serial(
 }
 
 fn single_unit_refusal() -> Refusal {
-    Refusal::quantity(Reason::PiecesOneByOne)
+    Refusal::bad_quantity(Reason::PiecesOneByOne)
 }
 
 /// Refuses any quantity other than one for a serialized item, a gift card or an account payment.
@@ -172,8 +173,8 @@ pub(crate) fn check_serial_matches(
     }
 }
 
-/// Returns the quantity of a linked item for a quantity of the main line: one per piece, or one in total for
-/// a weighed item.
+/// Returns the quantity of a linked item, given the `quantity` on the main line. There is one linked unit per
+/// piece, or just one if the main item is weighed.
 pub(crate) fn linked_quantity(main: &Line, quantity: Quantity) -> Quantity {
     let packed = main
         .detail
@@ -181,7 +182,7 @@ pub(crate) fn linked_quantity(main: &Line, quantity: Quantity) -> Quantity {
         .and_then(Quantity::pieces)
         .unwrap_or(1);
     let pieces = quantity.pieces().unwrap_or(1);
-    let linked_quantity = Quantity::ONE.times(pieces.saturating_mul(packed));
+    let linked_quantity = Quantity::ONE.checked_mul(pieces.saturating_mul(packed));
     linked_quantity.unwrap_or(Quantity::each(pieces))
 }
 
@@ -193,27 +194,26 @@ pub(crate) fn check_not_linked(line: &Line) -> Result<&Line, Refusal> {
     }
 }
 
-/// Returns the lines linked to line number `main`.
 pub(crate) fn linked_lines(cart: &Cart, main: u32) -> impl Iterator<Item = &Line> {
     cart.live_lines()
         .filter(move |line| line.detail.linked_to == Some(main))
 }
 
-/// Multiplies the quantity embedded in a code by a typed count.
+/// Multiplies the quantity embedded in a code by a count that the cashier entered.
 pub(crate) fn multiply_quantity(fixed: Quantity, text: &str) -> Result<Quantity, Refusal> {
     let count = match Quantity::parse(text, Unit::Each) {
         Ok(count) => count.pieces().unwrap_or(1),
         Err(QuantityError::NotWhole(_)) => {
-            return Err(Refusal::quantity(Reason::QuantityInCode(fixed)));
+            return Err(Refusal::bad_quantity(Reason::QuantityInCode(fixed)));
         }
-        Err(error) => return Err(Refusal::quantity(error)),
+        Err(error) => return Err(Refusal::bad_quantity(error)),
     };
-    let total = fixed.times(count);
-    total.ok_or_else(|| Refusal::quantity(QuantityError::OutOfRange(text.to_owned())))
+    let total = fixed.checked_mul(count);
+    total.ok_or_else(|| Refusal::bad_quantity(QuantityError::OutOfRange(text.to_owned())))
 }
 
-/// Returns the quantity in a package with a price label, read from the code or derived from the price.
-/// Returns `None` if it is exactly one unit or unknown.
+/// Returns the quantity in a package that has a price label. The quantity is read from the code or derived
+/// from the price. Returns `None` if it is unknown or exactly one unit.
 pub(crate) fn package_quantity(
     item: &Item,
     encoded: Option<Quantity>,
@@ -224,7 +224,7 @@ pub(crate) fn package_quantity(
         let by_weight = item.sold_by.is_measured() && regular_price.minor() > 0;
         let milli = i128::from(price.minor()) * 1000 + i128::from(regular_price.minor()) / 2;
         let milli = by_weight.then(|| milli / i128::from(regular_price.minor()))?;
-        Some(Quantity::thousandths(
+        Some(Quantity::from_milli(
             i64::try_from(milli).ok()?,
             item.sold_by,
         ))
@@ -239,10 +239,10 @@ pub(crate) fn net_weight(gross: Quantity, tare_grams: i64) -> Result<Quantity, R
     if tare_grams == 0 {
         return Ok(gross);
     }
-    let tare = Quantity::grams(tare_grams).convert_to(gross.unit());
+    let tare = Quantity::from_grams(tare_grams).convert_to(gross.unit());
     match gross.milli() - tare.map_or(0, Quantity::milli) {
-        net_weight if net_weight > 0 => Ok(Quantity::thousandths(net_weight, gross.unit())),
-        _ => Err(Refusal::quantity(Reason::WeightBelowTare {
+        net_weight if net_weight > 0 => Ok(Quantity::from_milli(net_weight, gross.unit())),
+        _ => Err(Refusal::bad_quantity(Reason::WeightBelowTare {
             gross,
             grams: tare_grams,
         })),
@@ -255,7 +255,7 @@ pub(crate) struct ScanDetails<'a> {
     pub quantity: Option<&'a str>,
     pub price: Option<&'a str>,
     pub serial: Option<&'a str>,
-    /// The codes of the choices for a kit.
+    /// The codes of the items that the customer chose for a kit.
     pub chosen: &'a [String],
     /// The lot number, if the code does not include it.
     pub lot: Option<&'a str>,
@@ -276,7 +276,7 @@ pub(crate) struct FoundItem {
     pub typed_price: Option<Money>,
     pub quantity: Option<Quantity>,
     pub marks: UnitDetails,
-    /// For a kit, the components deducted from stock per unit instead of the item itself.
+    /// For a kit, the components to deduct from stock for each kit sold. The kit itself is not deducted.
     pub kit: Vec<KitPart>,
     /// The code that matched, after correcting any scanner errors.
     pub read_as: Option<String>,
@@ -284,7 +284,7 @@ pub(crate) struct FoundItem {
 
 impl FoundItem {
     /// Wraps an item that was found by a code with no embedded data.
-    pub fn plain(item: Item) -> FoundItem {
+    pub fn from_item(item: Item) -> FoundItem {
         FoundItem {
             price: None,
             typed_price: None,

@@ -16,7 +16,7 @@ use crate::cart::items::FoundItem;
 pub(crate) fn fixed_parts(item: &Item, ctx: &Context<'_>) -> Vec<FoundItem> {
     let parts = item.selling.kit.iter().take(SellingOptions::PARTS_MAX);
     let parts = parts.filter_map(|part| ctx.reference.item(&part.item));
-    parts.map(FoundItem::plain).collect()
+    parts.map(FoundItem::from_item).collect()
 }
 
 /// Looks up the items chosen for a kit, one code per piece. Refuses unless they match the kit's choices
@@ -58,14 +58,13 @@ pub(crate) fn chosen_items(
             scanned: code.to_owned(),
             description: item.description.clone(),
             pieces,
-            of: Box::new(names(choice, ctx)),
+            of: Box::new(choice_names(choice, ctx)),
         }),
         None => Ok(chosen_items),
     }
 }
 
-/// Returns the names of the items offered by a choice.
-fn names(choice: &KitChoice, ctx: &Context<'_>) -> BTreeMap<ItemId, String> {
+fn choice_names(choice: &KitChoice, ctx: &Context<'_>) -> BTreeMap<ItemId, String> {
     let name = |id: &ItemId| {
         let item = ctx.reference.item(id);
         let name = item.map_or_else(|| id.to_string(), |item| item.description);

@@ -15,7 +15,6 @@ use crate::input::{check_line_cost, parse_amount, parse_quantity};
 use crate::payment::gift_cards;
 use crate::session::employees::{Operator, require_reason};
 
-/// The maximum number of notes on a sale or a line.
 const NOTES_MAX: usize = 20;
 
 pub(crate) fn decide(
@@ -49,7 +48,7 @@ pub(crate) fn decide(
         LineCommand::OverrideTax { line, tax, reason } => {
             override_tax(register, operator, *line, tax, reason, ctx)
         }
-        LineCommand::Note { line, text } => note(register, *line, text),
+        LineCommand::Note { line, text } => add_note(register, *line, text),
     }
 }
 
@@ -72,7 +71,7 @@ fn set_quantity(
             by: operator.id(),
             reason: require_reason(reason)?,
         })),
-        // The approval already has a reason.
+        // An approved command needs no reason of its own, because the approval already includes one.
         None if ctx.reference.settings().quantity_reasons && operator.approver.is_none() => {
             return Err(Refusal::ReasonNeeded);
         }
@@ -83,7 +82,8 @@ fn set_quantity(
     let changed = [(found, quantity)].into_iter().chain(linked);
     changed
         .map(|(line, quantity)| {
-            check_line_cost(quantity, line.unit_price, line.deposit).map_err(Refusal::quantity)?;
+            check_line_cost(quantity, line.unit_price, line.deposit)
+                .map_err(Refusal::bad_quantity)?;
             Ok(Event::Cart(CartEvent::QuantityChanged {
                 cart: cart.id,
                 line: line.number,
@@ -107,9 +107,9 @@ fn override_price(
     gift_cards::check_price_editable(found)?;
     operator.require(Permission::OverridePrice, ctx)?;
     let unit_price = parse_amount(unit_price, found.unit_price)?;
-    check_line_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::amount)?;
+    check_line_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::bad_amount)?;
     let whole = regular_price(cart, found, ctx) - unit_price;
-    let off = whole.ratio(found.quantity.milli(), 1000, Rounding::HalfUp);
+    let off = whole.mul_ratio(found.quantity.milli(), 1000, Rounding::HalfUp);
     operator.check_limit(off, |limits| limits.price_off_minor, ctx)?;
     Ok(vec![Event::Cart(CartEvent::PriceOverridden {
         cart: cart.id,
@@ -127,7 +127,7 @@ fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> Money {
     let item = ctx.reference.item(&line.item);
     let regular = item.filter(|_| line.price_override.is_some());
     let regular = regular.map(|item| item.price_at(cart.book));
-    // For an open-price item, only the current price of the line is known.
+    // An open-price item has no regular price, so use the line's current price.
     regular.map_or(line.unit_price, |regular| {
         if regular.is_zero() {
             line.unit_price
@@ -162,21 +162,21 @@ fn override_tax(
     })])
 }
 
-fn note(register: &Register, line: Option<u32>, text: &str) -> Decision {
+fn add_note(register: &Register, line: Option<u32>, text: &str) -> Decision {
     let cart = editable_cart(register)?;
     let notes = match line {
         Some(line) => &find_line(cart, line)?.detail.notes,
         None => &cart.notes,
     };
     if notes.len() >= NOTES_MAX {
-        return Err(Refusal::note(Reason::TooManyNotes(NOTES_MAX)));
+        return Err(Refusal::bad_note(Reason::TooManyNotes(NOTES_MAX)));
     }
     let text: String = text.trim().chars().filter(|c| !c.is_control()).collect();
     if text.is_empty() {
-        return Err(Refusal::note(Reason::NoteEmpty));
+        return Err(Refusal::bad_note(Reason::NoteEmpty));
     }
     if catalog::code_contains_card_data(&text) {
-        return Err(Refusal::note(Reason::CardNumber));
+        return Err(Refusal::bad_note(Reason::CardNumber));
     }
     Ok(vec![Event::Cart(CartEvent::NoteAdded {
         cart: cart.id,

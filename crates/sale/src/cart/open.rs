@@ -26,7 +26,7 @@ pub(crate) fn open_cart(
         day: drawer::day(register, ctx),
         at: ctx.now,
         reference: reference.map(truncate_text),
-        place: SaleSite::of(&ctx.reference.settings(), ctx.lane_number),
+        place: SaleSite::from_settings(&ctx.reference.settings(), ctx.lane_number),
         voids,
     })
 }
@@ -37,11 +37,11 @@ pub(crate) fn with_cart(
     ctx: &Context<'_>,
     event: impl FnOnce(CartId) -> Event,
 ) -> Decision {
-    with_cart_all(register, ctx, |cart| vec![event(cart)])
+    with_cart_events(register, ctx, |cart| vec![event(cart)])
 }
 
 /// Like [`with_cart`], but builds several events.
-pub(crate) fn with_cart_all(
+pub(crate) fn with_cart_events(
     register: &Register,
     ctx: &Context<'_>,
     events: impl FnOnce(CartId) -> Vec<Event>,
@@ -74,7 +74,7 @@ pub(crate) fn refuse_if_paying(cart: &Cart) -> Option<Refusal> {
     match cart.phase {
         CartPhase::Selling => None,
         CartPhase::Paying { due, .. } => Some(Refusal::Paying {
-            paid: cart.paid().unwrap_or(Money::zero(due.currency())),
+            paid: cart.amount_paid().unwrap_or(Money::zero(due.currency())),
             due,
         }),
     }
@@ -84,7 +84,7 @@ pub(crate) fn find_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
     cart.line(line).ok_or(Refusal::NoSuchLine { line })
 }
 
-/// Builds a temporary cart that contains only these lines, with the open sale's customer.
+/// Builds a temporary cart that contains only these lines. The customer is copied from the open sale.
 pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) -> Cart {
     let open = register.cart.as_ref();
     let customer_snapshot = open.map_or(CustomerSnapshot::default(), |cart| {
@@ -92,7 +92,7 @@ pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<
     });
     let place = match open {
         Some(cart) => cart.terms.place.clone(),
-        None => SaleSite::of(&ctx.reference.settings(), ctx.lane_number),
+        None => SaleSite::from_settings(&ctx.reference.settings(), ctx.lane_number),
     };
     Cart {
         offers: Vec::new(),
@@ -104,7 +104,7 @@ pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<
         },
         book: open.map_or(ctx.reference.version(), |cart| cart.book),
         day: drawer::day(register, ctx),
-        opened_at: open.map_or(ctx.now, |cart| cart.promotions_at(ctx.now)),
+        opened_at: open.map_or(ctx.now, |cart| cart.promotion_time(ctx.now)),
         reference: None,
         lines,
         customer: open.and_then(|cart| cart.customer.clone()),
@@ -124,7 +124,8 @@ pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<
     }
 }
 
-/// Returns a line unless it is a return, because the price of returned items cannot be changed.
+/// Returns the line with this number. Refuses a return line, because the price of returned items cannot be
+/// changed.
 pub(crate) fn sold_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
     let found = find_line(cart, line)?;
     match found.detail.returned {

@@ -2,15 +2,15 @@
 
 use catalog::{Item, PastBestBefore, SellingOptions, possible_lots};
 use model::{
-    Cart, CartEvent, Event, LINES_MAX, Line, LineData, LineDetail, LineTax, Reason, Refusal,
+    CART_LINES_MAX, Cart, CartEvent, Event, Line, LineData, LineDetail, LineTax, Reason, Refusal,
     Register,
 };
 use money::{Quantity, Unit};
 
 use crate::Context;
-use crate::cart::barcodes::{Coupon, Found, display_code, find};
+use crate::cart::barcodes::{CodeMatch, Coupon, display_code, find_code};
 use crate::cart::items::{FoundItem, ScanDetails, linked_quantity};
-use crate::cart::open::{refuse_if_paying, with_cart_all};
+use crate::cart::open::{refuse_if_paying, with_cart_events};
 use crate::cart::{items, kits};
 use crate::context::Decision;
 use crate::input::{check_line_cost, parse_quantity};
@@ -26,24 +26,24 @@ pub(crate) fn scan(
         return Err(refusal);
     }
     let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
-    if lines >= LINES_MAX {
+    if lines >= CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
     let code = code.trim();
-    let found = match find(code, ctx)? {
-        Found::Item(found) => *found,
-        Found::Coupon(presented) if details.is_empty() => {
+    let found = match find_code(code, ctx)? {
+        CodeMatch::Item(found) => *found,
+        CodeMatch::Coupon(presented) if details.is_empty() => {
             return add_coupon(register, presented, ctx);
         }
-        Found::Coupon(_) => {
-            return Err(Refusal::quantity(Reason::CouponsOneByOne));
+        CodeMatch::Coupon(_) => {
+            return Err(Refusal::bad_quantity(Reason::CouponsOneByOne));
         }
     };
-    add(register, found, code, details, ctx)
+    add_item(register, found, code, details, ctx)
 }
 
 /// Adds an item and its linked items.
-pub(crate) fn add(
+pub(crate) fn add_item(
     register: &Register,
     mut found: FoundItem,
     code: &str,
@@ -64,17 +64,17 @@ pub(crate) fn add(
     }
     found.kit = items::kit_parts(&found.item.selling, &chosen);
     items::apply_details(&mut found, code, details, cart, ctx)?;
-    let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
-    let line = line_for(found, code, number, details.quantity, cart, ctx)?;
+    let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
+    let line = build_line(found, code, number, details.quantity, cart, ctx)?;
     let mut added = vec![line];
     for (number, found) in (number + 1..).zip(linked) {
-        let line = linked_line(&added[0], found, number, cart, ctx)?;
+        let line = build_linked_line(&added[0], found, number, cart, ctx)?;
         added.push(line);
     }
-    if lines + added.len() > LINES_MAX {
+    if lines + added.len() > CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
-    with_cart_all(register, ctx, |cart| {
+    with_cart_events(register, ctx, |cart| {
         let lines = added.into_iter();
         lines
             .map(|line| Event::Cart(CartEvent::LineAdded { cart, line }))
@@ -97,9 +97,9 @@ fn check_age(found: &FoundItem, code: &str, cart: Option<&Cart>) -> Result<(), R
 
 /// Adds a coupon by its code.
 pub(crate) fn coupon(register: &Register, code: &str, ctx: &Context<'_>) -> Decision {
-    match find(code.trim(), ctx) {
-        Ok(Found::Coupon(presented)) => add_coupon(register, presented, ctx),
-        Ok(Found::Item(_)) | Err(Refusal::UnknownCode { .. } | Refusal::BadCode { .. }) => {
+    match find_code(code.trim(), ctx) {
+        Ok(CodeMatch::Coupon(presented)) => add_coupon(register, presented, ctx),
+        Ok(CodeMatch::Item(_)) | Err(Refusal::UnknownCode { .. } | Refusal::BadCode { .. }) => {
             Err(Refusal::CouponUnknown {
                 coupon: display_code(code),
             })
@@ -138,7 +138,8 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(),
     }
     let is_covered = |recall: &catalog::Recall| {
         let mut lots = found.read_as.iter().flat_map(|code| possible_lots(code));
-        recall.covers(found.marks.lot.as_deref()) || lots.any(|lot| recall.covers(Some(&lot)))
+        recall.covers_lot(found.marks.lot.as_deref())
+            || lots.any(|lot| recall.covers_lot(Some(&lot)))
     };
     match ctx.reference.recall(&found.item.id) {
         Some(recall) if is_covered(&recall) => Err(Refusal::Recalled {
@@ -149,7 +150,7 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(),
     }
 }
 
-pub(crate) fn line_for(
+pub(crate) fn build_line(
     found: FoundItem,
     code: &str,
     number: u32,
@@ -170,7 +171,7 @@ pub(crate) fn line_for(
     let pinned = cart.map_or(ctx.reference.version(), |cart| cart.book);
     let regular_price = item.price_at(pinned);
     let fixed = fixed.and_then(|fixed| fixed.convert_to(item.sold_by));
-    // A price label counts as one piece at that price, regardless of the item's unit and quantity.
+    // An item with a price label is sold as one piece at that price, regardless of its unit and quantity.
     let (unit, unit_price, package_quantity) = match (price, typed_price) {
         (Some(price), _) => (
             Unit::Each,
@@ -184,18 +185,9 @@ pub(crate) fn line_for(
     let (quantity, tare_grams) = resolve_quantity(&item, unit, fixed, quantity, code, ctx)?;
     let pieces = package_quantity.and_then(Quantity::pieces).unwrap_or(1);
     let deposit = item.deposit.map(|deposit| deposit.times(pieces));
-    check_line_cost(quantity, unit_price, deposit).map_err(Refusal::quantity)?;
-    let gift_card = if item.selling.gift_card {
-        marks.serial.take().map(Into::into)
-    } else {
-        None
-    };
-    let tax = ctx
-        .reference
-        .tax(&item.tax)
-        .ok_or_else(|| Refusal::TaxMissing {
-            tax: item.tax.to_string(),
-        })?;
+    check_line_cost(quantity, unit_price, deposit).map_err(Refusal::bad_quantity)?;
+    let gift_card = marks.serial.take_if(|_| item.selling.gift_card);
+    let tax = line_tax(&item, ctx)?;
     Ok(Line::from(LineData {
         number,
         item: item.id,
@@ -206,7 +198,7 @@ pub(crate) fn line_for(
         quantity,
         unit_price,
         deposit,
-        tax: LineTax::from(tax),
+        tax,
         price_override: None,
         voided: false,
         detail: LineDetail {
@@ -214,7 +206,7 @@ pub(crate) fn line_for(
             kit,
             tare_grams,
             floor: item.selling.floor,
-            gift_card,
+            gift_card: gift_card.map(Into::into),
             attributes: item.selling.attributes,
             fee: item.selling.fee,
             package_quantity,
@@ -224,8 +216,21 @@ pub(crate) fn line_for(
     }))
 }
 
-/// Returns a line's net quantity and its tare. The quantity is the one embedded in the code times the typed
-/// count, or else the typed quantity, or else the weight on the scale.
+fn line_tax(item: &Item, ctx: &Context<'_>) -> Result<LineTax, Refusal> {
+    let tax = ctx
+        .reference
+        .tax(&item.tax)
+        .ok_or_else(|| Refusal::TaxMissing {
+            tax: item.tax.to_string(),
+        })?;
+    Ok(LineTax::from(tax))
+}
+
+/// Returns a line's net quantity and its tare.
+///
+/// A quantity embedded in the code takes precedence, and is multiplied by any count that the cashier entered.
+/// Otherwise, the quantity that the cashier entered is used. If there is none, the weight is read from the
+/// scale.
 fn resolve_quantity(
     item: &Item,
     unit: Unit,
@@ -254,7 +259,7 @@ fn resolve_quantity(
             description: item.description.clone(),
             unit,
         }),
-        (None, None) => match ctx.weight() {
+        (None, None) => match ctx.request_weight() {
             // The string includes the scale's unit, which may differ from the item's.
             Some(weight) => subtract_tare(&weight.to_string()),
             None => Err(Refusal::WeightNeeded {
@@ -281,13 +286,13 @@ pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>, R
                 description: item.description.clone(),
                 item: id.to_string(),
             })?;
-            Ok(FoundItem::plain(item))
+            Ok(FoundItem::from_item(item))
         })
         .collect()
 }
 
 /// Builds the line for a linked item, with one unit per unit of the main line.
-pub(crate) fn linked_line(
+pub(crate) fn build_linked_line(
     main: &Line,
     mut found: FoundItem,
     number: u32,
@@ -296,7 +301,7 @@ pub(crate) fn linked_line(
 ) -> Result<Line, Refusal> {
     found.quantity = Some(linked_quantity(main, main.quantity));
     let code = found.item.id.to_string();
-    let mut line = line_for(found, &code, number, None, cart, ctx)?;
+    let mut line = build_line(found, &code, number, None, cart, ctx)?;
     line.detail.linked_to = Some(main.number);
     Ok(line)
 }

@@ -3,15 +3,14 @@
 //! The suspend event contains the whole cart, so any lane that has the event can continue the sale. Resuming
 //! requires a reservation, so only one lane can do it.
 //!
-//! A sale can also be saved as a document: a quote, whose prices are valid until a given day, or an order
-//! that the customer picks up later. Both are suspended in the same way, including any payments so far, and
-//! are resumed to complete the sale. An expired quote is repriced when it is resumed. An order reserves
-//! available stock.
+//! A sale can also be saved as a quote or an order. A quote's prices are valid until a given day, and an
+//! expired quote is repriced when it is resumed. An order reserves available stock until the customer picks
+//! it up. Both are suspended and resumed like any other sale, and they keep any payments made so far.
 
 use catalog::Permission;
 use model::{
     BusinessDay, Cart, DocumentKind, Event, Refusal, Register, SaleEvent, SavedDocument,
-    TICKET_PREFIX, split,
+    TICKET_PREFIX, split_ticket_barcode,
 };
 
 use crate::cart::open::refuse_if_paying;
@@ -21,7 +20,7 @@ use crate::payment::offline;
 use crate::pricing::reprice;
 use crate::returns::lookup::{check_secret, secret};
 use crate::session::employees::Operator;
-use crate::{Context, price};
+use crate::{Context, price_cart};
 
 /// Returns the number of the lane's next suspend ticket.
 fn ticket(register: &Register, ctx: &Context<'_>) -> String {
@@ -45,17 +44,17 @@ fn suspend_events(
     mut cart: Cart,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
-    let slip = ticket(register, ctx);
-    cart.ticket_secret = Some(secret(&format!("slip {slip}"), ctx));
+    let ticket_number = ticket(register, ctx);
+    cart.ticket_secret = Some(secret(&format!("slip {ticket_number}"), ctx));
     vec![Event::Sale(SaleEvent::Suspended {
-        ticket: slip,
+        ticket: ticket_number,
         open: Box::new(cart),
         by: operator.id(),
         at: ctx.now,
     })]
 }
 
-/// Saves the open sale as a document.
+/// Saves the open sale as a quote or an order.
 pub(crate) fn save_document(
     register: &Register,
     operator: &Operator<'_>,
@@ -81,7 +80,7 @@ pub(crate) fn save_document(
         }),
     });
     let currency = ctx.reference.settings().currency;
-    let totals = price(cart, ctx.book, ctx.now, currency);
+    let totals = price_cart(cart, ctx.book, ctx.now, currency);
     let mut saved = cart.clone();
     saved.document = Some(Box::new(SavedDocument {
         kind,
@@ -92,7 +91,7 @@ pub(crate) fn save_document(
     Ok(suspend_events(register, operator, saved, ctx))
 }
 
-/// Resumes a sale from a scanned ticket. The barcode must include the secret.
+/// Resumes a sale from a scanned ticket. The barcode must include the ticket's secret as well as its number.
 pub(crate) fn resume_scanned(
     register: &Register,
     operator: &Operator<'_>,
@@ -100,7 +99,7 @@ pub(crate) fn resume_scanned(
     ctx: &Context<'_>,
 ) -> Decision {
     let events = resume(register, operator, code, ctx)?;
-    split(code.trim())
+    split_ticket_barcode(code.trim())
         .1
         .map(|_| events)
         .ok_or(Refusal::InvalidBarcode)
@@ -116,8 +115,8 @@ pub(crate) fn resume(
         return Err(Refusal::SaleOpen);
     }
     operator.require(Permission::Resume, ctx)?;
-    let (ticket, secret) = split(ticket.trim());
-    let open: Option<Cart> = ctx.queries.suspended(ticket);
+    let (ticket, secret) = split_ticket_barcode(ticket.trim());
+    let open: Option<Cart> = ctx.queries.suspended_sale(ticket);
     let mut open = open.ok_or_else(|| Refusal::UnknownTicket {
         slip: ticket.chars().take(40).collect(),
     })?;

@@ -8,7 +8,7 @@
 use catalog::Permission;
 use model::{
     CardEvent, CardOperation, CardRequest, CardResponse, CartId, Event, InheritedCardRequest,
-    OpenSale, Refusal, Register, SYSTEM_EMPLOYEE, SaleEvent, StrayCharge,
+    OpenSale, Refusal, Register, SYSTEM_EMPLOYEE_ID, SaleEvent, StrayCharge,
 };
 
 use crate::Context;
@@ -27,7 +27,7 @@ pub(crate) fn take_over(
     }
     operator.require(Permission::TakeOver, ctx)?;
     // Fetch the lane's latest entries before requesting a reservation.
-    let is_current = ctx.needs_journal(lane);
+    let is_current = ctx.request_journal(lane);
     let open = ctx
         .queries
         .open_sale(lane)
@@ -39,8 +39,8 @@ pub(crate) fn take_over(
     } = open.ok_or(Refusal::NoSaleAtLane { lane })?;
     let takeover_id = cart.takeover_id();
     cart.takeovers += 1;
-    // An offline card payment is never charged without a receipt, so drop it. The customer presents the card
-    // again.
+    // Drop offline card payments, which are only charged once they are on a receipt. The customer has to
+    // present the card again.
     cart.tenders.retain(|tender| !tender.is_charged_later());
     cart.day = drawer::day(register, ctx);
     if failpoints::is("takeover-drops-tenders") {
@@ -90,7 +90,7 @@ pub(crate) fn taken_over_by(register: &Register, ctx: &Context<'_>) -> Option<u3
 }
 
 /// Gives up a sale that another lane has taken over. Does nothing while a card request is in flight.
-pub fn surrender(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
+pub fn surrender_sale(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
     let taken = register
         .cart
         .as_ref()
@@ -105,7 +105,8 @@ pub fn surrender(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
     }))
 }
 
-/// Asks the terminal that made a stray charge to reverse it. No sale waits for the response.
+/// Asks the terminal to reverse a charge that was made after another lane took over the sale. No sale waits
+/// for the response.
 pub fn reverse_stray_charge(
     register: &Register,
     stray: &StrayCharge,
@@ -125,7 +126,7 @@ pub fn reverse_stray_charge(
             tender: None,
             source: None,
         },
-        by: SYSTEM_EMPLOYEE.into(),
+        by: SYSTEM_EMPLOYEE_ID.into(),
         at: ctx.now,
     });
     Ok(vec![Event::Card(CardEvent::CardRequested { request })])

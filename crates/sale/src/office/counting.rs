@@ -10,10 +10,9 @@ use model::{CountedCash, DrawerCount, DrawerEvent, Event, Reason, Refusal, Regis
 use crate::Context;
 use crate::context::Decision;
 use crate::input::parse_amount;
-use crate::office::drawer::{movement_max_minor, parse_kind};
+use crate::office::drawer::{movement_max_minor, parse_drawer_key};
 use crate::session::employees::Operator;
 
-/// The maximum number of denominations in one count.
 const DENOMINATIONS_MAX: usize = 64;
 /// The maximum number of coins or bills of one denomination.
 const PIECES_MAX: u32 = 1_000_000;
@@ -22,7 +21,7 @@ fn add_row(pile: &mut DrawerCount, row: &CountedCash) -> Result<(), Refusal> {
     let value = parse_amount(&row.value, pile.counted)?;
     let is_countable = (1..=movement_max_minor(value.currency())).contains(&value.minor());
     if !is_countable || row.pieces > PIECES_MAX {
-        return Err(Refusal::amount(Reason::NotCountable {
+        return Err(Refusal::bad_amount(Reason::NotCountable {
             pieces: row.pieces,
             value: row.value.clone(),
         }));
@@ -35,7 +34,7 @@ fn add_row(pile: &mut DrawerCount, row: &CountedCash) -> Result<(), Refusal> {
 }
 
 /// Counts the drawer and closes it. Anything that is not listed counts as zero.
-pub(crate) fn count(
+pub(crate) fn count_drawer(
     register: &Register,
     operator: &Operator<'_>,
     counted: &[CountedCash],
@@ -47,18 +46,18 @@ pub(crate) fn count(
         return Err(Refusal::SaleOpen);
     }
     if counted.len() > DENOMINATIONS_MAX {
-        return Err(Refusal::amount(Reason::CountTooLong(DENOMINATIONS_MAX)));
+        return Err(Refusal::bad_amount(Reason::CountTooLong(DENOMINATIONS_MAX)));
     }
     let settings = ctx.reference.settings();
     let mut own = DrawerCount::new(settings.currency, drawer.cash_minor);
     let mut others = BTreeMap::new();
     for (kind, expected) in drawer.others.iter().filter(|(_, minor)| **minor != 0) {
-        if let Some((kind, currency)) = parse_kind(Some(kind), drawer, &settings)? {
+        if let Some((kind, currency)) = parse_drawer_key(Some(kind), drawer, &settings)? {
             others.insert(kind, DrawerCount::new(currency, *expected));
         }
     }
     for row in counted {
-        match parse_kind(row.kind.as_deref(), drawer, &settings)? {
+        match parse_drawer_key(row.kind.as_deref(), drawer, &settings)? {
             None => add_row(&mut own, row)?,
             Some((kind, currency)) => {
                 let pile = others.entry(kind);

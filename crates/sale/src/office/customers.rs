@@ -39,7 +39,7 @@ pub(crate) fn decide(
     }
 }
 
-fn find(customer: &CustomerId, ctx: &Context<'_>) -> Result<Customer, Refusal> {
+fn find_customer(customer: &CustomerId, ctx: &Context<'_>) -> Result<Customer, Refusal> {
     let found = ctx.queries.customer(ctx.reference, customer);
     found.ok_or_else(|| Refusal::UnknownCustomer {
         customer: customer.to_string(),
@@ -52,21 +52,20 @@ fn set_customer(register: &Register, customer: &CustomerId, ctx: &Context<'_>) -
         number: register.carts + 1,
     };
     let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
-    let event = set(customer, cart, ctx)?;
+    let event = set_customer_event(customer, cart, ctx)?;
     with_cart(register, ctx, |_| event)
 }
 
-/// Sets the customer of a sale.
-pub(crate) fn set(
+pub(crate) fn set_customer_event(
     customer: &CustomerId,
     cart: CartId,
     ctx: &Context<'_>,
 ) -> Result<Event, Refusal> {
-    let found = find(customer, ctx)?;
+    let found = find_customer(customer, ctx)?;
     // Prefetch points held by other stores, so that they are available when the customer pays.
-    ctx.needs_from_chain(LimitedResource::Points(found.id.clone()), false);
-    let (history, bought) = crate::returns::history::look_up(&found.id, ctx.book, ctx);
-    let customer_snapshot = CustomerSnapshot::of(&found, history, bought, ctx.now);
+    ctx.request_from_chain(LimitedResource::Points(found.id.clone()), false);
+    let (history, bought) = crate::returns::history::look_up_history(&found.id, ctx.book, ctx);
+    let customer_snapshot = CustomerSnapshot::from_customer(&found, history, bought, ctx.now);
     Ok(Event::Cart(CartEvent::CustomerSet {
         cart,
         customer: found.id,
@@ -83,13 +82,13 @@ pub(crate) fn set_by_card(register: &Register, code: &str, ctx: &Context<'_>) ->
     Some(set_customer(register, &found.id, ctx))
 }
 
-/// Removes the customer and their benefits from the sale. Refused if they are returning items without a
-/// receipt.
+/// Removes the customer and their benefits from the sale. This is refused if that customer is returning items
+/// without a receipt in the same sale.
 fn unset_customer(register: &Register) -> Decision {
     let cart = editable_cart(register)?;
     let (customer, _, _) = cart.customer.as_ref().ok_or(Refusal::NoCustomer)?;
     let is_their_return = |line: &Line| {
-        let back = line.unreceipted();
+        let back = line.unreceipted_return();
         back.is_some_and(|back| {
             back.from
                 == Returner::Customer {
@@ -128,7 +127,7 @@ fn create(
     set_fields(&mut customer, fields)?;
     // The name is required.
     set_field(&mut customer.clone(), CustomerField::Name, &customer.name)?;
-    let values = CustomerField::ALL.map(|field| (field, customer.text(field)));
+    let values = CustomerField::ALL.map(|field| (field, customer.field_text(field)));
     Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
         fields: values
             .into_iter()
@@ -148,13 +147,13 @@ fn edit(
     fields: &BTreeMap<CustomerField, String>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let before = find(customer, ctx)?;
+    let before = find_customer(customer, ctx)?;
     let mut after = before.clone();
     set_fields(&mut after, fields)?;
     let values: BTreeMap<CustomerField, String> = CustomerField::ALL
         .into_iter()
-        .map(|field| (field, after.text(field)))
-        .filter(|(field, text)| *text != before.text(*field))
+        .map(|field| (field, after.field_text(field)))
+        .filter(|(field, text)| *text != before.field_text(*field))
         .collect();
     if values.is_empty() {
         return Err(Refusal::CustomerUnchanged { name: before.name });
@@ -163,7 +162,7 @@ fn edit(
     Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
         base: values
             .keys()
-            .map(|field| (*field, before.text(*field)))
+            .map(|field| (*field, before.field_text(*field)))
             .collect(),
         customer: before.id,
         created: false,
@@ -181,7 +180,7 @@ fn merge(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::MergeCustomers, ctx)?;
-    let (from, into) = (find(from, ctx)?, find(into, ctx)?);
+    let (from, into) = (find_customer(from, ctx)?, find_customer(into, ctx)?);
     if from.id == into.id {
         return Err(Refusal::SameCustomer {
             customer: into.id.to_string(),
@@ -205,7 +204,7 @@ fn erase(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::EraseCustomer, ctx)?;
-    let found = find(customer, ctx)?;
+    let found = find_customer(customer, ctx)?;
     check_not_in_sale(register, &found.id)?;
     accounts::check_nothing_owed(&found.id, ctx)?;
     Ok(vec![Event::Customer(CustomerEvent::CustomerErased {
@@ -264,8 +263,8 @@ fn set_field(customer: &mut Customer, field: CustomerField, text: &str) -> Resul
     if catalog::code_contains_card_data(text) {
         return Err(bad(Reason::LooksLikeCard));
     }
-    let set = customer.set(field, text);
-    set.map_err(|_| bad(Reason::Field(field)))
+    let result = customer.set_field(field, text);
+    result.map_err(|_| bad(Reason::Field(field)))
 }
 
 /// Validates a customer number, using the same rules as a customer import.

@@ -14,10 +14,11 @@ use crate::session::employees::{Operator, require_reason};
 /// Returns the maximum amount of a cash movement, in minor units.
 pub(crate) fn movement_max_minor(currency: money::Currency) -> i64 {
     // The upper bound keeps the total of a count from overflowing.
-    currency.roughly_dollars(100_000_000).min(1_000_000_000_000)
+    currency
+        .approx_minor_for_usd(100_000_000)
+        .min(1_000_000_000_000)
 }
 
-/// Parses a date from a command.
 fn parse_day(text: &str) -> Result<BusinessDay, Refusal> {
     text.parse().map_err(|_| Refusal::BadDay {
         day: text.to_owned(),
@@ -30,7 +31,7 @@ pub(crate) fn day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
         Some(open) => *open,
         None => ctx
             .now
-            .business_day_from(ctx.reference.settings().day_starts_at_hour),
+            .business_day_starting_at(ctx.reference.settings().day_starts_at_hour),
     }
 }
 
@@ -108,11 +109,11 @@ pub(crate) fn close_store(
         Some(day) => parse_day(day)?,
         None => self::day(register, ctx),
     };
-    if ctx.queries.store_closed(&day) {
+    if ctx.queries.is_store_closed(&day) {
         return Err(Refusal::StoreClosed { day });
     }
     Ok(vec![Event::Drawer(DrawerEvent::StoreClosed {
-        lanes: ctx.queries.lanes(&day),
+        lanes: ctx.queries.lane_day_statuses(&day),
         day,
         unreplicated_receipts: ctx.queries.unreplicated_receipts(),
         by: operator.id(),
@@ -195,17 +196,17 @@ pub(crate) fn move_cash(
     check_assigned(register, operator, &settings)?;
     let amount = parse_movement_amount(amount, settings.currency)?;
     if amount.is_zero() {
-        return Err(Refusal::amount(Reason::ZeroMovement));
+        return Err(Refusal::bad_amount(Reason::ZeroMovement));
     }
     if movement == CashMovement::PayOut {
         operator.check_limit(amount, |limits| limits.pay_out_minor, ctx)?;
     }
     let out = movement != CashMovement::PayIn;
-    // A refusal would reveal the expected drawer contents, which must stay hidden until the count. The count
-    // will catch any typo.
-    let may_see_balance = operator.cashier.role >= settings.role_for(Permission::ReportX);
+    // Refusing an amount that exceeds the drawer's contents reveals those contents, so do it only if the
+    // cashier is allowed to see them. For other cashiers, the drawer count will catch any typo.
+    let may_see_balance = operator.cashier.role >= settings.required_role(Permission::ReportX);
     if out && may_see_balance && amount.minor() > drawer.cash_minor {
-        return Err(Refusal::amount(Reason::MoreThanInDrawer(amount)));
+        return Err(Refusal::bad_amount(Reason::MoreThanInDrawer(amount)));
     }
     Ok(vec![Event::Drawer(DrawerEvent::CashMoved {
         movement,
@@ -226,7 +227,7 @@ pub(crate) fn drop_to_safe(
 ) -> Decision {
     let settings = ctx.reference.settings();
     let named = match &register.drawer {
-        Some(drawer) => parse_kind(kind, drawer, &settings)?,
+        Some(drawer) => parse_drawer_key(kind, drawer, &settings)?,
         None => None,
     };
     let Some((kind, currency)) = named else {
@@ -236,7 +237,7 @@ pub(crate) fn drop_to_safe(
     check_assigned(register, operator, &settings)?;
     let amount = parse_movement_amount(amount, currency)?;
     if amount.is_zero() {
-        return Err(Refusal::amount(Reason::ZeroMovement));
+        return Err(Refusal::bad_amount(Reason::ZeroMovement));
     }
     Ok(vec![Event::Drawer(DrawerEvent::TenderDropped {
         kind,
@@ -256,7 +257,7 @@ pub(crate) fn report_z(
         return Err(Refusal::SaleOpen);
     }
     let mut report = register.period.as_ref().clone();
-    // Count the approval in the period that this report closes.
+    // If this report needed approval, count that approval in the period that the report closes.
     report.approvals += u64::from(operator.approver.is_some());
     Ok(vec![Event::Drawer(DrawerEvent::ReportedZ {
         number: register.reports_z + 1,
@@ -271,13 +272,13 @@ fn parse_movement_amount(text: &str, currency: Currency) -> Result<Money, Refusa
     if amount.minor() <= movement_max_minor(amount.currency()) {
         Ok(amount)
     } else {
-        Err(Refusal::amount(Reason::ExceedsDrawerCapacity(amount)))
+        Err(Refusal::bad_amount(Reason::ExceedsDrawerCapacity(amount)))
     }
 }
 
-/// Parses the kind of money named in a command and returns it with its currency. Returns `None` for local
-/// cash.
-pub(crate) fn parse_kind(
+/// Parses `kind`, which is either a currency code or one of the words `check` and `voucher`. Returns it
+/// together with its currency, or `None` for local cash.
+pub(crate) fn parse_drawer_key(
     kind: Option<&str>,
     drawer: &Drawer,
     settings: &Settings,

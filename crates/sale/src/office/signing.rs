@@ -1,24 +1,29 @@
-//! Fiscal signing, which several countries require: a chain of signatures over receipts, voided sales and
-//! training receipts.
+//! Fiscal signing, which several countries require. Receipts, voided sales and training receipts are signed,
+//! and the signatures form a chain.
 //!
-//! This module does not talk to the device. After an entry is journaled, the lane has it signed and then
-//! journals the signature, so the signed data never changes and gets exactly one number. A device failure
-//! does not stop sales: the receipt is marked as unsigned and is signed later, in order.
+//! This module does not talk to the signing device. The lane first journals an entry, then has it signed, and
+//! then journals the signature. As a result, signed data never changes and gets exactly one signature number.
+//! A device failure does not stop sales: the receipt is marked as unsigned and is signed later, in order.
 
 use model::{Event, FiscalEvent, LocalTime, Register, Signature, SignatureLink, SigningEvent};
 
 /// Returns the events that record a response from the signing device. Duplicate and out-of-order responses
 /// produce none.
-pub fn signing_events(register: &Register, what: SigningEvent, at: LocalTime) -> Vec<Event> {
+pub fn signing_events(register: &Register, response: SigningEvent, at: LocalTime) -> Vec<Event> {
     let chain = &register.signatures;
-    let is_new = match &what {
+    let is_new = match &response {
         SigningEvent::Started { key, .. } => chain.key.as_ref() != Some(key),
         SigningEvent::Ended => chain.key.is_some(),
         SigningEvent::Signed { link } => {
-            link.number == chain.next() && link.entry > chain.signed_through && chain.pending > 0
+            link.number == chain.next_link_number()
+                && link.entry > chain.signed_through
+                && chain.pending > 0
         }
     };
-    let event = is_new.then_some(Event::Fiscal(FiscalEvent::Signing { event: what, at }));
+    let event = is_new.then_some(Event::Fiscal(FiscalEvent::Signing {
+        event: response,
+        at,
+    }));
     event.into_iter().collect()
 }
 
@@ -27,12 +32,13 @@ pub(crate) fn evolve(register: &mut Register, event: &Event) {
     if register.is_training {
         return;
     }
-    if let Event::Fiscal(FiscalEvent::Signing { event: what, .. }) = event {
+    if let Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) = event {
         let chain = &mut register.signatures;
-        match what {
+        match signing {
             SigningEvent::Started { key, after, .. } => {
                 chain.key = Some(key.clone());
-                // Entries that an earlier device left unsigned come first.
+                // If an earlier device left entries unsigned, keep the current position so that they are
+                // signed first.
                 if chain.pending == 0 {
                     chain.signed_through = *after;
                 }

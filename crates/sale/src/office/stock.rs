@@ -1,8 +1,8 @@
 //! Stock movements: sales, deliveries, counts, adjustments and transfers.
 //!
-//! Every movement is recorded as a delta. A count records the difference between the counted and the expected
-//! quantity. Sales that other lanes replicate later are therefore still counted, and movements can be applied
-//! in any order.
+//! Every movement is recorded as a delta. For a stock count, the delta is the counted quantity minus the
+//! expected quantity. Movements can therefore be applied in any order, and sales that arrive later from other
+//! lanes still reduce the stock.
 
 use model::{Event, Refusal, StockEvent, StockOperation, truncate_text};
 use money::Unit;
@@ -16,7 +16,7 @@ use crate::input::parse_quantity;
 use crate::session::employees::{Operator, require_reason};
 
 /// Validates and truncates the text fields for storage.
-fn sanitized(operation: &StockOperation) -> Result<StockOperation, Refusal> {
+fn sanitize_operation(operation: &StockOperation) -> Result<StockOperation, Refusal> {
     let place = |text: &str| match text.trim() {
         "" => Err(Refusal::TransferStoreNeeded),
         text => Ok(truncate_text(text)),
@@ -64,7 +64,6 @@ fn delta_milli(
     }
 }
 
-/// The arguments of a stock command.
 pub(crate) struct StockArgs<'a> {
     pub code: &'a str,
     pub quantity: &'a str,
@@ -96,7 +95,7 @@ pub(crate) fn move_stock(
         None => ctx.queries.stock_milli(&item.id),
     };
     Ok(vec![Event::Stock(StockEvent::StockMoved {
-        operation: sanitized(operation)?,
+        operation: sanitize_operation(operation)?,
         milli: delta_milli(
             operation,
             args.quantity,

@@ -1,13 +1,13 @@
-//! Customer accounts. A purchase on account creates a debt, which the customer pays off with a line in a
-//! later sale, using any tender.
+//! Customer accounts. A purchase on account creates a debt. The customer pays it off by adding a payment line
+//! to a later sale, which can be paid with any tender.
 //!
 //! Account balances are stored alongside store credit balances, under a distinct key prefix. A balance is
 //! positive if the customer owes money and negative if they have overpaid.
 
 use catalog::{Customer, CustomerId, Language};
 use model::{
-    ACCOUNT_LINE, Cart, CartEvent, Event, LINES_MAX, Line, LineData, LineDetail, LineTax, Refusal,
-    Register, Tender, account_key,
+    ACCOUNT_PAYMENT_ID, CART_LINES_MAX, Cart, CartEvent, Event, Line, LineData, LineDetail,
+    LineTax, Refusal, Register, Tender, account_balance_key,
 };
 use money::{Money, Quantity, Rate};
 
@@ -20,7 +20,7 @@ use crate::input::{check_line_cost, parse_amount};
 pub(crate) fn amount_owed(cart: Option<&Cart>, customer: &CustomerId, ctx: &Context<'_>) -> i64 {
     let known = ctx
         .queries
-        .credit_minor(&account_key(customer))
+        .credit_minor(&account_balance_key(customer))
         .unwrap_or(0);
     let tenders = cart.into_iter().flat_map(|cart| &cart.tenders);
     let here = tenders.map(|tender| match tender {
@@ -69,7 +69,7 @@ pub(crate) fn add_payment(
     let cart = register.cart.as_ref().ok_or(Refusal::NoAccount)?;
     let (customer, _, _) = cart.customer.as_ref().ok_or(Refusal::NoAccount)?;
     let lines = cart.lines.len();
-    if lines >= LINES_MAX {
+    if lines >= CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
     let in_sale = cart.live_lines();
@@ -86,8 +86,8 @@ pub(crate) fn add_payment(
     if amount.minor() <= 0 {
         return Err(Refusal::NothingOwed);
     }
-    check_line_cost(Quantity::ONE, amount, None).map_err(Refusal::amount)?;
-    let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
+    check_line_cost(Quantity::ONE, amount, None).map_err(Refusal::bad_amount)?;
+    let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
     let line = payment_line(number, customer, amount, ctx.reference.settings().language);
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::LineAdded { cart, line })
@@ -95,19 +95,19 @@ pub(crate) fn add_payment(
 }
 
 fn payment_line(number: u32, customer: &CustomerId, amount: Money, language: Language) -> Line {
-    let name = i18n::paper::ACCOUNT_PAYMENT.localize(language);
+    let name = i18n::printout::ACCOUNT_PAYMENT.localize(language);
     Line::from(LineData {
         number,
-        item: ACCOUNT_LINE.into(),
-        code: ACCOUNT_LINE.to_owned(),
+        item: ACCOUNT_PAYMENT_ID.into(),
+        code: ACCOUNT_PAYMENT_ID.to_owned(),
         description: name.to_owned(),
-        department: ACCOUNT_LINE.into(),
+        department: ACCOUNT_PAYMENT_ID.into(),
         brand: None,
         quantity: Quantity::ONE,
         unit_price: amount,
         deposit: None,
         tax: LineTax {
-            id: ACCOUNT_LINE.into(),
+            id: ACCOUNT_PAYMENT_ID.into(),
             name: name.to_owned(),
             rate: Rate::ZERO,
             included: true,

@@ -73,31 +73,31 @@ pub(crate) fn pay(
         return voids::next_step(register, operator, ctx);
     }
     let paying = PaymentState::begin(register, "card", ctx)?;
-    let left = paying.remaining();
+    let left = paying.remaining_due();
     let operation = if left.is_negative() {
-        refund(&paying, -left, amount, ctx)?
+        refund_operation(&paying, -left, amount, ctx)?
     } else {
-        charge(&paying, tip, amount, ctx)?
+        charge_operation(&paying, tip, amount, ctx)?
     };
-    let ask = card_request(register, operator, paying.cart.id, terminal, operation, ctx);
+    let request = card_request(register, operator, paying.cart.id, terminal, operation, ctx);
     let mut events = paying.into_events();
-    events.push(Event::Card(CardEvent::CardRequested { request: ask }));
+    events.push(Event::Card(CardEvent::CardRequested { request }));
     Ok(events)
 }
 
-fn charge(
+fn charge_operation(
     paying: &PaymentState<'_>,
     tip: Option<&str>,
     amount: Option<&str>,
     ctx: &Context<'_>,
 ) -> Result<CardOperation, Refusal> {
-    let left = paying.remaining();
+    let left = paying.remaining_due();
     let amount = match amount {
         Some(text) => parse_amount(text, left)?,
-        None => paying.payable("card")?,
+        None => paying.payable_amount("card")?,
     };
     if amount.is_zero() {
-        return Err(Refusal::amount(Reason::NothingToCharge));
+        return Err(Refusal::bad_amount(Reason::NothingToCharge));
     }
     if amount > left {
         return Err(Refusal::OverTender { left });
@@ -109,20 +109,21 @@ fn charge(
         return Err(Refusal::NoTips);
     }
     if tip.is_some_and(|tip| tip > amount) {
-        return Err(Refusal::amount(Reason::TipTooLarge));
+        return Err(Refusal::bad_amount(Reason::TipTooLarge));
     }
     Ok(CardOperation::Pay { amount, tip })
 }
 
-/// Builds a refund to the first card that paid for the returned items and has not been fully refunded.
-fn refund(
+/// Builds a card refund. It goes to the first card that was used to pay for the returned items and has not
+/// yet been fully refunded.
+fn refund_operation(
     paying: &PaymentState<'_>,
     owed: Money,
     amount: Option<&str>,
     ctx: &Context<'_>,
 ) -> Result<CardOperation, Refusal> {
-    let refunds = paying.refunds(ctx);
-    let (source, usual) = refunds.card().ok_or(Refusal::NoCardToRefund)?;
+    let refunds = paying.refund_plan(ctx);
+    let (source, usual) = refunds.next_card().ok_or(Refusal::NoCardToRefund)?;
     let Tender::Card { card, .. } = &source.tender else {
         return Err(Refusal::NoCardToRefund);
     };
@@ -136,7 +137,7 @@ fn refund(
         None => usual,
     };
     if amount.is_zero() || amount > most {
-        return Err(Refusal::amount(Reason::CardRefundOutOfRange(most)));
+        return Err(Refusal::bad_amount(Reason::CardRefundOutOfRange(most)));
     }
     let is_here = ctx.terminal == Some(card.terminal.as_str());
     paying.check_unreceipted_limits(RefundMethod::Card, amount)?;
@@ -182,12 +183,10 @@ pub(crate) fn void(
         source: None,
     };
     // A sale that came from another lane was charged at that lane's terminal.
-    let mut ask = card_request(register, operator, cart.id, terminal, operation, ctx);
-    ask.terminal.clone_from(&card.terminal);
-    ask.route.clone_from(&card.route);
-    Some(Ok(vec![Event::Card(CardEvent::CardRequested {
-        request: ask,
-    })]))
+    let mut request = card_request(register, operator, cart.id, terminal, operation, ctx);
+    request.terminal.clone_from(&card.terminal);
+    request.route.clone_from(&card.route);
+    Some(Ok(vec![Event::Card(CardEvent::CardRequested { request })]))
 }
 
 /// Refuses to cancel all tenders while the cart has card payments, because each charge must be reversed
@@ -221,7 +220,7 @@ pub(crate) fn cancel(register: &Register, operator: &Operator<'_>, ctx: &Context
     })])
 }
 
-/// Defers a request with an unknown outcome for manual review.
+/// Sets aside a card request for manual review because its outcome is unknown.
 pub(crate) fn defer(
     register: &Register,
     operator: &Operator<'_>,
@@ -259,8 +258,9 @@ pub fn handle_card_response(
 ) -> Decision {
     let pending = register
         .cards
-        .pending(number)
+        .pending_request(number)
         .ok_or(Refusal::NoCardRequest)?;
+    let request = &pending.request;
     let open = register.cards.in_flight.as_ref();
     let late = open.is_none_or(|open| open.request.number != number);
     let response = match response.clone() {
@@ -269,46 +269,30 @@ pub fn handle_card_response(
         }
         response => normalize_response(register, pending, late, response, ctx),
     };
-    let (response, charged) = match response {
-        CardResponse::Approved { approval } if !late => {
-            match brand_mismatch(register, &pending.request, &approval, ctx) {
-                Some(reason) => (CardResponse::Declined { reason }, Some(approval)),
-                None => (CardResponse::Approved { approval }, None),
-            }
-        }
-        response => (response, None),
-    };
+    let (response, charged) = decline_wrong_brand(register, request, late, response, ctx);
     let mut events = vec![Event::Card(CardEvent::CardResponded {
-        request: Box::new(pending.request.clone()),
+        request: Box::new(request.clone()),
         response: response.clone(),
         late,
         at: ctx.now,
     })];
     if let Some(approval) = charged.filter(|approval| approval.charge_at.is_none()) {
-        events.extend(reverse_late_charge(
-            register,
-            &pending.request,
-            &approval,
-            ctx,
-        ));
+        events.extend(reverse_late_charge(register, request, &approval, ctx));
     }
-    match (response, &pending.request.operation) {
+    match (response, &request.operation) {
         (CardResponse::Approved { approval }, _) if approval.charge_at.is_some() => {
-            events.extend(on_approved(register, &pending.request, *approval, ctx)?);
-            return Ok(offline::reserve_or_decline(
-                register,
-                &pending.request,
-                events,
-                ctx,
-            ));
+            events.extend(on_approved(register, request, *approval, ctx)?);
+            return Ok(offline::reserve_or_decline(register, request, events, ctx));
         }
         (CardResponse::Approved { approval }, _) => events.extend(match late {
-            // Another lane may have counted this charge.
-            true if ctx.queries.is_card_shared(&pending.request) => Vec::new(),
-            true => reverse_late_charge(register, &pending.request, &approval, ctx),
-            false => on_approved(register, &pending.request, *approval, ctx)?,
+            // The request was part of a takeover, and the other lane may have recorded the charge as a
+            // payment. Do not reverse it.
+            true if ctx.queries.is_card_shared(request) => Vec::new(),
+            true => reverse_late_charge(register, request, &approval, ctx),
+            false => on_approved(register, request, *approval, ctx)?,
         }),
-        // The charge may already be settled, in which case it can only be refunded.
+        // The terminal declined the reversal, possibly because the charge has already settled. Try a refund
+        // instead.
         (
             CardResponse::Declined { .. },
             CardOperation::Reverse {
@@ -317,22 +301,40 @@ pub fn handle_card_response(
             },
         ) if !late
             && !pending.canceled
-            && !ctx.queries.is_card_shared(&pending.request)
+            && !ctx.queries.is_card_shared(request)
             && takeover::taken_over_by(register, ctx).is_none() =>
         {
-            let operation = voids::fallback_refund(source, &pending.request.terminal, ctx);
-            events
-                .extend(operation.map(|operation| {
-                    follow_up_request(register, &pending.request, operation, ctx)
-                }));
+            let operation = voids::fallback_refund(source, &request.terminal, ctx);
+            events.extend(
+                operation.map(|operation| follow_up_request(register, request, operation, ctx)),
+            );
         }
         _ => {}
     }
     Ok(events)
 }
 
-/// Converts a response to the form that is journaled. A card that was only read counts as approved if the
-/// store accepts the risk.
+/// Turns an approval for the wrong card brand into a decline, and returns the approval that must be reversed.
+fn decline_wrong_brand(
+    register: &Register,
+    request: &CardRequest,
+    late: bool,
+    response: CardResponse,
+    ctx: &Context<'_>,
+) -> (CardResponse, Option<Box<CardApproval>>) {
+    match response {
+        CardResponse::Approved { approval } if !late => {
+            match brand_mismatch(register, request, &approval, ctx) {
+                Some(reason) => (CardResponse::Declined { reason }, Some(approval)),
+                None => (CardResponse::Approved { approval }, None),
+            }
+        }
+        response => (response, None),
+    }
+}
+
+/// Converts a response to the form that is journaled. A card that was read but not charged counts as approved
+/// if the store accepts the risk.
 fn normalize_response(
     register: &Register,
     pending: &PendingCardRequest,
@@ -344,7 +346,7 @@ fn normalize_response(
         CardResponse::Approved { approval } => {
             let approval = Box::new(approval.sanitized());
             match approval.charge_at.is_some() {
-                // The sale has continued without this payment, or is about to.
+                // Decline the offline payment, because the sale has continued without it or is about to.
                 true if late || pending.canceled || pending.request.inherited.is_some() => {
                     CardResponse::Declined {
                         reason: "the acquirer cannot be reached".to_owned(),
@@ -389,7 +391,8 @@ fn on_approved(
     let (amount, refund_of) = match &request.operation {
         CardOperation::Pay { amount, .. } => {
             let tip = approval.tip.unwrap_or(Money::zero(amount.currency()));
-            // Anything that a terminal charges beyond the request and the tip is a surcharge.
+            // If the terminal charges more than the requested amount plus the tip, the difference is a
+            // surcharge.
             let paid = min_amount(approval.amount - tip, *amount);
             (paid, None)
         }
@@ -401,8 +404,8 @@ fn on_approved(
         } => {
             let extra = tip.unwrap_or(Money::zero(amount.currency()));
             approval.tip = tip.and_then(|_| voids::find_card_tender(source, ctx)?.1.tip());
-            let back = min_amount(approval.amount - extra, *amount);
-            (-back, Some(source.clone()))
+            let refunded = min_amount(approval.amount - extra, *amount);
+            (-refunded, Some(source.clone()))
         }
         CardOperation::Reverse {
             amount,
@@ -455,7 +458,8 @@ fn paid(register: &Register, request: &CardRequest, tender: Tender, ctx: &Contex
     };
     let mut events = apply_accepted_tenders(register, &operator, vec![tender], ctx)?;
     match takeover::taken_over_by(register, ctx) {
-        // Keep the tender so that the store can compare it with the tenders the other lane recorded.
+        // Another lane took over the sale, so do not complete it. Keep the tender, so that the store can
+        // compare it with the other lane's tenders.
         Some(_) => {
             events.retain(|event| !matches!(event, Event::Sale(SaleEvent::Completed { .. })))
         }
@@ -464,8 +468,8 @@ fn paid(register: &Register, request: &CardRequest, tender: Tender, ctx: &Contex
     Ok(events)
 }
 
-/// Returns the next automatic step if these events are part of a void. If there is no such step, the cashier
-/// refunds the rest manually. The card has been refunded either way.
+/// If these events are part of a void, returns the events for its next automatic step. A failure in that step
+/// is not an error, because the card has already been refunded. The cashier then refunds the rest manually.
 fn next_void_step(
     register: &Register,
     events: &[Event],
@@ -482,7 +486,6 @@ fn next_void_step(
     }
 }
 
-/// Creates a follow-up request for the same payment.
 fn follow_up_request(
     register: &Register,
     request: &CardRequest,
@@ -501,8 +504,8 @@ fn follow_up_request(
     })
 }
 
-/// Reverses a charge after its sale has continued without it. A refund in the same situation is left for
-/// manual review.
+/// Reverses a charge that was approved too late, after the sale had already continued without it. A refund
+/// that is approved too late is left for manual review instead.
 fn reverse_late_charge(
     register: &Register,
     request: &CardRequest,

@@ -7,14 +7,14 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use catalog::{ItemFilter, Reference, Settings, TenderRule};
-use model::{Cart, EBT, Line, LineTotal, Tender, Totals};
+use model::{Cart, EBT_TENDER_KIND, Line, LineTotal, Tender, Totals};
 use money::Money;
 
 use crate::Context;
 use crate::input::min_amount;
 use crate::returns::refunds::PaymentTrail;
 
-/// Returns the rule for a tender kind if that rule excludes any items.
+/// Returns the store's rule for a tender type, if that rule excludes any items.
 pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &str) -> Option<&'a TenderRule> {
     settings
         .tenders
@@ -25,7 +25,7 @@ pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &str) -> Option<&'a 
 /// Whether the rule allows paying for this line. A kit is excluded if any of its components is.
 fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
     let is_excluded = |goods: &ItemFilter| {
-        let mut parts = line.parts(reference);
+        let mut parts = line.kit_components(reference);
         line.matches_filter(goods) || parts.any(|part| goods.matches_item(&part))
     };
     rule.only
@@ -37,18 +37,21 @@ fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
 /// Whether the cart exchanges items bought with EBT for items that are not eligible for EBT.
 pub(crate) fn exchanges_ebt_items(cart: &Cart, ctx: &Context<'_>) -> bool {
     let settings = ctx.reference.settings();
-    let Some(rule) = restriction(&settings, EBT) else {
+    let Some(rule) = restriction(&settings, EBT_TENDER_KIND) else {
         return false;
     };
     let mut sold = cart
         .live_lines()
         .filter(|line| line.detail.returned.is_none());
-    PaymentTrail::of(cart, ctx).ebt > 0
+    PaymentTrail::trace(cart, ctx).ebt > 0
         && sold.any(|line| line.is_non_merchandise() || !allows(rule, line, ctx.reference))
 }
 
-/// Returns the most that a restricted tender can still pay, in minor units. No item is paid for twice: any
-/// group of restricted tenders can pay at most the cost of the items that at least one of them allows.
+/// Returns the most that a restricted tender can still pay, in minor units.
+///
+/// Several restricted tenders may allow the same item, but no item may be paid for twice. For every
+/// combination of these tenders, the total they pay must therefore not exceed the cost of the items that are
+/// eligible for at least one of them.
 pub(crate) fn payable_minor(
     cart: &Cart,
     totals: &Totals,
@@ -85,7 +88,7 @@ pub(crate) fn payable_minor(
     groups.iter().map(left).min().unwrap_or(0).max(0)
 }
 
-/// Builds an EBT tender for the unpaid pre-tax cost of the eligible items, up to `max`.
+/// Builds an EBT tender that covers what is still owed for the eligible items before tax, up to `max`.
 pub(crate) fn ebt_tender(
     cart: &Cart,
     totals: &Totals,

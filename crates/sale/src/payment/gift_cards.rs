@@ -1,14 +1,14 @@
 //! Gift cards: selling a card loads it, and its balance can then be spent like money.
 //!
-//! A card is loaded by a sale line once the sale is paid, and by refunds. Such a line cannot be discounted,
-//! so the balance always equals the amount paid. Balances are stored alongside store credit balances, under a
-//! distinct key prefix.
+//! Money is loaded onto a card either by a refund or by a sale line, which takes effect once the sale is
+//! paid. That line cannot be discounted, so the amount loaded always equals the amount paid. Balances are
+//! stored alongside store credit balances, under a distinct key prefix.
 
 use model::{BearerCode, Cart, LimitedResource, Line, Refusal, Tender, gift_card_key};
 use money::Money;
 
 use crate::Context;
-use crate::input::{bearer_number, min_amount};
+use crate::input::{min_amount, parse_bearer_code};
 
 /// Returns a card's balance as far as this lane knows, minus what the open sale has spent.
 fn card_balance(cart: &Cart, number: &BearerCode, ctx: &Context<'_>) -> Result<Money, Refusal> {
@@ -34,12 +34,12 @@ pub(crate) fn spend(
     due: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = bearer_number(number)?;
+    let number = parse_bearer_code(number)?;
     let held = card_balance(cart, &number, ctx);
     let here = held.as_ref().map_or(0, |held| held.minor());
     if here < amount.unwrap_or(due).minor() {
         let can_pay = here > 0 && amount.is_none();
-        ctx.needs_balance(LimitedResource::GiftCard(number.clone()), can_pay)?;
+        ctx.request_balance(LimitedResource::GiftCard(number.clone()), can_pay)?;
     }
     let held = held?;
     let held = failpoints::instead("gift-card-never-empty", due, held);
@@ -63,10 +63,10 @@ pub(crate) fn refund(
     amount: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = bearer_number(number)?;
+    let number = parse_bearer_code(number)?;
     let held = card_balance(cart, &number, ctx);
     if held.is_err() {
-        ctx.needs_balance(LimitedResource::GiftCard(number.clone()), false)?;
+        ctx.request_balance(LimitedResource::GiftCard(number.clone()), false)?;
     }
     let held = held?;
     Ok(Tender::GiftCard {

@@ -24,14 +24,14 @@ pub(crate) fn pay_with(
     type Built = Result<Tender, Refusal>;
     let pay = |build: &dyn Fn(&mut PaymentState<'_>) -> Built| {
         let mut paying = PaymentState::begin(register, with.kind(), ctx)?;
-        if paying.remaining().is_negative() {
+        if paying.remaining_due().is_negative() {
             return refund(register, operator, paying, with, amount, ctx);
         }
         let tender = build(&mut paying)?;
         paying.check_tender_rules(with.kind(), tender.amount())?;
         paying.apply_tenders(register, operator, vec![tender], ctx)
     };
-    // For methods whose amount is in the store's currency.
+    // Like `pay`, but first parses and validates an amount in the store's currency.
     let spend = |build: &dyn Fn(&mut PaymentState<'_>, TenderAmounts) -> Built| {
         pay(&|paying| {
             let amounts = tender_amounts(paying, with, amount)?;
@@ -88,12 +88,12 @@ fn tender_amounts(
     entered: Option<&str>,
 ) -> Result<TenderAmounts, Refusal> {
     let requested = entered
-        .map(|text| parse_amount(text, paying.remaining()))
+        .map(|text| parse_amount(text, paying.remaining_due()))
         .transpose()?;
-    let left = paying.payable(with.kind())?;
+    let left = paying.payable_amount(with.kind())?;
     let amount = requested.unwrap_or(left);
     if amount.is_zero() {
-        return Err(Refusal::amount(Reason::ZeroTender));
+        return Err(Refusal::bad_amount(Reason::ZeroTender));
     }
     let max = paying.max_tender(with.kind());
     if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
@@ -127,21 +127,21 @@ fn refund(
         | PaymentMethod::Check { .. }
         | PaymentMethod::Card { .. } => return Err(Refusal::NotForRefunds),
     };
-    let owed = -paying.remaining();
-    let refunds = paying.refunds(ctx);
+    let owed = -paying.remaining_due();
+    let refunds = paying.refund_plan(ctx);
     let amount = match amount {
         Some(text) => parse_amount(text, owed)?,
         None => refunds.default_amount(method),
     };
     if amount > owed {
-        return Err(Refusal::amount(Reason::RefundTooLarge(owed)));
+        return Err(Refusal::bad_amount(Reason::RefundTooLarge(owed)));
     }
     if amount.is_zero() {
-        return Err(Refusal::amount(Reason::ZeroTender));
+        return Err(Refusal::bad_amount(Reason::ZeroTender));
     }
     paying.check_unreceipted_limits(method, amount)?;
     refunds.check_allowed(method, amount)?;
-    let source = refunds.source(method, amount);
+    let source = refunds.source_tender(method, amount);
     let tender = match with {
         PaymentMethod::GiftCard { number } => {
             gift_cards::refund(&paying.cart, number, -amount, ctx)?

@@ -2,8 +2,9 @@
 //!
 //! The terminal has read the card but could not get authorization. Within the store's limits
 //! ([`catalog::OfflineCards`]), the sale is completed anyway at the store's risk. The terminal keeps the card
-//! data and charges the card later ([`model::CardEvent::CardCharged`]). The payment records the terminal's address, so
-//! any lane can trigger the charge if this lane is gone. The request number makes the charge idempotent.
+//! data and charges the card later ([`model::CardEvent::CardCharged`]). The payment records the terminal's
+//! address, so any lane can trigger the charge if this lane is gone. The request number makes the charge
+//! idempotent.
 
 use catalog::OfflineCards;
 use model::{
@@ -61,7 +62,7 @@ fn check_limits(
     };
     let requested = tip.map_or(*amount, |tip| *amount + tip);
     let brand = approval.brand.as_deref().unwrap_or_default();
-    let floor = limits.floor_minor(brand);
+    let floor = limits.floor_limit_minor(brand);
     // Without a transaction id the terminal cannot be asked to charge the card later.
     if floor == 0 || approval.amount != requested || approval.transaction.id.is_empty() {
         return Err(String::new());
@@ -72,17 +73,17 @@ fn check_limits(
     }
     let (payments, sum) = uncharged_totals(register);
     let sum = Money::from_minor(sum.saturating_add(requested.minor()), requested.currency());
-    // Lanes share the limit through `reserve_or_decline`. This check also keeps a single offline lane from
-    // exceeding it.
-    if payments < limits.payments_max && sum.minor() <= limits.sum_max(sum.currency()) {
+    // `reserve_or_decline` enforces the limit across lanes. This check enforces it for a single lane, even
+    // while that lane is offline.
+    if payments < limits.payments_max && sum.minor() <= limits.total_limit_minor(sum.currency()) {
         Ok(())
     } else {
         Err(": this lane has reached its limit for offline payments".to_owned())
     }
 }
 
-/// Reserves the risk of an offline payment and returns its events, or declines the card if the reservation
-/// fails. Nothing has been charged yet, so unlike other terminal responses this one can be rejected.
+/// Reserves the amount of an offline payment against the store's offline limit and returns `events`. If the
+/// reservation fails, declines the card instead. Declining is safe because nothing has been charged yet.
 pub(crate) fn reserve_or_decline(
     register: &Register,
     request: &CardRequest,
@@ -90,10 +91,10 @@ pub(crate) fn reserve_or_decline(
     ctx: &Context<'_>,
 ) -> Vec<Event> {
     let ctx = &Context {
-        reservations: Reservations::today(register, ctx),
+        reservations: Reservations::with_daily_risk(register, ctx),
         ..*ctx
     };
-    gate::gate(register, events, ctx).unwrap_or_else(|_| {
+    gate::reserve_resources(register, events, ctx).unwrap_or_else(|_| {
         let reason = "the acquirer cannot be reached: the store has reached its limit for offline \
              payments"
             .to_owned();
@@ -117,8 +118,8 @@ pub(crate) fn check_no_uncharged_cards(cart: &Cart) -> Result<(), Refusal> {
     }
 }
 
-/// Handles the outcome of charging an offline payment, taken either by this lane or by a lane that can no
-/// longer charge it. Returns no events if the outcome is already known.
+/// Handles the outcome of charging an offline payment. The payment may be this lane's own, or belong to a
+/// lane that can no longer charge it. Returns no events if the outcome is already known.
 pub fn handle_offline_charge(
     register: &Register,
     payment: &OfflineCardPayment,

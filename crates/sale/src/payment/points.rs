@@ -14,9 +14,9 @@ use money::{Money, Rounding};
 use crate::{Context, context};
 
 /// Returns the points to deduct for returned items that were bought in other stores. Only applies to
-/// chain-wide customers.
+/// customers whose points are valid in every store.
 pub(crate) fn deducted_for_other_stores(cart: &Cart, ctx: &Context<'_>) -> Vec<(CustomerId, i64)> {
-    let returns = context::returns_in(cart).into_iter();
+    let returns = context::returned_quantities(cart).into_iter();
     let others = returns.filter(|(name, _)| ReceiptCode::is_from_other_store(name));
     let lost = others.filter_map(|(name, here)| {
         let mut sold = ctx.queries.receipt(name)?;
@@ -35,7 +35,10 @@ pub(crate) fn deducted_for_other_stores(cart: &Cart, ctx: &Context<'_>) -> Vec<(
 }
 
 /// Returns the sale's customer and the value of points.
-fn rules(cart: &Cart, ctx: &Context<'_>) -> Result<(CustomerId, PointsValue), Refusal> {
+fn customer_and_value(
+    cart: &Cart,
+    ctx: &Context<'_>,
+) -> Result<(CustomerId, PointsValue), Refusal> {
     let worth = ctx.reference.settings().points.clone();
     let customer = cart.customer.as_ref().map(|(id, _, _)| id.clone());
     let customer = customer.filter(|_| worth.value_minor > 0 && worth.is_valid());
@@ -56,20 +59,21 @@ pub(crate) fn balance(cart: &Cart, customer: &CustomerId, ctx: &Context<'_>) -> 
     here.fold(known, i64::saturating_sub)
 }
 
-/// Pays with points. The amount defaults to as many whole steps as the balance and `due` allow.
+/// Pays with points, which are spent in multiples of the store's step size. The amount defaults to the most
+/// that the balance and `due` allow.
 pub(crate) fn spend(
     cart: &Cart,
     amount: Option<Money>,
     due: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let (customer, worth) = rules(cart, ctx)?;
+    let (customer, worth) = customer_and_value(cart, ctx)?;
     let step = i64::from(worth.step);
     let available = balance(cart, &customer, ctx);
     let steps = match amount {
         Some(amount) if amount.minor() % worth.value_minor != 0 => {
             let one = Money::from_minor(worth.value_minor, due.currency());
-            return Err(Refusal::amount(Reason::PointSteps(one)));
+            return Err(Refusal::bad_amount(Reason::PointSteps(one)));
         }
         Some(amount) => amount.minor() / worth.value_minor,
         None => (due.minor() / worth.value_minor).min(available / step),
@@ -77,7 +81,7 @@ pub(crate) fn spend(
     let points = steps.saturating_mul(step);
     if steps <= 0 || points > available {
         if due.minor() >= worth.value_minor {
-            ctx.needs_balance(LimitedResource::Points(customer), false)?;
+            ctx.request_balance(LimitedResource::Points(customer), false)?;
         }
         return Err(Refusal::InsufficientPoints {
             points: available,
@@ -92,8 +96,9 @@ pub(crate) fn spend(
     })
 }
 
-/// Refunds money as points. `amount` is negative. If the original payment was in points, its customer gets
-/// the corresponding points back. Otherwise the sale's customer gets points at their current value.
+/// Refunds money as points. `amount` is negative. If the original payment was in points, the customer who
+/// paid gets the corresponding points back. Otherwise the amount is converted to points at the current rate
+/// and credited to this sale's customer.
 pub(crate) fn refund(
     cart: &Cart,
     amount: Money,
@@ -105,9 +110,9 @@ pub(crate) fn refund(
     let (customer, points) = match paid {
         Some(paid) => paid,
         None => {
-            let (customer, worth) = rules(cart, ctx)?;
+            let (customer, worth) = customer_and_value(cart, ctx)?;
             let step = i64::from(worth.step);
-            let points = amount.ratio(step, worth.value_minor, Rounding::HalfUp);
+            let points = amount.mul_ratio(step, worth.value_minor, Rounding::HalfUp);
             (customer, points.minor())
         }
     };

@@ -8,8 +8,9 @@ use std::sync::Arc;
 
 use catalog::Settings;
 use model::{
-    CardOperation, CardRequest, Cart, CartEvent, CartId, CartPhase, EBT, Event, LocalTime, Reason,
-    Receipt, ReceiptDetail, ReceiptId, RefundMethod, Refusal, Register, SaleEvent, Tender, Totals,
+    CardOperation, CardRequest, Cart, CartEvent, CartId, CartPhase, EBT_TENDER_KIND, Event,
+    LocalTime, Reason, Receipt, ReceiptDetail, ReceiptId, RefundMethod, Refusal, Register,
+    SaleEvent, Tender, Totals,
 };
 use money::{Money, Rounding};
 use promotions::CompiledBook;
@@ -18,22 +19,20 @@ use crate::context::Decision;
 use crate::input::{min_amount, parse_amount};
 use crate::office::drawer;
 use crate::payment::ebt;
-use crate::pricing::price::price_with;
+use crate::pricing::price::price_cart_at;
 use crate::pricing::{reprice, terms};
 use crate::returns::refunds::RefundPlan;
 use crate::returns::{receipted, unreceipted};
 use crate::session::employees::Operator;
-use crate::{Context, price, register};
+use crate::{Context, price_cart, register};
 
 /// The maximum cash tender in dollars, scaled for other currencies. Anything larger is assumed to be a typo.
 const CASH_DOLLARS_MAX: i64 = 100_000;
-/// The maximum number of tenders in one sale.
 const TENDERS_MAX: usize = 50;
 
 /// The state of a sale during payment.
 pub(crate) struct PaymentState<'a> {
     pub cart: Cow<'a, Cart>,
-    /// The cart's promotion book.
     book: &'a CompiledBook,
     pub settings: Arc<Settings>,
     /// The cart's totals, if they were just computed.
@@ -47,7 +46,7 @@ pub(crate) struct PaymentState<'a> {
 }
 
 impl<'a> PaymentState<'a> {
-    /// Starts or continues a payment with the given tender kind.
+    /// Starts or continues a payment with the given tender type, such as `cash`.
     pub fn begin(
         register: &'a Register,
         tender: &str,
@@ -58,9 +57,9 @@ impl<'a> PaymentState<'a> {
             return Err(Refusal::NothingToPay);
         }
         if cart.tenders.len() >= TENDERS_MAX {
-            return Err(Refusal::amount(Reason::TooManyTenders(TENDERS_MAX)));
+            return Err(Refusal::bad_amount(Reason::TooManyTenders(TENDERS_MAX)));
         }
-        ctx.needs_before_paying(register, cart);
+        ctx.request_return_data(register, cart);
         receipted::check_still_returnable(cart, ctx)?;
         receipted::check_reserved(register, cart, ctx)?;
         unreceipted::recheck_daily_limit(cart, ctx)?;
@@ -81,8 +80,8 @@ impl<'a> PaymentState<'a> {
         let (at, due, totals) = match cart.phase {
             CartPhase::Paying { at, due } => (at, due, None),
             CartPhase::Selling => {
-                let at = (ctx.now, cart.promotions_at(ctx.now));
-                let totals = price_with(&cart, book, at, settings.currency);
+                let at = (ctx.now, cart.promotion_time(ctx.now));
+                let totals = price_cart_at(&cart, book, at, settings.currency);
                 let as_of = reprice::pinned_promotion_time(&cart, book, ctx);
                 if as_of.is_some() {
                     cart.to_mut().terms.as_of = as_of;
@@ -99,7 +98,7 @@ impl<'a> PaymentState<'a> {
         Ok(PaymentState {
             book,
             totals,
-            already_paid: cart.paid().unwrap_or(Money::zero(settings.currency)),
+            already_paid: cart.amount_paid().unwrap_or(Money::zero(settings.currency)),
             settings,
             reference: ctx.reference,
             cart,
@@ -119,7 +118,7 @@ impl<'a> PaymentState<'a> {
         Some(PaymentState {
             cart: Cow::Borrowed(cart),
             book: ctx.book,
-            already_paid: cart.paid().unwrap_or(Money::zero(settings.currency)),
+            already_paid: cart.amount_paid().unwrap_or(Money::zero(settings.currency)),
             settings,
             reference: ctx.reference,
             totals: None,
@@ -135,22 +134,22 @@ impl<'a> PaymentState<'a> {
     }
 
     /// Returns the amount still due. A negative amount is to be refunded.
-    pub fn remaining(&self) -> Money {
+    pub fn remaining_due(&self) -> Money {
         self.due - self.already_paid
     }
 
-    fn priced(&self) -> Totals {
-        price(&self.cart, self.book, self.at, self.settings.currency)
+    fn compute_totals(&self) -> Totals {
+        price_cart(&self.cart, self.book, self.at, self.settings.currency)
     }
 
     /// Returns the part of the amount due that this tender is allowed to pay. Refuses the tender if no items
     /// are eligible.
-    pub fn payable(&self, tender: &str) -> Result<Money, Refusal> {
-        let left = self.remaining();
+    pub fn payable_amount(&self, tender: &str) -> Result<Money, Refusal> {
+        let left = self.remaining_due();
         if left.minor() <= 0 || ebt::restriction(&self.settings, tender).is_none() {
             return Ok(left);
         }
-        let max = ebt::payable_minor(&self.cart, &self.priced(), self.reference, tender);
+        let max = ebt::payable_minor(&self.cart, &self.compute_totals(), self.reference, tender);
         match Money::from_minor(max, left.currency()) {
             max if max.is_zero() => Err(not_eligible(tender, max)),
             max => Ok(min_amount(max, left)),
@@ -160,7 +159,7 @@ impl<'a> PaymentState<'a> {
     /// Reprices the sale after an EBT tender was added or removed, which changes the tax.
     fn set_ebt_coverage(&mut self, covered: Vec<(u32, Money)>) {
         self.cart.to_mut().terms.ebt_by_line = covered;
-        let totals = self.priced();
+        let totals = self.compute_totals();
         self.due = totals.total;
         self.totals = Some(totals);
     }
@@ -178,21 +177,22 @@ impl<'a> PaymentState<'a> {
     /// Builds an EBT tender and removes the tax from the amount it covers.
     pub fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender, Refusal> {
         let settings = self.settings.clone();
-        let rule = ebt::restriction(&settings, EBT).ok_or(Refusal::EbtNotAccepted)?;
-        let (totals, payable) = (self.priced(), self.payable(EBT)?);
+        let rule = ebt::restriction(&settings, EBT_TENDER_KIND).ok_or(Refusal::EbtNotAccepted)?;
+        let (totals, payable) = (self.compute_totals(), self.payable_amount(EBT_TENDER_KIND)?);
         let mut max = min_amount(requested.unwrap_or(payable), payable);
-        // Removing tax lowers the amount due, and EBT never gives change, so the tender may have to shrink. A
-        // smaller tender only raises the tax, so this loop runs at most twice.
+        // Removing tax lowers the amount due. EBT never gives change, so the tender may then have to shrink.
+        // A smaller tender leaves more of the sale taxed, which raises the amount due again, so the second
+        // attempt always fits.
         loop {
             let tender = ebt::ebt_tender(&self.cart, &totals, (rule, self.reference), max);
             let amount = tender.amount();
             if amount.is_zero() || requested.is_some_and(|requested| requested > amount) {
-                return Err(not_eligible(EBT, amount));
+                return Err(not_eligible(EBT_TENDER_KIND, amount));
             }
             self.set_ebt_coverage(register::ebt_by_line(
                 self.cart.tenders.iter().chain([&tender]),
             ));
-            max = self.remaining();
+            max = self.remaining_due();
             if amount <= max {
                 if self.due != totals.total {
                     self.events.push(self.amount_due_event());
@@ -204,11 +204,11 @@ impl<'a> PaymentState<'a> {
 
     /// Refuses an amount that the store's rules for the tender do not allow. `amount` is positive.
     pub fn check_tender_rules(&self, tender: &str, amount: Money) -> Result<(), Refusal> {
-        let left = self.remaining();
+        let left = self.remaining_due();
         let Some(rule) = self.settings.tenders.get(tender) else {
             return Ok(());
         };
-        let payable = self.payable(tender)?;
+        let payable = self.payable_amount(tender)?;
         if min_amount(amount, left) > payable {
             return Err(not_eligible(tender, payable));
         }
@@ -241,13 +241,13 @@ impl<'a> PaymentState<'a> {
     pub fn max_tender(&self, tender: &str) -> Money {
         let rule = self.settings.tenders.get(tender);
         let over = rule.and_then(|rule| rule.overpay_max_minor).unwrap_or(0);
-        let left = self.remaining();
+        let left = self.remaining_due();
         Money::from_minor(left.minor().saturating_add(over), left.currency())
     }
 
     /// Returns the amount owed to the customer and the tenders to refund it to.
-    pub fn refunds(&self, ctx: &Context<'_>) -> RefundPlan {
-        RefundPlan::of(&self.cart, &self.cart.tenders, -self.due, ctx)
+    pub fn refund_plan(&self, ctx: &Context<'_>) -> RefundPlan {
+        RefundPlan::for_cart(&self.cart, &self.cart.tenders, -self.due, ctx)
     }
 
     /// Refuses a refund that exceeds the limits for returns without a receipt. `amount` is positive.
@@ -257,7 +257,13 @@ impl<'a> PaymentState<'a> {
         amount: Money,
     ) -> Result<(), Refusal> {
         let limits = &self.settings.unreceipted_returns;
-        unreceipted::check_refund_tender(&self.cart, method.kind(), amount, -self.due, limits)
+        unreceipted::check_refund_tender(
+            &self.cart,
+            method.tender_kind(),
+            amount,
+            -self.due,
+            limits,
+        )
     }
 
     /// Applies these tenders and completes the sale if it is fully paid.
@@ -295,7 +301,7 @@ impl<'a> PaymentState<'a> {
             paid >= self.due
         };
         if settled {
-            let receipt = self.receipt(register, operator, all, paid - self.due, ctx);
+            let receipt = self.build_receipt(register, operator, all, paid - self.due, ctx);
             self.events.push(Event::Sale(SaleEvent::Completed {
                 cart: self.cart.id,
                 receipt: Box::new(receipt),
@@ -304,7 +310,7 @@ impl<'a> PaymentState<'a> {
         Ok(self.events)
     }
 
-    fn receipt(
+    fn build_receipt(
         &mut self,
         register: &Register,
         operator: &Operator<'_>,
@@ -313,14 +319,14 @@ impl<'a> PaymentState<'a> {
         ctx: &Context<'_>,
     ) -> Receipt {
         let cart = self.cart.as_ref();
-        let priced = || price(cart, self.book, self.at, self.settings.currency);
+        let priced = || price_cart(cart, self.book, self.at, self.settings.currency);
         let totals = self.totals.take().unwrap_or_else(priced);
-        let (id, at) = (receipt_id(register, ctx), cart.promotions_at(self.at));
+        let (id, at) = (receipt_id(register, ctx), cart.promotion_time(self.at));
         let coupons_printed =
             crate::pricing::printed_coupons::issue(&id, (cart, &totals), (self.book, at), ctx);
         let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);
         let refunds = if self.due.is_negative() && !ctx.in_training {
-            RefundPlan::of(cart, &tenders, -self.due, ctx).recorded()
+            RefundPlan::for_cart(cart, &tenders, -self.due, ctx).into_refunds()
         } else {
             Vec::new()
         };
@@ -374,8 +380,13 @@ fn not_eligible(tender: &str, left: Money) -> Refusal {
 
 pub(crate) fn receipt_id(register: &Register, ctx: &Context<'_>) -> ReceiptId {
     // The prefix distinguishes training receipts from real ones.
-    let mark = if register.is_training { "T" } else { "" };
-    format!("{mark}{}-{:06}", ctx.lane_number, receipt_number(register)).into()
+    let prefix = if register.is_training { "T" } else { "" };
+    format!(
+        "{prefix}{}-{:06}",
+        ctx.lane_number,
+        receipt_number(register)
+    )
+    .into()
 }
 
 fn receipt_number(register: &Register) -> u64 {
@@ -400,11 +411,11 @@ fn round_to_cash(amount: Money, settings: &Settings) -> Money {
     if step <= 1 {
         return amount;
     }
-    amount.ratio(1, step, Rounding::HalfUp).times(step)
+    amount.mul_ratio(1, step, Rounding::HalfUp).times(step)
 }
 
 /// Accepts cash, or refunds it if money is owed to the customer.
-pub(crate) fn cash(
+pub(crate) fn tender_cash(
     register: &Register,
     operator: &Operator<'_>,
     amount: Option<&str>,
@@ -412,11 +423,11 @@ pub(crate) fn cash(
 ) -> Decision {
     let paying = PaymentState::begin(register, "cash", ctx)?;
     drawer::check_assigned(register, operator, &paying.settings)?;
-    let left = paying.remaining();
+    let left = paying.remaining_due();
     let to_pay = round_to_cash(left, &paying.settings);
     let amount = match amount {
         None if left.is_negative() => round_to_cash(
-            -paying.refunds(ctx).default_amount(RefundMethod::Cash),
+            -paying.refund_plan(ctx).default_amount(RefundMethod::Cash),
             &paying.settings,
         ),
         None => to_pay,
@@ -428,10 +439,10 @@ pub(crate) fn cash(
     check_cash(amount, left, to_pay)?;
     if left.is_negative() {
         paying.check_unreceipted_limits(RefundMethod::Cash, -amount)?;
-        // The extra amount from rounding up does not count against the refundable amount.
+        // If the cash refund was rounded up, check only the unrounded amount against what may be refunded.
         let owed = if amount <= to_pay { left } else { amount };
         paying
-            .refunds(ctx)
+            .refund_plan(ctx)
             .check_allowed(RefundMethod::Cash, -owed)?;
     } else {
         paying.check_tender_rules("cash", amount)?
@@ -450,8 +461,8 @@ pub(crate) fn cash(
 }
 
 fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> {
-    let bad = |reason| Err(Refusal::amount(reason));
-    if amount.minor().abs() > amount.currency().roughly_dollars(CASH_DOLLARS_MAX) {
+    let bad = |reason| Err(Refusal::bad_amount(reason));
+    if amount.minor().abs() > amount.currency().approx_minor_for_usd(CASH_DOLLARS_MAX) {
         return bad(Reason::TooMuchCash(amount));
     }
     if left.is_negative() && amount < to_pay {
@@ -468,16 +479,16 @@ pub(crate) fn foreign_cash_tender(
     currency: &str,
     amount: Option<&str>,
 ) -> Result<Tender, Refusal> {
-    let bad = |why: fn(String) -> Reason| Refusal::amount(why(currency.to_owned()));
+    let bad = |reason: fn(String) -> Reason| Refusal::bad_amount(reason(currency.to_owned()));
     let taken = &paying.settings.foreign_cash;
     let rate = taken.iter().find(|rate| rate.currency.code() == currency);
     let rate = rate.ok_or_else(|| Refusal::CurrencyNotAccepted {
         currency: currency.chars().take(3).collect(),
     })?;
     let text = amount.ok_or_else(|| bad(Reason::ForeignAmountNeeded))?;
-    let given = Money::parse(text, rate.currency).map_err(Refusal::amount)?;
-    if given.minor() <= 0 || given.minor() > rate.currency.roughly_dollars(CASH_DOLLARS_MAX) {
-        return Err(Refusal::amount(Reason::ForeignAmountOutOfRange(given)));
+    let given = Money::parse(text, rate.currency).map_err(Refusal::bad_amount)?;
+    if given.minor() <= 0 || given.minor() > rate.currency.approx_minor_for_usd(CASH_DOLLARS_MAX) {
+        return Err(Refusal::bad_amount(Reason::ForeignAmountOutOfRange(given)));
     }
     let amount = rate.convert(given, paying.settings.currency);
     let amount = amount.ok_or_else(|| bad(Reason::NoRate))?;

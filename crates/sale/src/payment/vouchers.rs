@@ -1,15 +1,16 @@
 //! Store credit and vouchers: numbered documents that can be spent like money.
 //!
-//! Store credit is a debt of the store to the bearer and can be spent in parts. A voucher can be used once.
-//! The store did not issue it and cannot verify its value.
+//! Store credit is money that the store owes to the bearer, and it can be spent a little at a time. A voucher
+//! can be used only once. Vouchers are not issued by the store, so it cannot verify their value.
 
 use model::{BearerCode, Cart, ReceiptCode, Refusal, Tender, voucher_key};
 use money::Money;
 
 use crate::Context;
-use crate::input::{bearer_number, min_amount};
+use crate::input::{min_amount, parse_bearer_code};
 
-/// Pays with a voucher worth `face`, of which at most `max` counts. Any excess is forfeited.
+/// Pays with a voucher whose face value is `face`. At most `max` is applied to the sale, and any excess is
+/// forfeited.
 pub(crate) fn spend_voucher(
     cart: &Cart,
     number: &str,
@@ -17,7 +18,7 @@ pub(crate) fn spend_voucher(
     max: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = bearer_number(number)?;
+    let number = parse_bearer_code(number)?;
     let is_it =
         |tender: &Tender| matches!(tender, Tender::Voucher { number: n, .. } if *n == number);
     if cart.tenders.iter().any(is_it) {
@@ -25,7 +26,7 @@ pub(crate) fn spend_voucher(
             number: number.expose().to_owned(),
         });
     }
-    if let Some(receipt) = ctx.queries.coupon_used(&voucher_key(&number)) {
+    if let Some(receipt) = ctx.queries.coupon_redeemed_on(&voucher_key(&number)) {
         return Err(Refusal::VoucherUsed {
             number: number.expose().to_owned(),
             receipt,
@@ -41,7 +42,7 @@ pub(crate) fn spend_voucher(
 /// Parses a store credit number or barcode. Refuses store credit from another store, because its balance is
 /// in that store's ledger.
 fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<BearerCode, Refusal> {
-    let code = bearer_number(text)?;
+    let code = parse_bearer_code(text)?;
     let label = code.store_credit_label();
     let Some(issuer) = ReceiptCode::from_store_credit(&label) else {
         return Ok(code);
@@ -51,8 +52,9 @@ fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<BearerCode, Refus
     let Some(receipt) = issuer.other_store_code(ctx.store) else {
         return Ok(note);
     };
-    ctx.needs_remote_receipt(&receipt);
-    // If the receipt is unknown, identify the store by its mark.
+    ctx.request_remote_receipt(&receipt);
+    // If the receipt is unknown, use the four-character store mark from the code in place of the store's
+    // name.
     let store_name = ctx.queries.receipt(&receipt);
     let store_name = store_name.map(|sold| sold.receipt.store_name);
     let mark = || issuer.mark.unwrap_or_default().to_owned();

@@ -1,10 +1,10 @@
 //! Promotion limits per store, business day and customer.
 //!
-//! An event copies the remaining limits, as this lane knows them, into the open sale, so that the sale has
-//! the same price wherever it is computed. The limits are rechecked on every change to the sale and again
-//! when payment begins. A promotion whose remaining limit is unknown is not applied.
+//! The remaining limits, as far as this lane knows them, are copied into the open sale by an event. This
+//! gives the sale the same price wherever it is computed. The limits are rechecked on every change to the
+//! sale and again when payment begins. A promotion whose remaining limit is unknown is not applied.
 //!
-//! A limited promotion is only applied if the sale can reserve it. See the `rights` module.
+//! A limited promotion is only applied if the sale can reserve it. See the `reservations` module.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use promotions::{
     limited_promotions,
 };
 
-use crate::pricing::price::{basket_of, shopper_of, shopper_with};
+use crate::pricing::price::{build_basket, build_shopper, shopper_with};
 use crate::reservations::gate::Allocation;
 use crate::{Context, evolve};
 
@@ -32,10 +32,10 @@ pub fn unavailable_promotions(
     let Some(currency) = book.currency() else {
         return Vec::new();
     };
-    let basket = basket_of(cart, currency);
-    let at = cart.promotions_at(at).into();
+    let basket = build_basket(cart, currency);
+    let at = cart.promotion_time(at).into();
     let unavailable_promotions =
-        promotions::exhausted_promotions(book, &basket, &shopper_of(cart), at);
+        promotions::exhausted_promotions(book, &basket, &build_shopper(cart), at);
     let reason = |id: &PromotionId| {
         if is_offline
             && book
@@ -58,7 +58,7 @@ pub fn unavailable_promotions(
 }
 
 /// Appends an event that updates the open sale's remaining limits, if they have changed.
-pub(crate) fn with_limits(
+pub(crate) fn append_limits_update(
     register: &Register,
     mut events: Vec<Event>,
     ctx: &Context<'_>,
@@ -99,7 +99,7 @@ pub(crate) fn limits_update(
     if !book.has_cross_basket_limits() && customer_snapshot.is_none() && cart.offers.is_empty() {
         return None;
     }
-    let basket = basket_of(cart, currency);
+    let basket = build_basket(cart, currency);
     let limited = limited_promotions(book, &basket);
     if limited.is_empty() && customer_snapshot.is_none() && cart.offers.is_empty() {
         return None;
@@ -111,7 +111,7 @@ pub(crate) fn limits_update(
     let mut redemptions = BTreeMap::new();
     for ((id, limits), found) in limited.iter().zip(found) {
         if limits.needs_reservation() {
-            remaining_uses.insert(id.0.clone(), limits.remaining(&found.before))
+            remaining_uses.insert(id.0.clone(), limits.remaining_redemptions(&found.before))
         } else {
             remaining_uses.remove(&id.0)
         };
@@ -119,12 +119,8 @@ pub(crate) fn limits_update(
             redemptions.insert(id.0.clone(), found.customer);
         }
     }
-    let mut shopper = shopper_with(
-        cart,
-        customer_snapshot
-            .as_deref()
-            .unwrap_or(&cart.terms.customer_snapshot),
-    );
+    let snapshot = customer_snapshot.as_deref();
+    let mut shopper = shopper_with(cart, snapshot.unwrap_or(&cart.terms.customer_snapshot));
     shopper.redemptions.extend(by_id(&redemptions));
     let offers = fit_to_reservations(
         &mut remaining_uses,
@@ -144,8 +140,9 @@ pub(crate) fn limits_update(
             .map(|(id, left)| (id.clone(), *left.min(&max)));
         capped.collect()
     };
-    let given_before = &cart.terms.customer_snapshot.history.redemptions;
-    let knows = |(id, times): (&String, &u32)| given_before.get(id).copied().unwrap_or(0) == *times;
+    let prior_redemptions = &cart.terms.customer_snapshot.history.redemptions;
+    let knows =
+        |(id, times): (&String, &u32)| prior_redemptions.get(id).copied().unwrap_or(0) == *times;
     let same = capped(&remaining_uses) == capped(&cart.terms.remaining_uses)
         && redemptions.iter().all(knows)
         && offers == cart.offers;
@@ -180,11 +177,11 @@ fn fit_to_reservations(
     // round lowers a limit.
     loop {
         basket.reservations = by_id(left).collect();
-        let pricing = evaluate(book, &basket, shopper, cart.promotions_at(ctx.now).into());
+        let pricing = evaluate(book, &basket, shopper, cart.promotion_time(ctx.now).into());
         let (mut cover, mut all, mut is_covered) = (Allocation::default(), Vec::new(), true);
         for (id, limits) in limited {
-            for demand in uses(cart, &pricing, id, limits) {
-                if let Err((missing, _)) = cover.meet(&demand, &cart.reservations, ctx) {
+            for demand in limit_demands(cart, &pricing, id, limits) {
+                if let Err((missing, _)) = cover.meet_demand(&demand, &cart.reservations, ctx) {
                     let max = u32::try_from(demand.reservation.units - missing).unwrap_or(0);
                     let limit = left.entry(id.0.clone()).or_insert(u32::MAX);
                     is_covered &= *limit <= max;
@@ -199,8 +196,13 @@ fn fit_to_reservations(
     }
 }
 
-/// Returns the amount of each of a promotion's limits that a sale uses.
-fn uses(cart: &Cart, pricing: &Pricing, id: &PromotionId, limits: &PromotionLimits) -> Vec<Demand> {
+/// Returns how much a sale uses of each limit on a promotion.
+fn limit_demands(
+    cart: &Cart,
+    pricing: &Pricing,
+    id: &PromotionId,
+    limits: &PromotionLimits,
+) -> Vec<Demand> {
     let times = i64::from(pricing.redemption_counts().get(id).copied().unwrap_or(0));
     let given = pricing.applied.iter().find(|given| given.promotion == *id);
     let worth = given.map_or(0, |given| given.amount.minor());

@@ -23,9 +23,9 @@ fn is_promotable(line: &Line) -> bool {
     line.detail.returned.is_none() && !line.is_non_merchandise()
 }
 
-/// Builds the promotion engine's input from the sale's lines and terms. Returns and gift card loads are left
-/// out, because their amounts are fixed and do not count toward promotions.
-pub fn basket_of(cart: &Cart, currency: Currency) -> Basket {
+/// Builds the promotion engine's input from the sale's lines and terms. Returned items and gift card loads
+/// are left out, because their amounts are fixed and do not count toward promotions.
+pub fn build_basket(cart: &Cart, currency: Currency) -> Basket {
     let sold = cart.live_lines().filter(|line| is_promotable(line));
     let mut basket = Basket::new(currency, sold.map(basket_line).collect());
     apply_terms(&cart.terms, &mut basket);
@@ -56,11 +56,11 @@ fn gtin_of(scanned: &str, currency: Currency) -> Option<Gtin> {
 }
 
 /// Builds the promotion engine's view of the customer.
-pub fn shopper_of(cart: &Cart) -> Shopper {
+pub fn build_shopper(cart: &Cart) -> Shopper {
     shopper_with(cart, &cart.terms.customer_snapshot)
 }
 
-/// Like [`shopper_of`], but uses the given customer snapshot instead of the cart's.
+/// Like [`build_shopper`], but uses the given customer snapshot instead of the cart's.
 pub(crate) fn shopper_with(cart: &Cart, customer_snapshot: &CustomerSnapshot) -> Shopper {
     let Some((id, _, tier)) = &cart.customer else {
         return Shopper::default();
@@ -86,11 +86,16 @@ pub(crate) fn shopper_with(cart: &Cart, customer_snapshot: &CustomerSnapshot) ->
 
 /// Returns the promotions that the customer could get by buying a little more. `totals` must be the cart's
 /// current totals.
-pub fn hints(cart: &Cart, book: &CompiledBook, at: LocalTime, totals: &Totals) -> Vec<Hint> {
-    let basket = basket_of(cart, totals.total.currency());
+pub fn promotion_hints(
+    cart: &Cart,
+    book: &CompiledBook,
+    at: LocalTime,
+    totals: &Totals,
+) -> Vec<Hint> {
+    let basket = build_basket(cart, totals.total.currency());
     let given = |id: &PromotionId| totals.applied_promotions().any(|given| given == id.0);
-    let at = cart.promotions_at(at).into();
-    promotions::hints(book, &basket, &shopper_of(cart), at, &given)
+    let at = cart.promotion_time(at).into();
+    promotions::hints(book, &basket, &build_shopper(cart), at, &given)
 }
 
 /// Explains why each candidate promotion does or does not apply to the cart, ordered by promotion id. This
@@ -101,27 +106,27 @@ pub fn explain_promotions(
     at: LocalTime,
     currency: Currency,
 ) -> Vec<PromotionVerdict> {
-    let basket = basket_of(cart, currency);
-    let at = cart.promotions_at(at).into();
-    promotions::explain(book, &basket, &shopper_of(cart), at).verdicts
+    let basket = build_basket(cart, currency);
+    let at = cart.promotion_time(at).into();
+    promotions::explain(book, &basket, &build_shopper(cart), at).verdicts
 }
 
-/// Prices the cart's non-voided lines, using the promotions active at [`Cart::promotions_at`]. `currency` is
+/// Prices the cart's non-voided lines, using the promotions active at [`Cart::promotion_time`]. `currency` is
 /// the store's currency.
-pub fn price(cart: &Cart, book: &CompiledBook, at: LocalTime, currency: Currency) -> Totals {
-    price_with(cart, book, (at, cart.promotions_at(at)), currency)
+pub fn price_cart(cart: &Cart, book: &CompiledBook, at: LocalTime, currency: Currency) -> Totals {
+    price_cart_at(cart, book, (at, cart.promotion_time(at)), currency)
 }
 
 /// Prices a cart as of `at`, using the promotions active at `promotions_at`.
-pub(crate) fn price_with(
+pub(crate) fn price_cart_at(
     cart: &Cart,
     book: &CompiledBook,
     (at, promotions_at): (LocalTime, LocalTime),
     currency: Currency,
 ) -> Totals {
     let live: Vec<&Line> = cart.live_lines().collect();
-    let basket = basket_of(cart, currency);
-    let pricing = evaluate(book, &basket, &shopper_of(cart), promotions_at.into());
+    let basket = build_basket(cart, currency);
+    let pricing = evaluate(book, &basket, &build_shopper(cart), promotions_at.into());
 
     let zero = Money::zero(currency);
     let mut totals = Totals {
@@ -158,7 +163,7 @@ pub(crate) fn price_with(
             (*line, total)
         })
         .collect();
-    tax::assess(cart, &mut sold, at);
+    tax::assess_tax(cart, &mut sold, at);
     let mut sold = sold.into_iter().map(|(_, total)| total);
     let mut taxes: BTreeMap<TaxKey<'_>, TaxTotal> = BTreeMap::new();
     for line in &live {
@@ -170,17 +175,21 @@ pub(crate) fn price_with(
             None => sold.next().expect("every sold line was priced"),
         };
         add_tax(&mut taxes, line, &total);
-        totals.gross += total.extended;
-        totals.discount += total.discount;
-        totals.deposits += total.deposit;
-        let on_top = total.added_tax(&line.tax);
-        totals.tax_added += on_top;
-        totals.tax_included += total.tax - on_top;
-        totals.lines.push(total);
+        add_line(&mut totals, line, total);
     }
     totals.taxes = taxes.into_values().collect();
     totals.total = totals.gross - totals.discount + totals.deposits + totals.tax_added;
     totals
+}
+
+fn add_line(totals: &mut Totals, line: &Line, total: LineTotal) {
+    totals.gross += total.extended;
+    totals.discount += total.discount;
+    totals.deposits += total.deposit;
+    let on_top = total.added_tax(&line.tax);
+    totals.tax_added += on_top;
+    totals.tax_included += total.tax - on_top;
+    totals.lines.push(total);
 }
 
 fn coupon_codes(coupons: Vec<promotions::NextCoupon>) -> Vec<String> {
@@ -190,7 +199,8 @@ fn coupon_codes(coupons: Vec<promotions::NextCoupon>) -> Vec<String> {
         .collect()
 }
 
-/// Returns the unit prices of each line whose units differ in price, in the order in which they are returned.
+/// Returns the unit prices for each line whose units differ in price. The units are listed in the order in
+/// which they would be refunded.
 fn units_in_return_order(cart: &Cart, units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
     let mut lines = units_that_differ(units);
     if cart.terms.place.part_returns == PartialReturns::Prorated {
@@ -208,7 +218,7 @@ fn discounts(
     let mut discounts: BTreeMap<u32, Vec<PromotionTotal>> = BTreeMap::new();
     for applied in all {
         let mut whole = PromotionTotal {
-            funded_by: book.funded_by(&applied.promotion).map(str::to_owned),
+            funded_by: book.funder_of(&applied.promotion).map(str::to_owned),
             promotion: applied.promotion.0,
             name: applied.name,
             amount: applied.amount,
@@ -227,7 +237,7 @@ fn discounts(
     discounts
 }
 
-/// Counts the applications of limited promotions that award something other than a discount.
+/// Counts how often each limited promotion awarded something other than a discount.
 fn gifts(pricing: &Pricing, book: &CompiledBook) -> BTreeMap<String, u32> {
     if !book.has_cross_basket_limits() {
         return BTreeMap::new();
@@ -263,7 +273,7 @@ fn basket_line(line: &Line) -> BasketLine {
     }
 }
 
-/// Subtracts a returned line's discounts from the totals of the promotions it was bought with.
+/// Subtracts a returned line's discounts from the totals for the promotions that originally gave them.
 fn add_promotions(sums: &mut Vec<PromotionTotal>, returned: &LineTotal) {
     for part in &returned.promotions {
         match sums.iter_mut().find(|sum| sum.promotion == part.promotion) {
@@ -309,7 +319,7 @@ fn units_that_differ(units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
         .collect()
 }
 
-/// The key of a tax total.
+/// The tax category, its rate, whether the tax is included in prices, and whether the customer is exempt.
 type TaxKey<'a> = (&'a TaxId, Rate, bool, bool);
 
 fn add_tax<'a>(taxes: &mut BTreeMap<TaxKey<'a>, TaxTotal>, line: &'a Line, total: &LineTotal) {
@@ -326,7 +336,7 @@ fn add_tax<'a>(taxes: &mut BTreeMap<TaxKey<'a>, TaxTotal>, line: &'a Line, total
         exempt,
         parts: Vec::new(),
     });
-    tax.taxable += total.taxable();
+    tax.taxable += total.taxable_amount();
     tax.amount += total.tax;
     for part in &total.tax_detail.parts {
         let same = |sum: &&mut TaxPartTotal| sum.name == part.name && sum.rate == part.rate;
@@ -342,20 +352,20 @@ fn add_tax<'a>(taxes: &mut BTreeMap<TaxKey<'a>, TaxTotal>, line: &'a Line, total
 
 /// Copies a sale's terms into the promotion engine's basket.
 pub(crate) fn apply_terms(terms: &Terms, basket: &mut Basket) {
-    basket.place = terms.place.place();
+    basket.place = terms.place.to_location();
     for coupon in &terms.coupons {
         *basket.coupons.entry(coupon.code.clone()).or_default() += 1;
-        if let Some(asks) = &coupon.requirements {
+        if let Some(requirements) = &coupon.requirements {
             let of_code = basket
                 .coupon_requirements
                 .entry(coupon.code.clone())
                 .or_default();
-            of_code.push(Purchases::clone(asks));
+            of_code.push(Purchases::clone(requirements));
         }
     }
     basket.tenders.extend(terms.tender.clone());
-    let rights = terms.remaining_uses.iter();
-    basket.reservations = rights
+    let remaining_uses = terms.remaining_uses.iter();
+    basket.reservations = remaining_uses
         .map(|(id, left)| (PromotionId(id.clone()), *left))
         .collect();
     basket.manual = terms.discounts.iter().map(manual_discount).collect();

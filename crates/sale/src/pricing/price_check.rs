@@ -11,11 +11,11 @@ use money::{Money, Quantity};
 use crate::cart::barcodes::find_item;
 use crate::cart::items::FoundItem;
 use crate::cart::open::scratch_cart;
-use crate::cart::scan::{check_sellable, line_for};
+use crate::cart::scan::{build_line, check_sellable};
 use crate::cart::{items, kits, scan};
 use crate::pricing::limits;
 use crate::register::evolve_cart;
-use crate::{Context, decide, evolve, hints, price};
+use crate::{Context, decide, evolve, price_cart, promotion_hints};
 
 /// Returns the price of the item with this code, or the reason it cannot be sold.
 pub fn price_check(
@@ -36,24 +36,24 @@ pub fn price_check(
         check_sellable(&part, ctx)?;
         age_min = age_min.max(part.item.age_min);
     }
-    items::open_price(&mut found, code, None, ctx)?;
+    items::apply_open_price(&mut found, code, None, ctx)?;
     default_to_one_unit(&mut found);
     let item = found.item.id.clone();
     let is_gift_card = found.item.selling.gift_card;
-    let mut lines = vec![line_for(found, code, 1, None, open, ctx)?];
+    let mut lines = vec![build_line(found, code, 1, None, open, ctx)?];
     if is_gift_card {
-        // The card number is irrelevant. It only marks the line as excluded from promotions.
+        // Any gift card number will do. Setting one excludes the line from promotions.
         lines[0].detail.gift_card.get_or_insert_default();
     }
     for (number, found) in (2..).zip(linked) {
-        let line = scan::linked_line(&lines[0], found, number, open, ctx)?;
+        let line = scan::build_linked_line(&lines[0], found, number, open, ctx)?;
         lines.push(line);
     }
     let mut cart = scratch_cart(register, lines, ctx);
     if let Some(left) = limits::limits_update(&cart, ctx.book, ctx) {
         evolve_cart(&mut cart, &left);
     }
-    let totals = price(&cart, ctx.book, ctx.now, ctx.reference.settings().currency);
+    let totals = price_cart(&cart, ctx.book, ctx.now, ctx.reference.settings().currency);
     let line = &cart.lines[0];
     Ok(PriceCheck {
         description: line.description.clone(),
@@ -63,7 +63,7 @@ pub fn price_check(
         book: cart.book,
         age_min,
         stock_milli: ctx.queries.stock_milli(&item),
-        hints: hints(&cart, ctx.book, ctx.now, &totals),
+        hints: promotion_hints(&cart, ctx.book, ctx.now, &totals),
         item,
         lines: cart.lines,
         totals,
@@ -80,8 +80,8 @@ pub fn savings_for_customer(
     let currency = ctx.reference.settings().currency;
     let total = |register: &Register| {
         Some(
-            price(
-                register.active().cart.as_ref()?,
+            price_cart(
+                register.active_register().cart.as_ref()?,
                 ctx.book,
                 ctx.now,
                 currency,
@@ -107,6 +107,6 @@ pub fn savings_for_customer(
 fn default_to_one_unit(found: &mut FoundItem) {
     let unit = found.item.sold_by;
     if unit.is_measured() && found.price.is_none() && found.quantity.is_none() {
-        found.quantity = Some(Quantity::thousandths(1000, unit));
+        found.quantity = Some(Quantity::from_milli(1000, unit));
     }
 }

@@ -6,7 +6,7 @@
 use model::{Cart, LocalTime, PresentedCoupon, PrintedCoupon, Reason, Refusal, Totals};
 use promotions::{CompiledBook, evaluate};
 
-use crate::pricing::price::{basket_of, shopper_of};
+use crate::pricing::price::{build_basket, build_shopper};
 use crate::returns::{history, lookup};
 use crate::{Context, context};
 
@@ -23,8 +23,8 @@ pub(crate) fn issue(
     if totals.next_coupons.is_empty() || ctx.in_training {
         return printed;
     }
-    let basket = basket_of(cart, totals.total.currency());
-    for earned in evaluate(book, &basket, &shopper_of(cart), at.into()).next_coupons {
+    let basket = build_basket(cart, totals.total.currency());
+    for earned in evaluate(book, &basket, &build_shopper(cart), at.into()).next_coupons {
         let until = earned.valid_days.map(|days| {
             let unix_ms = ctx.now.unix_ms + u64::from(days) * DAY_MS;
             LocalTime { unix_ms, ..ctx.now }.business_day()
@@ -44,12 +44,12 @@ pub(crate) fn issue(
 }
 
 /// Returns the number of the receipt that issued a coupon, if the serial number has that format.
-pub(crate) fn receipt_of(presented: &PresentedCoupon) -> Option<&str> {
+pub(crate) fn issuing_receipt(presented: &PresentedCoupon) -> Option<&str> {
     Some(presented.serial.as_ref()?.rsplit_once('-')?.0)
 }
 
-/// Refuses to begin payment if the items that earned one of the sale's coupons have been returned since the
-/// coupon was scanned.
+/// Refuses to begin payment if a coupon in the sale is no longer valid, because the items that earned it were
+/// returned after it was scanned.
 pub(crate) fn check_still_earned(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     let refusals = cart
         .terms
@@ -68,7 +68,7 @@ pub(crate) fn verify(
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let coupon = presented.code.clone();
-    let found = receipt_of(presented).and_then(|receipt| {
+    let found = issuing_receipt(presented).and_then(|receipt| {
         let sold = ctx.queries.receipt(receipt)?;
         let mut all = sold.receipt.detail.coupons_printed.iter();
         let printed = all
@@ -88,7 +88,8 @@ pub(crate) fn verify(
             good: Box::new(Reason::ValidUntil(day.to_string())),
         });
     }
-    let here = cart.and_then(|cart| context::returns_in(cart).remove(sold.receipt.id.as_str()));
+    let here =
+        cart.and_then(|cart| context::returned_quantities(cart).remove(sold.receipt.id.as_str()));
     for (line, milli) in here.unwrap_or_default() {
         *sold.returned_milli.entry(line).or_default() += milli;
     }

@@ -17,9 +17,9 @@ use crate::cart::open::editable_cart;
 use crate::context::Decision;
 use crate::input::check_line_cost;
 use crate::pricing::limits;
-use crate::pricing::price::{basket_of, shopper_of};
+use crate::pricing::price::{build_basket, build_shopper};
 use crate::register::evolve_cart;
-use crate::{Context, price};
+use crate::{Context, price_cart};
 
 /// A cart and its promotions when payment begins.
 pub(crate) struct PreparedCart<'a> {
@@ -58,8 +58,8 @@ pub(crate) fn prepare_for_payment<'a>(cart: &'a Cart, ctx: &Context<'a>) -> Prep
     prepared
 }
 
-/// Returns the time at which the sale's promotions are evaluated, if the active promotions have changed since
-/// then.
+/// Returns the time at which the sale's promotions are evaluated, or `None` if using the current time would
+/// give the same result.
 pub(crate) fn pinned_promotion_time(
     cart: &Cart,
     book: &CompiledBook,
@@ -67,7 +67,7 @@ pub(crate) fn pinned_promotion_time(
 ) -> Option<LocalTime> {
     let currency = ctx.reference.settings().currency;
     let differs = promotions_changed(cart, book, ctx.now, currency);
-    differs.then(|| cart.promotions_at(ctx.now))
+    differs.then(|| cart.promotion_time(ctx.now))
 }
 
 /// Whether a different set of promotions from the same book would apply now.
@@ -77,9 +77,9 @@ fn promotions_changed(
     now: LocalTime,
     currency: Currency,
 ) -> bool {
-    let then = cart.promotions_at(now);
+    let then = cart.promotion_time(now);
     book.may_change_between(then.into(), now.into()) && {
-        let (basket, shopper) = (basket_of(cart, currency), shopper_of(cart));
+        let (basket, shopper) = (build_basket(cart, currency), build_shopper(cart));
         changes_between(book, (&basket, &shopper), (then.into(), now.into()))
     }
 }
@@ -100,14 +100,14 @@ fn repriced_in_context<'a>(cart: &Cart, ctx: &Context<'a>) -> Option<RepricedCar
     repriced(cart, ctx.reference, ctx.latest_book, ctx.now)
 }
 
-/// Returns a sale's total using its pinned book.
+/// Returns a sale's total with the prices and promotions that it currently uses.
 fn pinned_total(cart: &Cart, ctx: &Context<'_>) -> Money {
     let currency = ctx.reference.settings().currency;
-    price(cart, ctx.book, ctx.now, currency).total
+    price_cart(cart, ctx.book, ctx.now, currency).total
 }
 
 /// Returns an open sale's total with the latest prices and promotions, or `None` if it already uses them.
-pub fn newest_total(
+pub fn repriced_total(
     cart: &Cart,
     reference: &dyn Reference,
     newest: &CompiledBook,
@@ -153,7 +153,7 @@ fn repriced<'a>(
     let mut newer = cart.clone();
     newer.reprice(newest, &prices);
     newer.terms.as_of = Some(now);
-    let due = price(&newer, book, now, currency).total;
+    let due = price_cart(&newer, book, now, currency).total;
     Some(RepricedCart {
         cart: newer,
         book,

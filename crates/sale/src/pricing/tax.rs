@@ -11,14 +11,14 @@ use catalog::{TaxHoliday, TaxPart, TaxRounding, TaxThreshold};
 use model::{Cart, Line, LineTotal, LocalTime, TaxPartTotal};
 use money::{Money, Rate, Rounding, apportion};
 
-/// The tax of one authority on one line.
-struct Share<'a> {
+/// The tax that one authority levies on one line.
+struct TaxShare<'a> {
     /// The line's index.
     index: usize,
     /// `(true, authority)` if the category has several authorities, and `(false, category id)` otherwise.
     authority: (bool, &'a str),
     rate: Rate,
-    /// The tax is `rate / denominator` of the taxable amount, with both in millionths.
+    /// The tax is `taxable × rate / denominator`. The rate and the denominator are in millionths.
     denominator: i64,
     taxable: Money,
     amount: Money,
@@ -26,11 +26,11 @@ struct Share<'a> {
 
 /// Computes the tax on sold lines whose other amounts are already known. `at` is the time at which they are
 /// priced.
-pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTime) {
+pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTime) {
     let rules = cart.terms.place.tax;
     let certified = cart.terms.customer_snapshot.exemption.is_some();
     let day = at.business_day().to_string();
-    let mut shares: Vec<Share<'_>> = Vec::with_capacity(lines.len());
+    let mut shares: Vec<TaxShare<'_>> = Vec::with_capacity(lines.len());
     for (index, (line, total)) in lines.iter_mut().enumerate() {
         total.tax_detail.exempt = certified && (!line.tax.included || rules.exempt_from_included);
         total.tax_detail.deposit_taxed = rules.deposits_taxed && !total.deposit.is_zero();
@@ -48,7 +48,7 @@ pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTim
         }
     }
     match rules.rounding {
-        TaxRounding::Line => shares.iter_mut().for_each(Share::round),
+        TaxRounding::Line => shares.iter_mut().for_each(TaxShare::round),
         TaxRounding::Invoice => round_together(&mut shares),
     }
     for share in shares {
@@ -70,19 +70,18 @@ pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTim
     }
 }
 
-/// Adds the taxes on one line.
 fn add_shares<'a>(
-    shares: &mut Vec<Share<'a>>,
+    shares: &mut Vec<TaxShare<'a>>,
     (index, line): (usize, &'a Line),
     total: &LineTotal,
     day: &str,
 ) {
     let zero = Money::zero(total.extended.currency());
-    let share = |authority, rate, taxable| Share {
+    let share = |authority, rate, taxable| TaxShare {
         index,
         authority,
         rate,
-        denominator: Rate::WHOLE,
+        denominator: Rate::SCALE,
         taxable,
         amount: zero,
     };
@@ -91,14 +90,14 @@ fn add_shares<'a>(
         [] => shares.push(share(
             (false, &line.tax.id.0),
             line.tax.rate,
-            total.taxable(),
+            total.taxable_amount(),
         )),
         parts => shares.extend(parts.iter().map(|part| {
             let taxable = taxable_for(part, line, total, day);
             share((true, &part.name), part.rate, taxable)
         })),
     }
-    // A tax-inclusive price includes only the taxes that actually apply to it.
+    // Extract the tax from a tax-inclusive price using only the rates that apply to this line.
     if line.tax.included {
         let own = &mut shares[first..];
         let taken = own.iter().filter(|share| !share.taxable.is_zero());
@@ -126,30 +125,33 @@ fn taxable_for(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Mon
         Some(TaxThreshold::ExemptBelow(price)) if whole < limit(price) => none,
         Some(TaxThreshold::OnlyAbove(price)) => {
             let over = i64::try_from(whole - limit(price)).unwrap_or(0);
-            Money::from_minor(over.min(total.taxable().minor()).max(0), net.currency())
+            Money::from_minor(
+                over.min(total.taxable_amount().minor()).max(0),
+                net.currency(),
+            )
         }
-        Some(TaxThreshold::ExemptBelow(_)) | None => total.taxable(),
+        Some(TaxThreshold::ExemptBelow(_)) | None => total.taxable_amount(),
     }
 }
 
-impl Share<'_> {
+impl TaxShare<'_> {
     fn round(&mut self) {
         self.amount = self.tax_on(self.taxable);
     }
 
     fn tax_on(&self, taxable: Money) -> Money {
         let rounding = match self.denominator {
-            Rate::WHOLE => {
+            Rate::SCALE => {
                 failpoints::instead("tax-rounded-down", Rounding::Down, Rounding::HalfUp)
             }
             _ => Rounding::HalfUp,
         };
-        taxable.ratio(self.rate.millionths(), self.denominator, rounding)
+        taxable.mul_ratio(self.rate.millionths(), self.denominator, rounding)
     }
 }
 
 /// Rounds once per authority and rate, then allocates the result to lines by the largest remainder method.
-fn round_together(shares: &mut [Share<'_>]) {
+fn round_together(shares: &mut [TaxShare<'_>]) {
     let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for (index, share) in shares.iter().enumerate() {
         let key = (share.authority, share.rate, share.denominator);

@@ -1,17 +1,19 @@
-//! The inputs other than lines that affect a sale's price: location, customer, coupons, manual discounts and
-//! the quoted tender.
+//! Everything that affects a sale's price apart from its lines: location, customer, coupons, manual discounts
+//! and the quoted tender.
 //!
-//! All of these are stored in the cart, and therefore in the journal and on the receipt, so a sale's price
-//! can be recomputed from its receipt. The customer keeps coupons that did not trigger a promotion. An
-//! offline lane does not accept single-use coupons. If two lanes accept the same coupon at the same time, the
-//! conflict is detected when their entries are applied.
+//! These inputs are stored in the cart, and therefore in the journal and on the receipt, so a sale's price
+//! can be recomputed from its receipt.
+//!
+//! The customer keeps coupons that did not trigger a promotion. An offline lane does not accept single-use
+//! coupons. If two lanes accept the same coupon at the same time, the conflict is detected when their entries
+//! are applied.
 
 use std::collections::BTreeMap;
 
 use catalog::{CouponCode, Language, Role};
 use model::{
-    COUPONS_MAX, Cart, CartDiscount, CartEvent, CartPhase, DISCOUNTS_MAX, DiscountValue, Event,
-    PresentedCoupon, Reason, Refusal, Register, SERIAL_MARK, Totals, tender_name,
+    COUPON_SERIAL_SEPARATOR, COUPONS_MAX, Cart, CartDiscount, CartEvent, CartPhase, DISCOUNTS_MAX,
+    DiscountValue, Event, PresentedCoupon, Reason, Refusal, Register, Totals, localize_tender_kind,
 };
 use money::{Currency, Money, Rate};
 use promotions::{CompiledBook, PromotionId, refused_manual_discounts};
@@ -22,16 +24,15 @@ use crate::cart::open::{editable_cart, with_cart};
 use crate::context::Decision;
 use crate::input::parse_amount;
 use crate::payment::gift_cards;
-use crate::pricing::price::{basket_of, price, shopper_of};
+use crate::pricing::price::{build_basket, build_shopper, price_cart};
 use crate::session::employees::{Operator, require_reason};
 
-/// The maximum length of a tender name, in characters.
 const TENDER_CHARS_MAX: usize = 40;
 
 /// Looks up a coupon in the promotion book. `text` is the coupon's code, optionally followed by a colon and a
 /// serial number.
 pub(crate) fn find_coupon(book: &CompiledBook, text: &str) -> Option<PresentedCoupon> {
-    let (code, serial) = match text.split_once(SERIAL_MARK) {
+    let (code, serial) = match text.split_once(COUPON_SERIAL_SEPARATOR) {
         Some((code, serial)) if book.find_coupon(text).is_none() && !serial.is_empty() => {
             (code, Some(serial))
         }
@@ -100,7 +101,7 @@ pub(crate) fn add_coupon(
         });
     }
     if let Some(own) = coupon.single_use_id()
-        && let Some(receipt) = ctx.queries.coupon_used(&own)
+        && let Some(receipt) = ctx.queries.coupon_redeemed_on(&own)
     {
         return Err(Refusal::CouponUsed {
             coupon: own,
@@ -108,12 +109,12 @@ pub(crate) fn add_coupon(
         });
     }
     // The items that earned the coupon may have been returned in another store.
-    if let Some(receipt) = crate::pricing::printed_coupons::receipt_of(&coupon) {
-        ctx.needs_receipt(receipt);
+    if let Some(receipt) = crate::pricing::printed_coupons::issuing_receipt(&coupon) {
+        ctx.request_receipt(receipt);
     }
     crate::pricing::printed_coupons::verify(&coupon, register.cart.as_ref(), ctx)?;
     if let Some(own) = coupon.single_use_id() {
-        ctx.needs_coupon(&own)?;
+        ctx.request_coupon(&own)?;
     }
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::CouponAdded { cart, coupon })
@@ -135,7 +136,6 @@ fn check_position<T>(list: &[T], number: u32) -> Result<(), Refusal> {
     there.then_some(()).ok_or(Refusal::NoSuchOffer { number })
 }
 
-/// The arguments of a discount command.
 pub(crate) struct DiscountArgs<'a> {
     pub line: Option<u32>,
     pub percent: Option<&'a str>,
@@ -167,7 +167,7 @@ pub(crate) fn apply_discount(
         })
     };
     if cart.terms.discounts.len() >= DISCOUNTS_MAX {
-        return Err(Refusal::amount(Reason::TooManyDiscounts(DISCOUNTS_MAX)));
+        return Err(Refusal::bad_amount(Reason::TooManyDiscounts(DISCOUNTS_MAX)));
     }
     let own = discount(operator.role())?;
     let Some(left) = exceeds_role_limit(cart, &own, currency, ctx) else {
@@ -190,15 +190,15 @@ fn parse_discount(args: &DiscountArgs<'_>, currency: Currency) -> Result<Discoun
     let parse_discount = match (args.percent, args.amount) {
         (Some(percent), None) => {
             let rate = Rate::parse_percent(percent.trim().trim_end_matches('%').trim());
-            DiscountValue::Percent(rate.map_err(Refusal::amount)?)
+            DiscountValue::Percent(rate.map_err(Refusal::bad_amount)?)
         }
         (None, Some(amount)) => DiscountValue::Amount(parse_amount(amount, Money::zero(currency))?),
-        _ => return Err(Refusal::amount(Reason::PercentOrAmount)),
+        _ => return Err(Refusal::bad_amount(Reason::PercentOrAmount)),
     };
     match parse_discount {
-        DiscountValue::Percent(Rate::ZERO) => Err(Refusal::amount(Reason::ZeroDiscount)),
+        DiscountValue::Percent(Rate::ZERO) => Err(Refusal::bad_amount(Reason::ZeroDiscount)),
         DiscountValue::Amount(amount) if amount.is_zero() => {
-            Err(Refusal::amount(Reason::ZeroDiscount))
+            Err(Refusal::bad_amount(Reason::ZeroDiscount))
         }
         parse_discount => Ok(parse_discount),
     }
@@ -213,9 +213,9 @@ fn exceeds_role_limit(
 ) -> Option<Money> {
     let mut with = cart.clone();
     with.terms.discounts.push(discount.clone());
-    let basket = basket_of(&with, currency);
-    let at = with.promotions_at(ctx.now).into();
-    let refused = refused_manual_discounts(ctx.book, &basket, &shopper_of(&with), at);
+    let basket = build_basket(&with, currency);
+    let at = with.promotion_time(ctx.now).into();
+    let refused = refused_manual_discounts(ctx.book, &basket, &build_shopper(&with), at);
     let last = refused.last()?;
     (last.discount + 1 == with.terms.discounts.len()).then_some(last.left)
 }
@@ -239,7 +239,7 @@ pub(crate) fn quote(register: &Register, tender: Option<&str>, ctx: &Context<'_>
         return Err(Refusal::BadTender);
     }
     let currency = ctx.reference.settings().currency;
-    let due = |cart: &Cart| price(cart, ctx.book, ctx.now, currency).total;
+    let due = |cart: &Cart| price_cart(cart, ctx.book, ctx.now, currency).total;
     Ok(vec![Event::Cart(CartEvent::TenderQuoted {
         cart: cart.id,
         tender: tender.map(str::to_owned),
@@ -254,11 +254,11 @@ fn quoted(cart: &Cart, tender: Option<&str>) -> Cart {
     quoted
 }
 
-/// Returns the card brand that the sale was quoted for, if any. Any quoted name that is not a tender kind is
-/// treated as a brand.
+/// Returns the card brand that the sale was quoted for, if any. A quoted name that is not a known tender type
+/// is treated as a brand.
 pub(crate) fn quoted_brand(cart: &Cart) -> Option<&str> {
     let tender = cart.terms.tender.as_deref()?;
-    tender_name(tender, Language::English)
+    localize_tender_kind(tender, Language::English)
         .is_none()
         .then_some(tender)
 }
@@ -281,11 +281,11 @@ pub(crate) fn check_price_for_tender(
     }
     let (at, told) = match cart.phase {
         CartPhase::Paying { at, due } => (at, due),
-        CartPhase::Selling => (ctx.now, price(cart, book, ctx.now, currency).total),
+        CartPhase::Selling => (ctx.now, price_cart(cart, book, ctx.now, currency).total),
     };
-    let due = price(&quoted(cart, Some(tender)), book, at, currency).total;
-    // Once payment has begun, the customer may forgo a tender's discount, but may not keep a discount that
-    // the new tender does not qualify for.
+    let due = price_cart(&quoted(cart, Some(tender)), book, at, currency).total;
+    // Once payment has begun, the amount due is fixed. Accept a tender that would have been cheaper, but
+    // refuse one that does not qualify for the discount already given.
     let same = match cart.phase {
         CartPhase::Selling => due == told,
         CartPhase::Paying { .. } => due <= told,
@@ -298,8 +298,8 @@ pub(crate) fn check_price_for_tender(
         })
 }
 
-/// Returns the coupons that a sale redeems, which are those that triggered a promotion. If several share a
-/// code, only as many valid ones as needed are redeemed.
+/// Returns the coupons that a sale redeems, meaning the coupons that triggered a promotion. If several have
+/// the same code, only as many as the promotion needs are redeemed.
 pub(crate) fn used_coupons(
     cart: &Cart,
     book: &CompiledBook,
@@ -309,7 +309,7 @@ pub(crate) fn used_coupons(
     if cart.terms.coupons.is_empty() {
         return Vec::new();
     }
-    let basket = basket_of(cart, currency);
+    let basket = build_basket(cart, currency);
     let mut needed: BTreeMap<&str, u32> = BTreeMap::new();
     let points = totals
         .points
@@ -317,7 +317,7 @@ pub(crate) fn used_coupons(
         .map(|points| (points.promotion.as_str(), 1));
     for (id, times) in totals.redemptions().chain(points) {
         let id = PromotionId::from(id);
-        if let Some(code) = book.coupon_of(&id) {
+        if let Some(code) = book.required_coupon(&id) {
             let most = needed.entry(code).or_default();
             *most = book
                 .coupons_needed(&id, times)

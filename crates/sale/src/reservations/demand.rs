@@ -1,14 +1,14 @@
-//! Limited resources, which must not be spent twice, and the amount of each that a sale uses.
+//! Computes how much of each limited resource a sale needs to reserve.
 
 use std::collections::BTreeMap;
 
 use catalog::{ItemId, ResourceKind};
 use model::{
     BusinessDay, Cart, CartPhase, Demand, LimitedResource, Line, PresentedCoupon, ReceiptCode,
-    Reservation, Tender, refund_by_returner,
+    Reservation, Tender, unreceipted_refund,
 };
 
-use crate::{Context, price, register};
+use crate::{Context, price_cart, register};
 
 /// Returns the reservations that a sale needs. Promotions are reserved at scan time, because the customer
 /// sees the price. Everything else is reserved when payment begins, so that an abandoned cart blocks nothing.
@@ -47,15 +47,16 @@ pub(crate) fn demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
     }
     for Demand { reservation, .. } in &mut all {
         if reservation.resource.kind() == ResourceKind::Refund {
-            reservation.units = ctx.queries.supply(&reservation.resource).max(1);
+            reservation.units = ctx.queries.unspent_units(&reservation.resource).max(1);
         }
     }
     all.retain(|demand| demand.reservation.units > 0);
     all
 }
 
-/// Returns a sale's stock demands. An order reserves available stock. Any other sale keeps its existing
-/// reservations and competes for an item only while an order holds some of it.
+/// Returns the stock that a sale must reserve. An order reserves whatever stock is available. Any other sale
+/// keeps its existing reservations. It needs a new one only if it sells an item that an order has also
+/// reserved.
 pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> Vec<Demand> {
     let is_paying = cart.phase != CartPhase::Selling;
     if !(is_order || is_paying || cart.reservations.iter().any(Reservation::is_stock)) {
@@ -71,9 +72,9 @@ pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> V
         let max = match ctx.queries.reserved_by_orders(item) {
             ordered if is_order => {
                 let ordered = ordered.map_or(0, |(_, milli)| milli);
-                ctx.queries.supply(&resource).saturating_sub(ordered)
+                ctx.queries.unspent_units(&resource).saturating_sub(ordered)
             }
-            Some(_) if is_paying => ctx.queries.supply(&resource),
+            Some(_) if is_paying => ctx.queries.unspent_units(&resource),
             _ => 0,
         };
         let max = max.max(register::held_units(&cart.reservations, &resource));
@@ -119,7 +120,8 @@ fn line_demands(line: &Line, day: &BusinessDay) -> Vec<Demand> {
         line.serialized_item()
             .map(|serialized_item| Demand::new(serialized_item, if is_sold { 1 } else { -1 }, 0)),
     );
-    // Head office reserves items sold by other stores. See the `returns` module.
+    // For items sold by another store, head office makes the reservation. See the `returns::receipted`
+    // module.
     if let Some((receipt, ..)) = line.receipted_return()
         && !ReceiptCode::is_from_other_store(receipt)
         && !failpoints::is("refund-skips-reservation")
@@ -130,7 +132,7 @@ fn line_demands(line: &Line, day: &BusinessDay) -> Vec<Demand> {
             line.refund_minor(),
         ));
     }
-    if let Some((person, minor)) = refund_by_returner(line) {
+    if let Some((person, minor)) = unreceipted_refund(line) {
         all.push(Demand::new(
             LimitedResource::Unreceipted { day: *day, person },
             minor,
@@ -162,7 +164,7 @@ fn coupon_demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
         return Vec::new();
     }
     let total = |cart: &Cart| {
-        price(cart, ctx.book, ctx.now, ctx.reference.settings().currency)
+        price_cart(cart, ctx.book, ctx.now, ctx.reference.settings().currency)
             .total
             .minor()
     };

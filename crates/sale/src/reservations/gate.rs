@@ -1,8 +1,8 @@
-//! The single gate through which all limited resources are spent.
+//! The single point through which all limited resources are spent.
 //!
 //! The store grants *shares* to a lane. A sale *draws* on those shares, which is recorded in the lane's
-//! journal, and then *holds* the reservations until it ends, even if it moves to another lane. Commands are
-//! unaware of this: [`gate`] inspects the cart that results from their events. See
+//! journal. The sale then *holds* the reservations until it ends, even if it moves to another lane. Commands
+//! are unaware of this: [`reserve_resources`] inspects the cart that results from their events. See
 //! `node/docs/concepts/reservations.md` for why nothing can be spent twice.
 
 use catalog::OfflineRule;
@@ -27,7 +27,7 @@ impl<'a> Reservations<'a> {
         risked_minor: 0,
     };
 
-    pub fn of(shares: &'a [Share], is_offline: bool) -> Reservations<'a> {
+    pub fn from_shares(shares: &'a [Share], is_offline: bool) -> Reservations<'a> {
         Reservations {
             shares: Some(shares),
             is_offline,
@@ -35,7 +35,7 @@ impl<'a> Reservations<'a> {
         }
     }
 
-    pub(crate) fn today(register: &Register, ctx: &Context<'a>) -> Reservations<'a> {
+    pub(crate) fn with_daily_risk(register: &Register, ctx: &Context<'a>) -> Reservations<'a> {
         let risked = register.risked.as_ref();
         let today = risked.filter(|risked| risked.day == drawer::day(register, ctx));
         Reservations {
@@ -52,7 +52,7 @@ impl<'a> Reservations<'a> {
 
     /// Draws as much of a reservation as possible from the lane's shares, oldest first. Returns the parts
     /// drawn and the number of units still missing.
-    pub fn draw(&self, reservation: &Reservation) -> (Vec<Share>, i64) {
+    pub fn draw_from_shares(&self, reservation: &Reservation) -> (Vec<Share>, i64) {
         let (mut drawn, mut missing) = (Vec::new(), reservation.units);
         for share in self
             .shares
@@ -85,8 +85,8 @@ pub(crate) struct Allocation {
 
 impl Allocation {
     /// Meets a demand from the sale's existing reservations, then from the lane's shares, and finally by
-    /// taking a risk. On failure, returns the number of missing units with the refusal.
-    pub fn meet(
+    /// taking a risk. On failure, returns both the number of missing units and the refusal.
+    pub fn meet_demand(
         &mut self,
         demand: &Demand,
         holds: &[Reservation],
@@ -105,7 +105,7 @@ impl Allocation {
             self.risked.push(Demand::new(resource.clone(), more, 0));
             return Ok(());
         }
-        let (drawn, missing) = ctx.reservations.draw(&Reservation {
+        let (drawn, missing) = ctx.reservations.draw_from_shares(&Reservation {
             resource: resource.clone(),
             units: more,
         });
@@ -136,13 +136,13 @@ impl Allocation {
             .saturating_add(total_value(&self.risked));
         settings
             .offline
-            .risk_max(settings.currency)
+            .risk_limit_minor(settings.currency)
             .saturating_sub(risked)
             .max(0)
     }
 
-    /// Treats a coupon as a risk if another store may have redeemed it, even though this store has granted
-    /// it.
+    /// Counts a coupon toward the lane's risk if head office has not confirmed it. Even if this store has
+    /// granted the coupon, another store may have redeemed it.
     fn risk_unconfirmed_coupon(
         &mut self,
         demand: &Demand,
@@ -163,32 +163,43 @@ impl Allocation {
     }
 
     /// Requests the reservation from the store. If the store cannot be reached, applies the offline rule for
-    /// the resource's kind.
+    /// this type of resource.
     fn check_risk(&self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
-        let (reservations, thing) = (&ctx.reservations, &demand.reservation.resource);
+        let (reservations, resource) = (&ctx.reservations, &demand.reservation.resource);
         let settings = ctx.reference.settings();
-        let what = thing.name().localize(settings.language);
+        let resource_name = resource.display_name().localize(settings.language);
         let shortage = (!reservations.is_offline)
-            .then(|| ctx.needs_reservation(&demand.reservation))
+            .then(|| ctx.request_reservation(&demand.reservation))
             .flatten();
         match shortage.filter(|_| !failpoints::is("denial-ignored")) {
             Some(Shortage::AtLane(lane)) if lane != ctx.lane_number => {
-                return Err(Refusal::InUse { what, lane });
+                return Err(Refusal::InUse {
+                    what: resource_name,
+                    lane,
+                });
             }
             Some(Shortage::OnTicket(slip)) => {
-                return Err(Refusal::InUseBySuspendedSale { what, slip });
+                return Err(Refusal::InUseBySuspendedSale {
+                    what: resource_name,
+                    slip,
+                });
             }
-            Some(_) => return Err(Refusal::NotConfirmed { what }),
+            Some(_) => {
+                return Err(Refusal::NotConfirmed {
+                    what: resource_name,
+                });
+            }
             None if !reservations.is_offline && failpoints::is("denial-ignored") => return Ok(()),
             None => {}
         }
-        let rule = match thing {
-            // Resuming an unpaid sale twice risks nothing, because each copy has to be paid for.
+        let rule = match resource {
+            // It is safe for two lanes to resume the same unpaid sale, because each copy still has to be paid
+            // for.
             LimitedResource::SuspendedSale(_) if demand.worth_minor == 0 => OfflineRule::Accept,
             _ => failpoints::instead(
                 "offer-redeemed-offline",
                 OfflineRule::Accept,
-                settings.offline.rule(thing.kind()),
+                settings.offline.rule_for(resource.kind()),
             ),
         };
         let money = |minor| Money::from_minor(minor, settings.currency);
@@ -197,14 +208,18 @@ impl Allocation {
             || (rule == OfflineRule::Manager && reservations.risked_by.is_some());
         match rule {
             _ if is_allowed && demand.worth_minor <= left => Ok(()),
-            _ if !reservations.is_offline => Err(Refusal::NotConfirmed { what }),
-            OfflineRule::Refuse => Err(Refusal::Offline { what }),
+            _ if !reservations.is_offline => Err(Refusal::NotConfirmed {
+                what: resource_name,
+            }),
+            OfflineRule::Refuse => Err(Refusal::Offline {
+                what: resource_name,
+            }),
             _ if demand.worth_minor > left => Err(Refusal::RiskLimit {
-                what,
+                what: resource_name,
                 left: money(left),
             }),
             _ => Err(Refusal::RiskNeeded {
-                what,
+                what: resource_name,
                 amount: money(demand.worth_minor),
             }),
         }
@@ -240,10 +255,10 @@ fn check_coupon_unused(
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let coupon = code.to_owned();
-    if let Some(receipt) = ctx.queries.coupon_used(code) {
+    if let Some(receipt) = ctx.queries.coupon_redeemed_on(code) {
         return Err(Refusal::CouponUsed { coupon, receipt });
     }
-    ctx.needs_coupon(code)?;
+    ctx.request_coupon(code)?;
     if ctx.reference.settings().offline.coupons_need_head_office
         && ctx.queries.is_unconfirmed(resource)
     {
@@ -263,20 +278,20 @@ fn stock_conflict(
     match resource {
         LimitedResource::Serial { serial, .. } => {
             let serial = serial.clone();
-            (ctx.queries.supply(resource) < *units).then_some(Refusal::SerialSold { serial })
+            (ctx.queries.unspent_units(resource) < *units).then_some(Refusal::SerialSold { serial })
         }
         LimitedResource::Stock(item) => {
             let (slip, ordered) = ctx.queries.reserved_by_orders(item)?;
             let item = item.to_string();
-            (ctx.queries.supply(resource).saturating_sub(ordered) < more)
+            (ctx.queries.unspent_units(resource).saturating_sub(ordered) < more)
                 .then_some(Refusal::ReservedForOrder { item, slip })
         }
         _ => None,
     }
 }
 
-/// Sets the reservations of a suspended sale: the resources it has paid with and, for an order, as much of
-/// its stock as is available.
+/// Sets the reservations that a sale holds while it is suspended. The sale keeps those for the payments made
+/// so far. An order also reserves as much stock for its items as is available.
 fn reserve_for_suspend(open: &mut Cart, ctx: &Context<'_>) -> Allocation {
     if open.phase == CartPhase::Selling || failpoints::is("suspend-drops-reservations") {
         open.reservations.retain(Reservation::is_stock);
@@ -287,7 +302,7 @@ fn reserve_for_suspend(open: &mut Cart, ctx: &Context<'_>) -> Allocation {
         open.reservations
             .retain(|reservation| !reservation.is_stock());
         for mut demand in wanted {
-            if let Err((missing, _)) = allocation.meet(&demand, &before, ctx) {
+            if let Err((missing, _)) = allocation.meet_demand(&demand, &before, ctx) {
                 demand.reservation.units -= missing;
             }
             open.reservations
@@ -343,7 +358,8 @@ fn resume_demand(event: &Event) -> Option<Demand> {
             steps: from.steps,
         },
     };
-    // A sale in the payment phase can hold reservations even if nothing has been paid yet.
+    // A sale can hold reservations other than stock before anything is paid. Resuming such a sale twice is
+    // still a risk, so give it a value of at least one minor unit.
     let least = i64::from(!open.reservations.iter().all(Reservation::is_stock));
     let due_back = match open.phase {
         CartPhase::Paying { due, .. } => -due.minor(),
@@ -352,13 +368,20 @@ fn resume_demand(event: &Event) -> Option<Demand> {
     Some(Demand::new(
         resource,
         1,
-        open.paid().map_or(0, Money::minor).max(due_back).max(least),
+        open.amount_paid()
+            .map_or(0, Money::minor)
+            .max(due_back)
+            .max(least),
     ))
 }
 
-/// Adds an event that records the sale's reservations after the command, or refuses the command if they
+/// Adds an event that records the reservations the sale holds after the command. Refuses the command if they
 /// cannot be obtained.
-pub(crate) fn gate(register: &Register, mut events: Vec<Event>, ctx: &Context<'_>) -> Decision {
+pub(crate) fn reserve_resources(
+    register: &Register,
+    mut events: Vec<Event>,
+    ctx: &Context<'_>,
+) -> Decision {
     let is_paying = events.iter().any(moves_money);
     let resumed = events.iter().find_map(resume_demand);
     let is_involved = register
@@ -369,15 +392,10 @@ pub(crate) fn gate(register: &Register, mut events: Vec<Event>, ctx: &Context<'_
     if ctx.reservations.is_uncontended() || !(is_paying || is_involved || resumed.is_some()) {
         return Ok(events);
     }
-    let leaves = |event: &Event| {
-        matches!(
-            event,
-            Event::Sale(SaleEvent::Completed { .. })
-                | Event::Sale(SaleEvent::Suspended { .. })
-                | Event::Card(CardEvent::CardRequested { .. })
-        )
-    };
-    let place = events.iter().position(leaves).unwrap_or(events.len());
+    let place = events
+        .iter()
+        .position(needs_reservations_first)
+        .unwrap_or(events.len());
     let mut after = Register {
         cart: register.cart.clone(),
         ..Register::default()
@@ -400,7 +418,7 @@ pub(crate) fn gate(register: &Register, mut events: Vec<Event>, ctx: &Context<'_
     let (mut allocation, mut reservations, mut refused) = (Allocation::default(), Vec::new(), None);
     if let Some(demand) = &resumed {
         allocation
-            .meet(demand, &[], ctx)
+            .meet_demand(demand, &[], ctx)
             .map_err(|(_, refusal)| refusal)?;
     }
     let may_grow = is_paying || (cart.phase == CartPhase::Selling && resumed.is_none());
@@ -412,7 +430,7 @@ pub(crate) fn gate(register: &Register, mut events: Vec<Event>, ctx: &Context<'_
                 .min(held_units(&cart.reservations, &demand.reservation.resource));
         }
         // Keep going after a failure, so that all missing reservations are fetched in one round trip.
-        if let Err((missing, refusal)) = allocation.meet(&demand, &cart.reservations, ctx) {
+        if let Err((missing, refusal)) = allocation.meet_demand(&demand, &cart.reservations, ctx) {
             demand.reservation.units -= missing;
             refused.get_or_insert(refusal);
         }
@@ -428,4 +446,14 @@ pub(crate) fn gate(register: &Register, mut events: Vec<Event>, ctx: &Context<'_
         );
     }
     Ok(events)
+}
+
+/// Returns whether the cart's reservations must be recorded before this event.
+fn needs_reservations_first(event: &Event) -> bool {
+    matches!(
+        event,
+        Event::Sale(SaleEvent::Completed { .. })
+            | Event::Sale(SaleEvent::Suspended { .. })
+            | Event::Card(CardEvent::CardRequested { .. })
+    )
 }

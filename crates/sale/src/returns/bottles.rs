@@ -1,11 +1,15 @@
 //! Bottle returns: anyone can have a deposit refunded, without a receipt.
 //!
-//! A container is identified by the code of the item it held. The refund is that item's deposit, the price of
-//! the deposit items linked to it, or the item's own price if it is a deposit item.
+//! A container is identified by the code of the item it held. The refund is one of the following:
+//!
+//!
+//! - The item's deposit.
+//! - The price of the deposit items linked to it.
+//! - The item's own price, if it is a deposit item.
 
 use catalog::{Item, ItemId, Permission, SellingOptions};
 use model::{
-    CartEvent, Event, LINES_MAX, Line, Refusal, Register, ReturnBasis, ReturnOrigin, Returner,
+    CART_LINES_MAX, CartEvent, Event, Line, Refusal, Register, ReturnBasis, ReturnOrigin, Returner,
     UnreceiptedReturn,
 };
 use money::Money;
@@ -13,12 +17,12 @@ use promotions::CompiledBook;
 
 use crate::cart::barcodes::find_item;
 use crate::cart::items::FoundItem;
-use crate::cart::open::{refuse_if_paying, scratch_cart, with_cart_all};
-use crate::cart::scan::line_for;
+use crate::cart::open::{refuse_if_paying, scratch_cart, with_cart_events};
+use crate::cart::scan::build_line;
 use crate::context::Decision;
 use crate::returns::receipted::uniform_refund;
 use crate::session::employees::Operator;
-use crate::{Context, price};
+use crate::{Context, price_cart};
 
 /// The return reason recorded in the journal.
 const REASON: &str = "empties";
@@ -43,20 +47,27 @@ pub(crate) fn refund_deposit(
         return Err(Refusal::NoDeposit { description });
     }
     let lines = cart.map_or(0, |cart| cart.lines.len());
-    if lines + deposits.len() > LINES_MAX {
+    if lines + deposits.len() > CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
-    let next = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
+    let next = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
     let lines = (next..).zip(deposits).map(|(number, item)| {
         let is_deposit = item.selling.is_deposit;
-        let mut line = line_for(FoundItem::plain(item), code, number, quantity, cart, ctx)?;
+        let mut line = build_line(
+            FoundItem::from_item(item),
+            code,
+            number,
+            quantity,
+            cart,
+            ctx,
+        )?;
         if !is_deposit {
             line.unit_price = Money::zero(line.unit_price.currency());
         }
         Ok(deposit_refund_line(register, operator, line, ctx))
     });
     let lines = lines.collect::<Result<Vec<Line>, Refusal>>()?;
-    with_cart_all(register, ctx, |cart| {
+    with_cart_events(register, ctx, |cart| {
         let lines = lines.into_iter();
         lines
             .map(|line| Event::Cart(CartEvent::LineAdded { cart, line }))
@@ -64,7 +75,8 @@ pub(crate) fn refund_deposit(
     })
 }
 
-/// Returns the items that carry a deposit, out of this item and its linked items.
+/// Returns this item and its linked items, keeping only those that carry a deposit or are deposit items
+/// themselves.
 fn deposits(item: Item, ctx: &Context<'_>) -> Vec<Item> {
     let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
     let linked: Vec<Item> = linked
@@ -84,7 +96,7 @@ fn deposit_refund_line(
 ) -> Line {
     let currency = ctx.reference.settings().currency;
     let cart = scratch_cart(register, vec![line.clone()], ctx);
-    let costs = price(&cart, &CompiledBook::empty(), ctx.now, currency);
+    let costs = price_cart(&cart, &CompiledBook::empty(), ctx.now, currency);
     let whole = line.quantity.milli();
     line.detail.returned = Some(Box::new(ReturnOrigin {
         basis: ReturnBasis::Unreceipted(UnreceiptedReturn {

@@ -6,7 +6,7 @@
 
 use model::{
     CardPayment, CardTenderRef, Cart, Cashier, DuplicateReceipt, Event, OverrideReason, PostVoid,
-    Receipt, Refusal, Register, SaleEvent, Tender, voucher_of,
+    Receipt, Refusal, Register, SaleEvent, Tender, parse_voucher_key,
 };
 use money::Money;
 
@@ -18,8 +18,9 @@ use crate::returns::voids;
 use crate::session::employees::Operator;
 use crate::{Context, Reservations};
 
-/// Voids a duplicate receipt on behalf of the cashier who issued it. Refused temporarily while a sale is
-/// open, and permanently if the receipt includes a refund or any of its items were returned.
+/// Voids a duplicate receipt on behalf of the cashier who issued it. While a sale is open, this is refused
+/// and can be retried later. It is always refused if the receipt includes a refund or any of its items were
+/// returned.
 pub fn void_duplicate(
     register: &Register,
     duplicate: &DuplicateReceipt,
@@ -29,7 +30,7 @@ pub fn void_duplicate(
         return Err(Refusal::SaleOpen);
     }
     let ctx = &Context {
-        reservations: Reservations::today(register, ctx),
+        reservations: Reservations::with_daily_risk(register, ctx),
         ..*ctx
     };
     let sold = ctx
@@ -42,20 +43,23 @@ pub fn void_duplicate(
     voids::check_voidable(&receipt.day, &sold, ctx)?;
     let reason = OverrideReason {
         by: receipt.cashier.clone(),
-        reason: i18n::paper::Duplicate {
+        reason: i18n::printout::Duplicate {
             receipt: &duplicate.first,
         }
         .localize(ctx.reference.settings().language),
     };
     let mut voids = PostVoid {
         duplicate_of: Some(duplicate.first.clone()),
-        ..voids::post_void(receipt, reason, ctx)
+        ..voids::build_post_void(receipt, reason, ctx)
     };
-    // Vouchers stay in the drawer, so they cannot be reused. An extra voucher is refunded as store credit.
-    voids.released.retain(|key| voucher_of(key).is_none());
+    // Vouchers stay in the drawer, so they are not released for reuse. If the customer overpaid with a
+    // voucher, they get store credit instead.
+    voids
+        .released
+        .retain(|key| parse_voucher_key(key).is_none());
     let (mut events, after) = voids::open_void(register, receipt, voids, ctx)?;
     let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?;
-    let mut tenders = book_reversals(receipt, &duplicate.posted_twice, cart, ctx)?;
+    let mut tenders = ledger_only_reversals(receipt, &duplicate.posted_twice, cart, ctx)?;
     let amount = tenders
         .iter()
         .fold(-receipt.totals.total, |left, tender| left - tender.amount());
@@ -83,11 +87,11 @@ pub fn void_duplicate(
         paid.into_iter()
             .filter(|event| matches!(event, Event::Sale(SaleEvent::Completed { .. }))),
     );
-    gate::gate(register, events, ctx)
+    gate::reserve_resources(register, events, ctx)
 }
 
-/// Returns the negated tenders that can be reversed without handing anything to the customer.
-fn book_reversals(
+/// Finds the tenders that can be reversed without handing anything to the customer, and returns them negated.
+fn ledger_only_reversals(
     receipt: &Receipt,
     posted_twice: &[u32],
     cart: &Cart,

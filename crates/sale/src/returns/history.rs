@@ -8,13 +8,13 @@ use std::collections::BTreeMap;
 use catalog::{CustomerId, ItemId};
 use model::{
     Cart, CustomerSnapshot, Line, LineTotal, LocalTime, PurchaseHistory, Receipt,
-    ReturnedQuantities, pieces_kept,
+    ReturnedQuantities, unreturned_pieces,
 };
 use promotions::{CompiledBook, MonthlyTotals, TrackedPromotions, month_of};
 
 use crate::Context;
-use crate::context::returns_in;
-use crate::pricing::price::{basket_of, shopper_of};
+use crate::context::returned_quantities;
+use crate::pricing::price::{build_basket, build_shopper};
 use crate::returns::receipted;
 
 /// Adds one of the customer's receipts, ignoring lines that return items from other receipts.
@@ -29,8 +29,8 @@ pub fn add_to_history(history: &mut PurchaseHistory, receipt: &Receipt) {
     history.merge(purchase);
 }
 
-/// Deducts the items returned from one of the customer's receipts between the states `before` and
-/// `after`.
+/// Deducts newly returned items on one of the customer's receipts from their history. `before` and `after`
+/// are the receipt's total returned quantities without and with the new returns.
 pub fn deduct_returns(
     history: &mut PurchaseHistory,
     receipt: &Receipt,
@@ -41,7 +41,7 @@ pub fn deduct_returns(
     history.add_signed(history_after_returns(receipt, before), -1);
 }
 
-/// Returns this receipt's contribution to the history after these returns.
+/// Computes what this receipt contributes to the history once the `returned` quantities are deducted.
 fn history_after_returns(receipt: &Receipt, returned: &ReturnedQuantities) -> PurchaseHistory {
     let tracked = &receipt.detail.tracked;
     let mut month = MonthlyTotals {
@@ -51,8 +51,8 @@ fn history_after_returns(receipt: &Receipt, returned: &ReturnedQuantities) -> Pu
     for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
         let paid =
             |part: &LineTotal| (part.net() + part.deposit + part.added_tax(&line.tax)).minor();
-        // Gift card loads and account payments are not spending. The items they pay for are counted
-        // instead.
+        // Gift card loads and account payments do not count as spending. The items bought with that money are
+        // counted instead.
         if line.receipted_return().is_some() || line.is_non_merchandise() {
             month.spent_minor = month.spent_minor.saturating_sub(paid(total));
             continue;
@@ -80,7 +80,7 @@ fn history_after_returns(receipt: &Receipt, returned: &ReturnedQuantities) -> Pu
         (
             card.clone(),
             lines
-                .map(|line| pieces_kept(line, returned))
+                .map(|line| unreturned_pieces(line, returned))
                 .fold(0, i64::saturating_add),
         )
     });
@@ -89,7 +89,7 @@ fn history_after_returns(receipt: &Receipt, returned: &ReturnedQuantities) -> Pu
         receipts: receipt
             .lines
             .iter()
-            .any(|line| pieces_kept(line, returned) > 0)
+            .any(|line| unreturned_pieces(line, returned) > 0)
             .into(),
         spent_minor: month.spent_minor,
         redemptions: BTreeMap::new(),
@@ -106,27 +106,29 @@ pub(crate) fn refund(
 ) -> Option<LineTotal> {
     let whole = line.quantity.milli();
     let back = whole.min(*returned.get(&line.number)?);
-    (back > 0).then(|| receipted::refund_of(total, line.number, (0, back), whole))
+    (back > 0).then(|| receipted::partial_refund(total, line.number, (0, back), whole))
 }
 
-/// Looks up the parts of a customer's history and purchased quantities that the book's promotions need.
-pub(crate) fn look_up(
+/// Looks up a customer's history and purchased quantities. Only the parts needed by the promotions in `book`
+/// are included.
+pub(crate) fn look_up_history(
     customer: &CustomerId,
     book: &CompiledBook,
     ctx: &Context<'_>,
 ) -> (PurchaseHistory, BTreeMap<ItemId, u32>) {
-    let mut history = ctx.queries.history(customer);
+    let mut history = ctx.queries.purchase_history(customer);
     if !book.depends_on_months() {
         history.months.clear();
     }
     let bought = match book.purchase_history_items() {
         items if items.is_empty() => BTreeMap::new(),
-        items => ctx.queries.bought(customer, &items),
+        items => ctx.queries.units_bought(customer, &items),
     };
     (history, bought)
 }
 
-/// Returns a new customer snapshot if other sales, or returns in this sale, have changed it.
+/// Returns a new customer snapshot if the customer's history has changed, either through other sales or
+/// through returns in this sale.
 pub(crate) fn refreshed_snapshot(
     cart: &Cart,
     book: &CompiledBook,
@@ -136,8 +138,8 @@ pub(crate) fn refreshed_snapshot(
         .customer
         .as_ref()
         .filter(|_| book.depends_on_history())?;
-    let (mut history, mut bought) = look_up(customer, book, ctx);
-    for (name, lines) in returns_in(cart) {
+    let (mut history, mut bought) = look_up_history(customer, book, ctx);
+    for (name, lines) in returned_quantities(cart) {
         let Some(sold) = ctx.queries.receipt(name) else {
             continue;
         };
@@ -149,7 +151,10 @@ pub(crate) fn refreshed_snapshot(
             *after.entry(line).or_default() += milli;
         }
         deduct_returns(&mut history, &sold.receipt, &sold.returned_milli, &after);
-        for (item, change) in sold.receipt.bought_change(&sold.returned_milli, &after) {
+        for (item, change) in sold
+            .receipt
+            .units_bought_change(&sold.returned_milli, &after)
+        {
             if let Some(pieces) = bought.get_mut(item) {
                 *pieces = u32::try_from(i64::from(*pieces) + change).unwrap_or(0);
             }
@@ -175,8 +180,8 @@ pub(crate) fn tracked(cart: &Cart, book: &CompiledBook, at: LocalTime) -> Tracke
     };
     promotions::tracked_promotions(
         book,
-        &basket_of(cart, currency),
-        &shopper_of(cart),
+        &build_basket(cart, currency),
+        &build_shopper(cart),
         at.into(),
     )
 }

@@ -1,17 +1,12 @@
-//! Receipt numbers, barcodes and store credit numbers.
+//! Looks up receipts by their codes, and generates and checks the secrets in barcodes and store credit
+//! numbers.
 //!
-//! Every store numbers its receipts from 1, so a store mark disambiguates them: `1-000042-K7QF`. A number
-//! without a mark belongs to this store, and a `G` prefix denotes the gift receipt. Staff use these codes to
-//! look up receipts.
-//!
-//! The barcode proves possession of the printed receipt. It contains the lane number, `R` (or `G` on a gift
-//! receipt), the sequence number in base 32, the store mark and 40 secret bits: `1R1AK7QF9XW2M4TB`. This fits
-//! on an 80 mm roll. The barcode, or a URL that ends in it, is accepted wherever a receipt number is.
-//!
-//! A store credit number consists of `C`, the issuing receipt's number and a separate secret:
-//! `C1-000042-9XW2M4TB`. Its barcode also has the store mark at the end.
+//! See [`model::ReceiptCode`] for parsing the codes.
 
-use model::{ALPHABET, BearerCode, Cart, ReceiptCode, Refusal, STORE_CREDIT, SoldReceipt, Tender};
+use model::{
+    BASE32_ALPHABET, BearerCode, Cart, ReceiptCode, Refusal, STORE_CREDIT_PREFIX, SoldReceipt,
+    Tender,
+};
 
 use crate::Context;
 
@@ -24,20 +19,23 @@ pub(crate) fn store_credit_number(receipt_id: &str, cart: &Cart, ctx: &Context<'
     });
     issued.unwrap_or_else(|| {
         let secret = secret(&format!("credit note {receipt_id} {}", cart.id.number), ctx);
-        format!("{STORE_CREDIT}{receipt_id}-{secret}").into()
+        format!("{STORE_CREDIT_PREFIX}{receipt_id}-{secret}").into()
     })
 }
 
 /// Derives a secret from `subject` that cannot be predicted outside this process.
 pub(crate) fn secret(subject: &str, ctx: &Context<'_>) -> String {
     let bytes = (ctx.keyed_hash)(subject).to_be_bytes();
-    String::from_iter(bytes.map(|byte| char::from(ALPHABET[usize::from(byte % 32)])))
+    String::from_iter(bytes.map(|byte| char::from(BASE32_ALPHABET[usize::from(byte % 32)])))
 }
 
-/// Finds a receipt by its typed or scanned code and returns it with its local name. Another store's receipt
-/// is found only if head office has sent it and it is in this store's currency.
-pub(crate) fn find(text: &str, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
-    let (name, sold) = find_by_name(ReceiptCode::name(text, ctx.store), ctx)?;
+/// Finds a receipt by its typed or scanned code and returns it with its local id. Another store's receipt is
+/// found only if head office has sent it and it is in this store's currency.
+pub(crate) fn find_receipt(
+    text: &str,
+    ctx: &Context<'_>,
+) -> Result<(String, SoldReceipt), Refusal> {
+    let (name, sold) = find_by_local_id(ReceiptCode::to_local_id(text, ctx.store), ctx)?;
     if let Some(presented) = ReceiptCode::parse(text).and_then(|code| code.secret) {
         check_secret(presented, sold.receipt.detail.secret.as_deref())?;
     }
@@ -52,7 +50,7 @@ pub(crate) fn check_secret(presented: &str, issued: Option<&str>) -> Result<(), 
     }
 }
 
-fn find_by_name(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
+fn find_by_local_id(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
     if !ReceiptCode::is_from_other_store(&name) {
         return match ctx.queries.receipt(&name) {
             Some(sold) => Ok((name, sold)),
@@ -81,14 +79,14 @@ pub(crate) fn refine_refusal(refusal: Refusal, code: &str, ctx: &Context<'_>) ->
     let Some(parsed) = ReceiptCode::parse(code).filter(|_| is_unknown) else {
         return refusal;
     };
-    if ReceiptCode::is_from_other_store(&ReceiptCode::name(code, ctx.store)) {
-        ctx.needs_receipt(code);
+    if ReceiptCode::is_from_other_store(&ReceiptCode::to_local_id(code, ctx.store)) {
+        ctx.request_receipt(code);
     }
-    match find(code, ctx) {
-        // Anyone could print a barcode that contains only a sequence number.
+    match find_receipt(code, ctx) {
+        // Require the secret, because anyone could print a barcode that contains only a sequence number.
         Ok(_) if parsed.secret.is_none() => Refusal::InvalidBarcode,
         Ok((receipt, _)) if parsed.is_gift => Refusal::ReceiptScanned {
-            receipt: ReceiptCode::gift_name(&receipt),
+            receipt: ReceiptCode::gift_receipt_id(&receipt),
         },
         Ok((receipt, _)) => Refusal::ReceiptScanned { receipt },
         Err(refusal) => refusal,

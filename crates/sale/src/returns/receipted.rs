@@ -1,20 +1,20 @@
-//! Returns: the returnable quantities on a receipt, and the exact refund amounts.
+//! Returns with a receipt: the returnable quantities and the exact refund amounts.
 //!
 //! A line's amounts are divided among its units by a rule that does not depend on how many are returned at
-//! once. For the first `n` of `N` units, the price, deposit and tax are each `n/N` of the line's amount
-//! rounded down, and the price after promotions is `n/N` rounded up. Partial returns in any order therefore
-//! add up to the line, to the cent. Units with different prices are returned in the order set by
-//! [`catalog::PartialReturns`], each at its own price. These prices are stored on the receipt, so every lane in
-//! every store refunds the same amount.
+//! once. For the first `n` of `N` units, the price, deposit and tax are each `n/N` of the line's amount,
+//! rounded down. The price after promotions is also `n/N` of the line's amount, but rounded up. Partial
+//! returns in any order therefore add up to exactly what was paid for the line. Units with different prices
+//! are returned in the order set by [`catalog::PartialReturns`], each at its own price. These prices are
+//! stored on the receipt, so every lane in every store refunds the same amount.
 //!
 //! The stores in a chain accept each other's returns. Before a refund, head office reserves the items for the
 //! sale so that no other sale can refund them too. Items from another store are never refunded without a
-//! reservation. Items from this store are, because a sale must not wait for the WAN. Head office detects any
-//! duplicates later.
+//! reservation. Items from this store can be refunded without one, because a sale must not wait for the WAN.
+//! Head office detects any duplicate refunds later.
 
 use catalog::Permission;
 use model::{
-    Cart, CartEvent, CartPhase, Event, LINES_MAX, Line, LineData, LineDetail, LineTotal,
+    CART_LINES_MAX, Cart, CartEvent, CartPhase, Event, Line, LineData, LineDetail, LineTotal,
     PromotionTotal, ReceiptCode, ReceiptId, Refusal, Register, ReturnBasis, ReturnOrigin,
     TaxDetail, TaxPartTotal, truncate_text,
 };
@@ -28,7 +28,6 @@ use crate::input::parse_quantity;
 use crate::returns::lookup;
 use crate::session::employees::{Operator, require_reason};
 
-/// The arguments of a return command.
 pub(crate) struct ReturnArgs<'a> {
     pub receipt: &'a str,
     pub line: u32,
@@ -45,16 +44,16 @@ pub(crate) fn add_return(
     ctx: &Context<'_>,
 ) -> Decision {
     // Request the receipt before any refusal, so that an approver can see head office's data.
-    ctx.needs_receipt(args.receipt);
+    ctx.request_receipt(args.receipt);
     operator.require(Permission::Return, ctx)?;
     if let Some(refusal) = register.cart.as_ref().and_then(refuse_if_paying) {
         return Err(refusal);
     }
     let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
-    if lines >= LINES_MAX {
+    if lines >= CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
-    let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
+    let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
     let line = return_line(register, args, number, ctx)?;
     check_serial_not_returned(&line, register.cart.as_ref(), ctx)?;
     let others = register.cart.iter().flat_map(Cart::live_lines);
@@ -63,14 +62,15 @@ pub(crate) fn add_return(
         sum + one
     });
     operator.check_limit(refund, |limits| limits.return_minor, ctx)?;
-    // Reserve last: a reservation is released when its sale ends, and a refused command does not open a sale.
-    ctx.needs_return(register, args.receipt, [args.line]);
+    // Reserve only after all checks have passed. A reservation is released when its sale ends, so one made
+    // for a refused command would never be released.
+    ctx.request_return(register, args.receipt, [args.line]);
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::LineAdded { cart, line })
     })
 }
 
-/// Returns the refund amount of a receipted return line.
+/// Returns the amount to refund for a line that returns items with a receipt.
 fn refund_amount(line: &Line) -> Money {
     let zero = Money::zero(line.unit_price.currency());
     match &line.detail.returned {
@@ -89,7 +89,7 @@ fn return_line(
     ctx: &Context<'_>,
 ) -> Result<Line, Refusal> {
     let reason = require_reason(args.reason)?;
-    let (name, sold) = lookup::find(args.receipt, ctx)?;
+    let (name, sold) = lookup::find_receipt(args.receipt, ctx)?;
     let id = name.as_str();
     if let Some(by) = &sold.receipt.detail.voided_by {
         return Err(Refusal::ReceiptVoided {
@@ -130,7 +130,7 @@ fn return_line(
         .find(|l| l.line == args.line);
     let total = total.ok_or(Refusal::NoSuchLine { line: args.line })?;
     let part = (before, before + quantity.milli());
-    let cost = refund_of(total, number, part, whole);
+    let cost = partial_refund(total, number, part, whole);
     let origin = ReturnOrigin {
         basis: ReturnBasis::Receipted {
             receipt: id.into(),
@@ -176,7 +176,7 @@ pub(crate) fn build_return_line(
 fn quantity(milli: i64, unit: Unit) -> Quantity {
     match unit {
         Unit::Each => Quantity::each(milli / 1000),
-        unit => Quantity::thousandths(milli, unit),
+        unit => Quantity::from_milli(milli, unit),
     }
 }
 
@@ -184,8 +184,8 @@ fn quantity_text(milli: i64, unit: Unit) -> String {
     quantity(milli, unit).to_string()
 }
 
-/// Refuses a return whose refund is out of date, either because another lane has since returned some of the
-/// same items or because an earlier return line was removed from this cart.
+/// Refuses a return whose refund amount is out of date. This happens if another lane has since returned some
+/// of the same items, or if an earlier return line was removed from this cart.
 pub(crate) fn check_still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     let mut seen: Vec<(&ReceiptId, u32)> = Vec::new();
     if failpoints::is("items-refunded-twice") {
@@ -206,11 +206,12 @@ pub(crate) fn check_still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(
         seen.push((receipt, number));
         let sold = ctx.queries.receipt(receipt);
         let known = sold.as_ref().map_or(0, |sold| sold.returned_milli(number));
-        let differ = sold.iter().any(|sold| sold.units_differ(number));
+        let differ = sold.iter().any(|sold| sold.has_mixed_prices(number));
         let mut source = sold.iter().flat_map(|sold| &sold.receipt.lines);
         let source = source.find(|source| source.number == number);
         let left = source.map(|source| source.quantity.milli() - known);
-        // A voided line leaves a gap, so check the total quantity as well as the first line's offset.
+        // Voiding a return line leaves a gap in the range of returned units. Checking where the first line
+        // starts is therefore not enough, so also check the total quantity.
         let fits = left.is_none_or(|left| returned_in_cart(Some(cart), receipt, number) <= left);
         if fits && known <= origin.before_milli && (!differ || are_contiguous(cart, origin, known))
         {
@@ -270,8 +271,8 @@ pub(crate) fn is_serial_returned(line: &Line, receipt: Option<&str>, ctx: &Conte
     })
 }
 
-/// Whether the cart's returns of a line are contiguous and start right after the first `known_milli`
-/// thousandths.
+/// Whether the units that the cart returns from one original line form a range without gaps. The range must
+/// start right after `known_milli`, the quantity that was already returned.
 fn are_contiguous(cart: &Cart, line: &ReturnOrigin, known_milli: i64) -> bool {
     let mut next = known_milli;
     let lines = cart.live_lines();
@@ -283,8 +284,8 @@ fn are_contiguous(cart: &Cart, line: &ReturnOrigin, known_milli: i64) -> bool {
     of_line.all(|(before, milli)| before == std::mem::replace(&mut next, before + milli))
 }
 
-/// Refuses to refund items that head office has not reserved for this sale, either because another sale has
-/// returned them or because they are from another store and head office is unreachable.
+/// Refuses to refund items that head office has not reserved for this sale. Either another sale has already
+/// returned them, or they are from another store and head office is unreachable.
 pub(crate) fn check_reserved(
     register: &Register,
     cart: &Cart,
@@ -317,7 +318,7 @@ pub(crate) fn check_reserved(
     Ok(())
 }
 
-/// Returns the quantity of a receipt line that the open cart already returns, in thousandths.
+/// Returns how much of a receipt line is already being returned in the open cart, in thousandths.
 fn returned_in_cart(cart: Option<&Cart>, receipt: &str, line: u32) -> i64 {
     let lines = cart.into_iter().flat_map(Cart::live_lines);
     lines
@@ -327,9 +328,14 @@ fn returned_in_cart(cart: Option<&Cart>, receipt: &str, line: u32) -> i64 {
         .sum()
 }
 
-/// Computes the refund, as negative amounts, for the range `part` of a line whose quantity is `whole`.
-/// Quantities are in thousandths.
-pub(crate) fn refund_of(total: &LineTotal, line: u32, part: (i64, i64), whole: i64) -> LineTotal {
+/// Computes the refund for part of a line, as negative amounts. `part` is the range being returned and
+/// `whole` is the line's full quantity, both in thousandths.
+pub(crate) fn partial_refund(
+    total: &LineTotal,
+    line: u32,
+    part: (i64, i64),
+    whole: i64,
+) -> LineTotal {
     if total.units.is_empty() {
         uniform_refund(total, line, part, whole)
     } else {
@@ -344,13 +350,13 @@ pub(crate) fn uniform_refund(
     (from, to): (i64, i64),
     whole: i64,
 ) -> LineTotal {
-    let share = |amount: Money, milli| amount.ratio(milli, whole, Rounding::Down);
+    let share = |amount: Money, milli| amount.mul_ratio(milli, whole, Rounding::Down);
     let refund = refund_before_tax(total, line, (from, to), whole, &|milli| {
-        let net = total.net().ratio(milli, whole, Rounding::Up);
+        let net = total.net().mul_ratio(milli, whole, Rounding::Up);
         let extended = share(total.extended, milli);
         if net > extended { extended } else { net }
     });
-    with_tax_of(refund, total, &|amount| {
+    add_tax_share(refund, total, &|amount| {
         share(amount, from) - share(amount, to)
     })
 }
@@ -370,14 +376,14 @@ fn per_unit_refund(total: &LineTotal, line: u32, (from, to): (i64, i64), whole: 
     let taxable = |milli| -refund_before_tax(total, line, (0, milli), whole, &net).tax_base();
     let refund = refund_before_tax(total, line, (from, to), whole, &net);
     let all = taxable(whole).minor().max(1);
-    with_tax_of(refund, total, &|amount| {
-        let up_to = |milli| amount.ratio(taxable(milli).minor(), all, Rounding::Down);
+    add_tax_share(refund, total, &|amount| {
+        let up_to = |milli| amount.mul_ratio(taxable(milli).minor(), all, Rounding::Down);
         up_to(from) - up_to(to)
     })
 }
 
-/// Computes a refund before tax. `net` maps a quantity in thousandths to its price after promotions. It must
-/// be monotonic, so that no refund is negative. The discount is the remainder of the price.
+/// Computes a refund before tax. `net` maps a quantity in thousandths to its price after promotions, and must
+/// be monotonic so that no refund is negative. The discount is the full price minus `net`.
 fn refund_before_tax(
     total: &LineTotal,
     line: u32,
@@ -385,7 +391,7 @@ fn refund_before_tax(
     whole: i64,
     net: &dyn Fn(i64) -> Money,
 ) -> LineTotal {
-    let share = |amount: Money, milli| amount.ratio(milli, whole, Rounding::Down);
+    let share = |amount: Money, milli| amount.mul_ratio(milli, whole, Rounding::Down);
     let off = |milli| share(total.extended, milli) - net(milli);
     let weights = total
         .promotions
@@ -414,7 +420,7 @@ fn refund_before_tax(
 }
 
 /// Adds the proportional share of tax to a partial refund.
-fn with_tax_of(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Money) -> LineTotal {
+fn add_tax_share(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Money) -> LineTotal {
     let parts = total.tax_detail.parts.iter().map(|origin| TaxPartTotal {
         taxable: part(origin.taxable),
         amount: part(origin.amount),
@@ -423,7 +429,7 @@ fn with_tax_of(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Mon
     let parts: Vec<TaxPartTotal> = parts.collect();
     let zero = Money::zero(total.tax.currency());
     LineTotal {
-        // Each part is rounded separately, so the tax is their sum.
+        // Each authority's tax is rounded separately, so the total tax is their sum.
         tax: match parts.first() {
             Some(_) => parts.iter().fold(zero, |sum, p| sum + p.amount),
             None => part(total.tax),

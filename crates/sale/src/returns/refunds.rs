@@ -1,13 +1,14 @@
 //! Refunds go to the tenders that paid for the returned items, in a fixed order.
 //!
 //! Card payments are refunded to the card, purchases on account reduce the account balance, and so on in the
-//! order of [`RefundMethod`]. Cash comes last and may be refunded with any method. Items received in an
-//! exchange were paid for by the tenders of the original purchase, so the refund follows the chain of
-//! receipts back to it. The refund receipt records the amount refunded to each tender, and the ledger tracks
-//! these amounts so that no lane refunds them again. A sufficiently senior employee can override the refund
-//! method for an open sale.
+//! order of [`RefundMethod`]. Cash payments come last and may be refunded with any method. A sufficiently
+//! senior employee can override the refund method for an open sale.
 //!
-//! Someone with a gift receipt did not pay for the items, so they are refunded with store credit.
+//! Items received in an exchange were paid for by the tenders of the original purchase, so the refund follows
+//! the chain of receipts back to that purchase. The refund receipt records the amount refunded to each
+//! tender. The ledger tracks these amounts so that no lane refunds them again.
+//!
+//! Someone with a gift receipt did not pay for the items, so they get store credit.
 //!
 //! Account, gift card and points balances are held in one store's ledger. If such a tender was used in
 //! another store, the refund is store credit.
@@ -26,7 +27,8 @@ use crate::context::Decision;
 use crate::returns::unreceipted;
 use crate::session::employees::{Operator, require_reason};
 
-/// The maximum number of earlier receipts to follow through exchanges for one sale.
+/// The maximum number of earlier receipts to examine when tracing a sale's returned items back through
+/// exchanges.
 const RECEIPTS_MAX: usize = 20;
 
 /// The amount an open sale owes the customer, and the tenders to refund it to. Amounts are in minor units.
@@ -34,12 +36,13 @@ pub(crate) struct RefundPlan {
     currency: Currency,
     /// The original tenders, in refund order.
     sources: Vec<RefundableTender>,
-    /// The amounts still owed for receipted returns, gift returns, unreceipted returns and bottle returns.
+    /// The amounts still owed for each kind of return: with a receipt, with a gift receipt, without a
+    /// receipt, and for bottles.
     receipted: i64,
     gifts: i64,
     unreceipted: i64,
     bottle_returns: i64,
-    /// The tender kinds allowed for refunds without a receipt.
+    /// The tender types allowed for refunds without a receipt.
     allowed: BTreeSet<String>,
     allows_any_method: bool,
     /// See [`PaymentTrail`].
@@ -50,11 +53,11 @@ pub(crate) struct RefundPlan {
 
 impl RefundPlan {
     /// Computes the refund state of a sale that owes `owed` in total and has already refunded `tenders`.
-    pub fn of(cart: &Cart, tenders: &[Tender], owed: Money, ctx: &Context<'_>) -> RefundPlan {
+    pub fn for_cart(cart: &Cart, tenders: &[Tender], owed: Money, ctx: &Context<'_>) -> RefundPlan {
         let unreceipted = unreceipted::owed_minor(cart, owed);
         let bottle_returns = unreceipted::owed_for_bottles_minor(cart, owed);
         let gifts = unreceipted::owed_for_gifts_minor(cart, owed);
-        let trail = PaymentTrail::of(cart, ctx);
+        let trail = PaymentTrail::trace(cart, ctx);
         let mut refunds = RefundPlan {
             currency: owed.currency(),
             sources: trail.sources,
@@ -74,8 +77,8 @@ impl RefundPlan {
         refunds
     }
 
-    /// Returns the refunds made to non-card tenders. Card refunds are recorded in their own tenders.
-    pub fn recorded(self) -> Vec<Refund> {
+    /// Returns the refunds made to non-card tenders. A card refund is recorded in its own tender instead.
+    pub fn into_refunds(self) -> Vec<Refund> {
         self.recorded
     }
 
@@ -85,7 +88,7 @@ impl RefundPlan {
 
     /// Subtracts a refund tender from the amount owed, starting with payments made by the same method.
     fn apply_tender(&mut self, tender: &Tender) {
-        let method = RefundMethod::of(tender);
+        let method = RefundMethod::for_tender(tender);
         let card = match tender {
             Tender::Card { card, .. } => card.refund_of.as_ref(),
             _ => None,
@@ -101,7 +104,7 @@ impl RefundPlan {
             self.gifts -= part;
             rest -= part;
         }
-        if self.allowed.contains(method.kind()) {
+        if self.allowed.contains(method.tender_kind()) {
             let part = rest.min(self.unreceipted);
             self.unreceipted -= part;
             rest -= part;
@@ -110,7 +113,7 @@ impl RefundPlan {
         self.bottle_returns -= part;
         rest -= part;
         rest = self.refund_to(|_| true, rest, true);
-        // The rest has no original tender, or the refund method was overridden.
+        // Anything left over either has no original tender or was refunded with an overridden method.
         let part = rest.min(self.receipted);
         self.receipted -= part;
         self.gifts -= (rest - part).min(self.gifts);
@@ -150,10 +153,10 @@ impl RefundPlan {
     }
 
     /// Returns the amount that can be refunded with this method regardless of the original tenders.
-    fn unrestricted(&self, method: RefundMethod) -> i64 {
+    fn unrestricted_minor(&self, method: RefundMethod) -> i64 {
         let is_credit = method == RefundMethod::StoreCredit;
         let gifts = if is_credit { self.gifts } else { 0 };
-        if self.allowed.contains(method.kind()) {
+        if self.allowed.contains(method.tender_kind()) {
             gifts + self.unreceipted + self.bottle_returns
         } else {
             gifts + self.bottle_returns
@@ -169,7 +172,7 @@ impl RefundPlan {
         if self.allows_any_method {
             return self.total_owed();
         }
-        let unrestricted = self.unrestricted(method);
+        let unrestricted = self.unrestricted_minor(method);
         let mut rest = self.receipted;
         for source in self.refundable_sources() {
             if source.method() == method && method.is_personal() {
@@ -180,10 +183,10 @@ impl RefundPlan {
             }
             rest -= source.refundable_minor.min(rest);
         }
-        // An amount with no original tender is refunded like an unreceipted return, unless it traces back to
-        // a gift or an unknown receipt.
+        // An amount with no original tender is refunded like a return without a receipt. If it traces back to
+        // a gift or an unknown receipt, only store credit is allowed.
         let is_unpaid = !self.is_from_gift && self.unknown.is_none();
-        if (is_unpaid && self.allowed.contains(method.kind()))
+        if (is_unpaid && self.allowed.contains(method.tender_kind()))
             || method == RefundMethod::StoreCredit
         {
             self.receipted + unrestricted
@@ -192,8 +195,9 @@ impl RefundPlan {
         }
     }
 
-    /// Returns the default refund for this method: the amount originally paid with it, or otherwise as much
-    /// as possible. If that is zero, returns the full amount owed, which is then refused with an explanation.
+    /// Returns the default amount to refund with this method. This is the amount originally paid with the
+    /// method or, if there is none, the most that it can refund. If the method cannot refund anything,
+    /// returns the full amount owed, so that `check_allowed` refuses it with an explanation.
     pub fn default_amount(&self, method: RefundMethod) -> Money {
         let own = self
             .refundable_sources()
@@ -203,7 +207,7 @@ impl RefundPlan {
             self.max_refund(method)
         } else {
             self.max_refund(method)
-                .min(own.saturating_add(self.unrestricted(method)))
+                .min(own.saturating_add(self.unrestricted_minor(method)))
         };
         match default_amount {
             0 => self.money(self.total_owed()),
@@ -224,13 +228,13 @@ impl RefundPlan {
         let unpaid = self.receipted + self.gifts;
         let left = next.map_or(unpaid, |next| next.refundable_minor.min(self.receipted));
         Err(Refusal::RefundFirst {
-            tender: next_method.kind().to_owned(),
+            tender: next_method.tender_kind().to_owned(),
             left: self.money(left),
         })
     }
 
     /// Returns the original tender for this method, if it can cover the whole amount.
-    pub fn source(&self, method: RefundMethod, amount: Money) -> Option<&RefundableTender> {
+    pub fn source_tender(&self, method: RefundMethod, amount: Money) -> Option<&RefundableTender> {
         let source = self
             .refundable_sources()
             .find(|source| source.method() == method)?;
@@ -238,7 +242,7 @@ impl RefundPlan {
     }
 
     /// Returns the next card to refund and the amount. Cards that have not been charged yet are skipped.
-    pub fn card(&self) -> Option<(&RefundableTender, Money)> {
+    pub fn next_card(&self) -> Option<(&RefundableTender, Money)> {
         let mut cards = self
             .refundable_sources()
             .filter(|source| source.method() == RefundMethod::Card);
@@ -264,29 +268,30 @@ pub(crate) struct PaymentTrail {
 }
 
 impl PaymentTrail {
-    pub fn of(cart: &Cart, ctx: &Context<'_>) -> PaymentTrail {
+    pub fn trace(cart: &Cart, ctx: &Context<'_>) -> PaymentTrail {
         let (mut trail, mut receipts) = (PaymentTrail::default(), Vec::new());
-        trail.follow(&mut receipts, cart.live_lines(), str::to_owned);
+        trail.follow_returns(&mut receipts, cart.live_lines(), str::to_owned);
         let mut place = 0;
         while let Some(name) = receipts.get(place).cloned() {
             place += 1;
-            ctx.needs_remote_receipt(&name);
+            ctx.request_remote_receipt(&name);
             let Some(sold) = ctx.queries.receipt(&name) else {
                 trail.unknown = trail
                     .unknown
                     .or(Some(name).filter(|name| ReceiptCode::is_from_other_store(name)));
                 continue;
             };
-            // A number without a mark on another store's receipt refers to that store.
+            // A receipt number without a store mark belongs to the store that issued the receipt it appears
+            // on, which may not be this store.
             let local_name = |name: &str| {
                 if sold.is_from_other_store && !ReceiptCode::is_from_other_store(name) {
-                    sold.receipt.with_mark(name)
+                    sold.receipt.append_store_mark(name)
                 } else {
-                    ReceiptCode::name(name, ctx.store)
+                    ReceiptCode::to_local_id(name, ctx.store)
                 }
             };
             let lines = || sold.receipt.lines.iter();
-            trail.follow(&mut receipts, lines(), local_name);
+            trail.follow_returns(&mut receipts, lines(), local_name);
             trail.is_from_gift |=
                 lines().any(|line| line.detail.returned.as_ref().is_some_and(|of| of.gift));
             // EBT that was refunded during the exchange did not pay for the replacement items.
@@ -294,13 +299,13 @@ impl PaymentTrail {
                 .receipt
                 .tenders
                 .iter()
-                .filter(|tender| RefundMethod::of(tender) == RefundMethod::Ebt);
+                .filter(|tender| RefundMethod::for_tender(tender) == RefundMethod::Ebt);
             trail.ebt = refunded.fold(trail.ebt, |sum, tender| {
                 sum.saturating_add(tender.amount().minor().min(0))
             });
             trail.sources.extend(sold.refundable_tenders());
         }
-        // Refund to EBT only the amount that it paid for the returned items.
+        // Limit the EBT refund to the amount that EBT paid for the returned items.
         let mut rest = trail.ebt.max(0);
         for source in trail
             .sources
@@ -315,7 +320,7 @@ impl PaymentTrail {
     }
 
     /// Adds the original receipts of the items that these lines return.
-    fn follow<'a>(
+    fn follow_returns<'a>(
         &mut self,
         receipts: &mut Vec<String>,
         lines: impl Iterator<Item = &'a Line>,

@@ -1,14 +1,14 @@
-//! Returns without a receipt. They require an identified person, use the current price, and are subject to
-//! the limits in the store's settings.
+//! Returns without a receipt. The person returning the items must be identified. Refunds use the current
+//! price and are subject to the limits in the store's settings.
 //!
-//! The ledger totals these refunds per business day and per customer or identity document. An offline lane
-//! cannot issue them without taking a risk ([`crate::Reservations`]), because other lanes may be using up the
-//! daily limit. If two lanes exceed the limit at the same time, the ledger reports it.
+//! The ledger totals these refunds per business day and per customer or identity document. While a lane is
+//! offline, other lanes may be using up the daily limit, so each such refund counts as a risk (see
+//! [`crate::Reservations`]). If two lanes exceed the limit at the same time, the ledger reports it.
 
 use catalog::{Permission, UnreceiptedReturns};
 use model::{
-    BusinessDay, Cart, CartEvent, Event, LINES_MAX, Line, Reason, Refusal, Register, ReturnBasis,
-    ReturnOrigin, Returner, UnreceiptedReturn, refund_by_returner, truncate_text,
+    BusinessDay, CART_LINES_MAX, Cart, CartEvent, Event, Line, Reason, Refusal, Register,
+    ReturnBasis, ReturnOrigin, Returner, UnreceiptedReturn, truncate_text, unreceipted_refund,
 };
 use money::Money;
 
@@ -16,17 +16,16 @@ use crate::cart::barcodes::find_item;
 use crate::cart::items;
 use crate::cart::items::ScanDetails;
 use crate::cart::open::{refuse_if_paying, scratch_cart, with_cart};
-use crate::cart::scan::line_for;
+use crate::cart::scan::build_line;
 use crate::context::Decision;
 use crate::office::drawer;
 use crate::returns::receipted::uniform_refund;
 use crate::session::employees::{Operator, require_reason};
-use crate::{Context, price};
+use crate::{Context, price_cart};
 
 /// The maximum length of an identity document's description, in characters.
 const DOCUMENT_CHARS_MAX: usize = 60;
 
-/// The arguments of a command to return an item without a receipt.
 pub(crate) struct UnreceiptedReturnArgs<'a> {
     pub code: &'a str,
     pub details: ScanDetails<'a>,
@@ -47,18 +46,18 @@ pub(crate) fn add_return(
         return Err(refusal);
     }
     let lines = cart.map_or(0, |cart| cart.lines.len());
-    if lines >= LINES_MAX {
+    if lines >= CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
     let unreceipted = UnreceiptedReturn {
-        from: returner(args.document, cart)?,
+        from: identify_returner(args.document, cart)?,
         by: operator.id(),
     };
     let reason = require_reason(args.reason)?;
-    let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
+    let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
     let mut line = current_line(register, args, number, ctx)?;
     crate::returns::receipted::check_serial_not_returned(&line, cart, ctx)?;
-    let sold = price(
+    let sold = price_cart(
         &scratch_cart(register, vec![line.clone()], ctx),
         ctx.book,
         ctx.now,
@@ -99,11 +98,12 @@ fn current_line(
     }
     let cart = register.cart.as_ref();
     items::apply_details(&mut found, code, &args.details, cart, ctx)?;
-    line_for(found, code, number, args.details.quantity, cart, ctx)
+    build_line(found, code, number, args.details.quantity, cart, ctx)
 }
 
-/// Identifies the returner by their document or, if there is none, as the sale's customer.
-fn returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Refusal> {
+/// Identifies the person returning the items by their identity document. If there is no document, uses the
+/// sale's customer.
+fn identify_returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Refusal> {
     let Some(text) = document else {
         let customer = cart.and_then(|cart| cart.customer.as_ref());
         let (customer, _, _) = customer.ok_or(Refusal::NotIdentified)?;
@@ -116,19 +116,21 @@ fn returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Ref
         return Err(Refusal::NotIdentified);
     }
     if text.chars().count() > DOCUMENT_CHARS_MAX {
-        return Err(Refusal::note(Reason::DocumentTooLong(DOCUMENT_CHARS_MAX)));
+        return Err(Refusal::bad_note(Reason::DocumentTooLong(
+            DOCUMENT_CHARS_MAX,
+        )));
     }
     if catalog::code_contains_card_data(&text) {
-        return Err(Refusal::note(Reason::CardNumber));
+        return Err(Refusal::bad_note(Reason::CardNumber));
     }
     Ok(Returner::Document {
         note: truncate_text(&text),
     })
 }
 
-/// Returns a sale's total refunds without a receipt, in minor units.
-fn cart_total(cart: &Cart) -> i64 {
-    let sums = cart.live_lines().filter_map(refund_by_returner);
+/// Returns the total that a sale refunds for items without a receipt, in minor units.
+fn total_refunds_minor(cart: &Cart) -> i64 {
+    let sums = cart.live_lines().filter_map(unreceipted_refund);
     sums.fold(0, |sum, (_, minor)| sum.saturating_add(minor))
 }
 
@@ -142,11 +144,11 @@ fn check_limits(
     let settings = ctx.reference.settings();
     let limits = &settings.unreceipted_returns;
     let (key, requested) =
-        refund_by_returner(line).expect("the line is a return without a receipt");
-    let before = cart.map_or(0, cart_total);
+        unreceipted_refund(line).expect("the line is a return without a receipt");
+    let before = cart.map_or(0, total_refunds_minor);
     let lines = cart.into_iter().flat_map(Cart::live_lines);
     let here = lines
-        .filter_map(refund_by_returner)
+        .filter_map(unreceipted_refund)
         .filter(|(of, _)| *of == key);
     let here = here.fold(0, |sum: i64, (_, minor)| sum.saturating_add(minor));
     let today = ctx
@@ -168,8 +170,8 @@ fn remaining_limit(
     before: i64,
     today: i64,
 ) -> i64 {
-    let of_return = limits.return_max(currency).saturating_sub(before);
-    let of_day = limits.day_max(currency).saturating_sub(today);
+    let of_return = limits.return_limit_minor(currency).saturating_sub(before);
+    let of_day = limits.daily_limit_minor(currency).saturating_sub(today);
     of_return.min(of_day).max(0)
 }
 
@@ -177,7 +179,7 @@ fn remaining_limit(
 pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     let settings = ctx.reference.settings();
     let mut sums: Vec<(String, i64)> = Vec::new();
-    for (key, minor) in cart.live_lines().filter_map(refund_by_returner) {
+    for (key, minor) in cart.live_lines().filter_map(unreceipted_refund) {
         match sums.iter_mut().find(|(of, _)| *of == key) {
             Some((_, sum)) => *sum = sum.saturating_add(minor),
             None => sums.push((key, minor)),
@@ -185,7 +187,10 @@ pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), 
     }
     for (key, minor) in sums {
         let today = ctx.queries.unreceipted_minor(&cart.day, &key);
-        let left = settings.unreceipted_returns.day_max(settings.currency) - today;
+        let left = settings
+            .unreceipted_returns
+            .daily_limit_minor(settings.currency)
+            - today;
         if minor > left {
             return Err(Refusal::ReturnLimit {
                 left: Money::from_minor(left.max(0), settings.currency),
@@ -195,17 +200,19 @@ pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), 
     Ok(())
 }
 
-/// Returns the part of the amount owed that is for returns without a receipt, in minor units. Purchases in
-/// the same sale are offset against other refunds first.
+/// Returns how much of the amount owed is for items returned without a receipt, in minor units. If the sale
+/// also includes purchases, their cost is deducted from the other refunds first.
 pub(crate) fn owed_minor(cart: &Cart, owed: Money) -> i64 {
-    cart_total(cart).min(owed.minor()).max(0)
+    total_refunds_minor(cart).min(owed.minor()).max(0)
 }
 
 /// Returns the part of the amount owed that is for bottle returns, in minor units. It can be refunded to
 /// anyone with any tender.
 pub(crate) fn owed_for_bottles_minor(cart: &Cart, owed: Money) -> i64 {
     let is_bottle_return = |line: &Line| {
-        let from = line.unreceipted().map(|unreceipted| &unreceipted.from);
+        let from = line
+            .unreceipted_return()
+            .map(|unreceipted| &unreceipted.from);
         from == Some(&Returner::BottleReturn)
     };
     owed_for(
@@ -215,7 +222,7 @@ pub(crate) fn owed_for_bottles_minor(cart: &Cart, owed: Money) -> i64 {
     )
 }
 
-/// Returns the part of the amount owed that is for returns with a gift receipt, in minor units.
+/// Returns how much of the amount owed is for items returned with a gift receipt, in minor units.
 pub(crate) fn owed_for_gifts_minor(cart: &Cart, owed: Money) -> i64 {
     let is_gift = |line: &Line| line.detail.returned.as_ref().is_some_and(|of| of.gift);
     let others = owed_minor(cart, owed) + owed_for_bottles_minor(cart, owed);
@@ -229,8 +236,8 @@ fn owed_for(cart: &Cart, which: impl Fn(&Line) -> bool, owed_minor: i64) -> i64 
     sum.min(owed_minor).max(0)
 }
 
-/// Checks that a tender may refund `amount`, which is positive, in a sale that owes the customer `owed` in
-/// total. Returns with a receipt and purchases do not count toward the limits.
+/// Checks that a tender may refund `amount`, which is positive. `owed` is the total that the sale owes the
+/// customer. Only returns without a receipt count toward the limits.
 pub(crate) fn check_refund_tender(
     cart: &Cart,
     tender: &str,
@@ -250,7 +257,7 @@ pub(crate) fn check_refund_tender(
     let allowed = limits.tenders.contains(tender);
     let max = match (allowed, tender) {
         (true, "cash") => {
-            let of_cash = free.saturating_add(limits.cash_max(amount.currency()));
+            let of_cash = free.saturating_add(limits.cash_limit_minor(amount.currency()));
             of_cash.saturating_sub(refunded(&|kind| kind == "cash"))
         }
         (true, _) => return Ok(()),

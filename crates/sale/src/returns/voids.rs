@@ -1,9 +1,9 @@
 //! Post-voids: undoing a whole receipt shortly after it was completed by mistake.
 //!
 //! A void is a separate receipt, structured like a return. Each of its lines returns one original line at
-//! exactly its original cost, which also restores stock, points and limits and prevents further returns. Its
-//! tenders are the original ones, negated. Unlike a return, a void also undoes account payments and gift card
-//! loads, as long as the money has not been spent.
+//! exactly its original cost. This also restores stock, points and limits, and prevents further returns. The
+//! void's tenders are the original tenders, negated. Unlike a return, a void also undoes account payments and
+//! gift card loads, as long as the money has not been spent.
 //!
 //! Cards are refunded first, one at a time. The terminal that made a charge reverses it. If a different
 //! terminal is used or the reversal is declined, the card gets a refund instead. The sale stays open until
@@ -16,7 +16,7 @@ use model::{
     BusinessDay, CardEvent, CardOperation, CardPayment, CardTenderRef, Cart, CartEvent, CartId,
     CartPhase, Event, Line, LineTotal, OverrideReason, PostVoid, PresentedCoupon, PrintedCoupon,
     Reason, Receipt, Refusal, Register, ReturnBasis, ReturnOrigin, Returner, SaleEvent,
-    SoldReceipt, Tender, gift_card_of, truncate_text,
+    SoldReceipt, Tender, parse_gift_card_key, truncate_text,
 };
 use money::Money;
 
@@ -28,16 +28,21 @@ use crate::payment::{gift_cards, points, tender};
 use crate::returns::lookup;
 use crate::returns::receipted::{build_return_line, uniform_refund};
 use crate::session::employees::{Operator, require_reason};
-use crate::{Context, evolve, price};
+use crate::{Context, evolve, price_cart};
 
-/// Describes the void of a receipt: the codes that it releases and the printed coupons that it revokes.
-pub(crate) fn post_void(receipt: &Receipt, reason: OverrideReason, ctx: &Context<'_>) -> PostVoid {
+/// Builds the details for voiding a receipt: the single-use codes that become usable again and the printed
+/// coupons that are revoked.
+pub(crate) fn build_post_void(
+    receipt: &Receipt,
+    reason: OverrideReason,
+    ctx: &Context<'_>,
+) -> PostVoid {
     let coupons = receipt.detail.coupons_printed.iter();
     let coupons = coupons.map(PrintedCoupon::to_presented);
     // A coupon that was already redeemed is not revoked.
     let is_unused = |coupon: &PresentedCoupon| {
         let single = coupon.single_use_id();
-        single.is_some_and(|single| ctx.queries.coupon_used(&single).is_none())
+        single.is_some_and(|single| ctx.queries.coupon_redeemed_on(&single).is_none())
     };
     PostVoid {
         receipt: receipt.id.clone(),
@@ -69,13 +74,13 @@ pub(crate) fn void(
         return Err(Refusal::SaleOpen);
     }
     // Check whether any items were returned in another store.
-    ctx.needs_receipt(receipt);
+    ctx.request_receipt(receipt);
     operator.require(Permission::VoidReceipt, ctx)?;
     let reason = OverrideReason {
         by: operator.id(),
         reason: require_reason(reason)?,
     };
-    let (_, sold) = lookup::find(receipt, ctx)?;
+    let (_, sold) = lookup::find_receipt(receipt, ctx)?;
     check_voidable(&drawer::day(register, ctx), &sold, ctx)?;
     let receipt = &sold.receipt;
     operator.check_limit(receipt.totals.total, |limits| limits.return_minor, ctx)?;
@@ -83,7 +88,12 @@ pub(crate) fn void(
     if moves_cash(receipt) {
         drawer::check_assigned(register, operator, &settings)?;
     }
-    let (mut events, after) = open_void(register, receipt, post_void(receipt, reason, ctx), ctx)?;
+    let (mut events, after) = open_void(
+        register,
+        receipt,
+        build_post_void(receipt, reason, ctx),
+        ctx,
+    )?;
     // Another store may be processing a return of these items right now.
     let sold_lines = || {
         receipt
@@ -91,8 +101,8 @@ pub(crate) fn void(
             .iter()
             .filter(|line| line.detail.returned.is_none())
     };
-    ctx.needs_return(register, &receipt.id, sold_lines().map(|line| line.number));
-    ctx.needs_points_of(receipt);
+    ctx.request_return(register, &receipt.id, sold_lines().map(|line| line.number));
+    ctx.request_points(receipt);
     let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?.id;
     let is_reserved_elsewhere = |line: &Line| {
         ctx.queries
@@ -100,7 +110,10 @@ pub(crate) fn void(
             .is_some_and(|kept| kept < line.quantity.milli())
     };
     if sold_lines().any(is_reserved_elsewhere) {
-        let (receipt, cause) = (sold.name().to_string(), Box::new(Reason::PartlyReturned));
+        let (receipt, cause) = (
+            sold.local_id().to_string(),
+            Box::new(Reason::PartlyReturned),
+        );
         return Err(Refusal::NotVoidable {
             receipt,
             why: cause,
@@ -110,7 +123,7 @@ pub(crate) fn void(
     Ok(events)
 }
 
-/// Returns a void's events up to the start of payment, and the resulting register.
+/// Opens a void. Returns its events up to the start of payment, together with the resulting register state.
 pub(crate) fn open_void(
     register: &Register,
     receipt: &Receipt,
@@ -125,7 +138,7 @@ pub(crate) fn open_void(
     let mut events = vec![open_cart(register, None, Some(Box::new(voids)), ctx)];
     // Ignore a customer who has since been erased, because they have no balance to protect.
     let customer = receipt.customer.as_ref();
-    events.extend(customer.and_then(|id| customers::set(id, cart, ctx).ok()));
+    events.extend(customer.and_then(|id| customers::set_customer_event(id, cart, ctx).ok()));
     let lines = receipt.lines.iter().zip(&receipt.totals.lines);
     events.extend(lines.map(|(line, total)| {
         Event::Cart(CartEvent::LineAdded {
@@ -139,7 +152,7 @@ pub(crate) fn open_void(
     let began = Event::Cart(CartEvent::TenderStarted {
         cart,
         at: ctx.now,
-        due: price(open, ctx.book, ctx.now, receipt.change.currency()).total,
+        due: price_cart(open, ctx.book, ctx.now, receipt.change.currency()).total,
         as_of: None,
     });
     evolve(&mut after, &began);
@@ -163,7 +176,7 @@ pub(crate) fn check_voidable(
     match reason_not_voidable(day, sold, ctx) {
         None => Ok(()),
         Some(reason) => Err(Refusal::NotVoidable {
-            receipt: sold.name().to_string(),
+            receipt: sold.local_id().to_string(),
             why: Box::new(reason),
         }),
     }
@@ -194,11 +207,12 @@ fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>)
 }
 
 fn is_bottle_return(line: &Line) -> bool {
-    let from = line.unreceipted().map(|of| &of.from);
+    let from = line.unreceipted_return().map(|of| &of.from);
     from == Some(&Returner::BottleReturn)
 }
 
-/// Returns a reason if money that the receipt added to a gift card or store credit has been spent.
+/// Checks whether the receipt added money to a gift card or store credit that has since been spent. If so,
+/// returns the reason for refusing the void.
 fn already_spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
     let mut added: BTreeMap<String, i64> = BTreeMap::new();
     for (key, minor) in receipt.credit_changes() {
@@ -207,22 +221,21 @@ fn already_spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
     }
     let mut loaded = added.into_iter().filter(|(_, minor)| *minor > 0);
     loaded.find_map(|(key, minor)| {
-        let number = gift_card_of(&key).unwrap_or(&key).to_owned();
+        let number = parse_gift_card_key(&key).unwrap_or(&key).to_owned();
         let held = ctx.queries.credit_minor(&key).unwrap_or(0);
         let left = Money::from_minor(held.max(0), receipt.change.currency());
         (held < minor).then_some(Reason::AlreadySpent { number, left })
     })
 }
 
-/// Builds the line that reverses `line`.
 fn reversal_line(receipt: &str, line: &Line, total: &LineTotal, reason: &str) -> Line {
     let whole = line.quantity.milli();
     let cost = uniform_refund(total, line.number, (0, whole), whole);
     let of = match &line.detail.returned {
         // Voiding a bottle return charges the deposit again.
-        Some(empties) => ReturnOrigin {
+        Some(bottle_return) => ReturnOrigin {
             cost,
-            ..empties.as_ref().clone()
+            ..bottle_return.as_ref().clone()
         },
         None => ReturnOrigin {
             basis: ReturnBasis::Receipted {
@@ -239,8 +252,8 @@ fn reversal_line(receipt: &str, line: &Line, total: &LineTotal, reason: &str) ->
     build_return_line(line, line.number, line.quantity, of)
 }
 
-/// Whether this is a void in which only cards have been refunded so far, so that it can continue
-/// automatically.
+/// Whether this cart is a void that can continue automatically. That is the case as long as only cards have
+/// been refunded.
 pub(crate) fn can_continue(cart: &Cart) -> bool {
     let is_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
     cart.voids.is_some()
@@ -278,7 +291,7 @@ pub(crate) fn next_step(
             source: Some(of),
         }
     } else {
-        refund(of, amount, card, terminal)
+        full_refund(of, amount, card, terminal)
     };
     let request = tender::card_request(register, operator, cart.id, terminal, operation, ctx);
     Ok(vec![Event::Card(CardEvent::CardRequested { request })])
@@ -306,7 +319,7 @@ fn next_card<'r>(
 }
 
 /// Builds a refund of a card's full charge, including the tip and any surcharge.
-fn refund(
+fn full_refund(
     source: CardTenderRef,
     amount: Money,
     card: &CardPayment,
@@ -329,7 +342,7 @@ pub(crate) fn fallback_refund(
     ctx: &Context<'_>,
 ) -> Option<CardOperation> {
     let (amount, card) = find_card_tender(of, ctx)?;
-    Some(refund(of.clone(), amount, &card, terminal))
+    Some(full_refund(of.clone(), amount, &card, terminal))
 }
 
 /// Looks up a card tender and returns its amount and payment details.
@@ -366,65 +379,73 @@ pub(crate) fn reversed_tenders(
 ) -> Result<Vec<Tender>, Refusal> {
     let (mut after, mut cash) = (cart.clone(), receipt.change);
     for tender in receipt.tenders.iter().cloned() {
-        let back = match tender {
-            Tender::Card { .. } => continue,
-            Tender::Cash { amount } => {
-                cash -= amount;
-                continue;
-            }
-            Tender::Rounding { amount } => Tender::Rounding { amount: -amount },
-            Tender::ForeignCash {
-                given,
-                rate,
-                amount,
-            } => Tender::ForeignCash {
-                given: -given,
-                rate,
-                amount: -amount,
-            },
-            Tender::Voucher {
-                number,
-                face,
-                amount,
-            } => Tender::Voucher {
-                number,
-                face: -face,
-                amount: -amount,
-            },
-            Tender::Ebt { amount, .. } => Tender::Ebt {
-                amount: -amount,
-                lines: Vec::new(),
-            },
-            Tender::Check { number, amount } => Tender::Check {
-                number,
-                amount: -amount,
-            },
-            Tender::StoreCredit { number, amount } => Tender::StoreCredit {
-                number,
-                amount: -amount,
-            },
-            Tender::Account { customer, amount } => Tender::Account {
-                customer,
-                amount: -amount,
-            },
-            Tender::GiftCard { number, amount, .. } => {
-                gift_cards::refund(&after, number.expose(), -amount, ctx)?
-            }
-            Tender::Points {
-                customer,
-                points,
-                amount,
-                ..
-            } => Tender::Points {
-                balance: points::balance(&after, &customer, ctx).saturating_add(points),
-                customer,
-                points: -points,
-                amount: -amount,
-            },
-        };
-        after.tenders.push(back);
+        if let Tender::Cash { amount } = tender {
+            cash -= amount;
+        }
+        let reversed = reversed_tender(tender, &after, ctx)?;
+        after.tenders.extend(reversed);
     }
     let mut tenders = after.tenders.split_off(cart.tenders.len());
     tenders.extend((!cash.is_zero()).then_some(Tender::Cash { amount: cash }));
     Ok(tenders)
+}
+
+/// Returns the tender that undoes this one, unless it is cash or a card, which are paid back separately.
+fn reversed_tender(
+    tender: Tender,
+    after: &Cart,
+    ctx: &Context<'_>,
+) -> Result<Option<Tender>, Refusal> {
+    Ok(Some(match tender {
+        Tender::Card { .. } | Tender::Cash { .. } => return Ok(None),
+        Tender::Rounding { amount } => Tender::Rounding { amount: -amount },
+        Tender::ForeignCash {
+            given,
+            rate,
+            amount,
+        } => Tender::ForeignCash {
+            given: -given,
+            rate,
+            amount: -amount,
+        },
+        Tender::Voucher {
+            number,
+            face,
+            amount,
+        } => Tender::Voucher {
+            number,
+            face: -face,
+            amount: -amount,
+        },
+        Tender::Ebt { amount, .. } => Tender::Ebt {
+            amount: -amount,
+            lines: Vec::new(),
+        },
+        Tender::Check { number, amount } => Tender::Check {
+            number,
+            amount: -amount,
+        },
+        Tender::StoreCredit { number, amount } => Tender::StoreCredit {
+            number,
+            amount: -amount,
+        },
+        Tender::Account { customer, amount } => Tender::Account {
+            customer,
+            amount: -amount,
+        },
+        Tender::GiftCard { number, amount, .. } => {
+            gift_cards::refund(after, number.expose(), -amount, ctx)?
+        }
+        Tender::Points {
+            customer,
+            points,
+            amount,
+            ..
+        } => Tender::Points {
+            balance: points::balance(after, &customer, ctx).saturating_add(points),
+            customer,
+            points: -points,
+            amount: -amount,
+        },
+    }))
 }

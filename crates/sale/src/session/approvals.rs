@@ -1,9 +1,9 @@
 //! Remote approval of commands.
 //!
 //! A command that needs approval is shown at the other lanes. The approver enters their employee number and
-//! PIN at their own lane, which records [`model::SessionEvent::ApprovedRemotely`]. The approval, but never the PIN, is sent
-//! to the requesting lane. That lane executes the command once, and only if its register has not changed in
-//! the meantime: any other activity cancels the request. Requests are lost when the lane restarts.
+//! PIN at their own lane, which records [`model::SessionEvent::ApprovedRemotely`]. The approval, but never
+//! the PIN, is sent to the requesting lane. That lane executes the command once. Any change to its register
+//! in the meantime cancels the request. Requests are lost when the lane restarts.
 
 use catalog::{EmployeeId, Language, Role};
 use i18n::approval;
@@ -172,7 +172,8 @@ fn required_role(
     }
 }
 
-/// Describes the risk a manager is asked to accept, using the refusal the command would otherwise get.
+/// Describes the risk that a manager is asked to accept. The description is based on why the command would
+/// otherwise be refused.
 fn describe_risk(
     register: &Register,
     cashier: &Cashier,
@@ -185,10 +186,10 @@ fn describe_risk(
         approver: None,
     };
     let refusal = decide_as(register, &operator, command, ctx).err();
-    let why = refusal
+    let refusal_text = refusal
         .map(|refusal| refusal.localize(language).0)
         .unwrap_or_default();
-    let text = format!("{} {why}", summary(register, command, language));
+    let text = format!("{} {refusal_text}", summary(register, command, language));
     text.trim().trim_end_matches('.').to_owned()
 }
 

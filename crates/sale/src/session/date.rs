@@ -10,12 +10,13 @@ use crate::Context;
 use crate::context::Decision;
 use crate::session::employees::Operator;
 
-/// How far the time a cashier enters may lag the lane's clock.
+/// How far a cashier may set the clock back when confirming an uncertain date.
 const BEHIND_MS_MAX: u64 = 15 * 60_000;
-/// A date further ahead than this is more likely a typo than a long closure.
+/// How far a cashier may set the clock forward when confirming an uncertain date. A larger jump is more
+/// likely to be a typo than the result of a long store closure.
 const AHEAD_MS_MAX: u64 = 300 * 86_400_000;
 
-pub(crate) fn check(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_date_certain(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
     let is_dated = |event: &Event| {
         matches!(
             event,
@@ -30,21 +31,21 @@ pub(crate) fn check(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> 
     if events.iter().any(is_dated) && ctx.queries.is_date_uncertain() {
         return Err(Refusal::DateUncertain {
             day: ctx.now.business_day(),
-            time: ctx.now.hour_minute(),
+            time: ctx.now.format_time(),
         });
     }
     Ok(())
 }
 
-/// Confirms the date. Any cashier may enter a plausible date while the lane is uncertain. Anything else
-/// requires permission to set the clock.
-pub(crate) fn confirm(
+/// Confirms the date. While the lane's date is uncertain, any cashier may enter a plausible date. All other
+/// changes require permission to set the clock.
+pub(crate) fn confirm_date(
     operator: &Operator<'_>,
     day: &str,
     time: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    let at = parse(day, time, ctx.now.offset_minutes).ok_or(Refusal::BadDate)?;
+    let at = parse_local_time(day, time, ctx.now.offset_minutes).ok_or(Refusal::BadDate)?;
     let now_ms = ctx.now.unix_ms;
     let likely = now_ms.saturating_sub(BEHIND_MS_MAX)..now_ms.saturating_add(AHEAD_MS_MAX);
     if !ctx.queries.is_date_uncertain() || !likely.contains(&at.unix_ms) {
@@ -57,7 +58,7 @@ pub(crate) fn confirm(
     })])
 }
 
-fn parse(day: &str, time: &str, offset_minutes: i32) -> Option<LocalTime> {
+fn parse_local_time(day: &str, time: &str, offset_minutes: i32) -> Option<LocalTime> {
     let civil = DateTime::strptime("%Y-%m-%d %H:%M", format!("{day} {}", time.trim())).ok()?;
     let moment = Offset::from_seconds(offset_minutes * 60)
         .ok()?

@@ -2,7 +2,8 @@
 
 use catalog::{Employee, EmployeeId, Permission, Role, RoleLimits};
 use model::{
-    Approver, Cashier, Command, Pin, Refusal, Register, SessionCommand, placeholder, truncate_text,
+    Approver, Cashier, Command, Pin, Refusal, Register, SessionCommand, placeholder_employee_id,
+    truncate_text,
 };
 use money::Money;
 
@@ -30,7 +31,7 @@ impl Operator<'_> {
 
     /// Refuses an action that neither the cashier nor the approver is permitted to perform.
     pub fn require(&self, action: Permission, ctx: &Context<'_>) -> Result<(), Refusal> {
-        let needs = ctx.reference.settings().role_for(action);
+        let needs = ctx.reference.settings().required_role(action);
         if self.role() >= needs {
             Ok(())
         } else {
@@ -40,7 +41,7 @@ impl Operator<'_> {
 }
 
 impl Operator<'_> {
-    /// Refuses an amount above the limit of the responsible person's role.
+    /// Refuses an amount that exceeds the limit for the responsible employee's role.
     pub fn check_limit(
         &self,
         amount: Money,
@@ -99,7 +100,7 @@ pub(crate) fn authenticate(
     } else {
         let seconds = register
             .wrong_pins
-            .wait_s(&attempt_counter_id(employee, ctx), ctx.now);
+            .remaining_wait_s(&attempt_counter_id(employee, ctx), ctx.now);
         if seconds > 0 {
             return Err(Refusal::TooManyWrongPins { seconds });
         }
@@ -126,12 +127,12 @@ fn dummy_employee() -> Employee {
     }
 }
 
-/// Returns the id under which wrong PINs are journaled. An unknown employee number could be a PIN or a swiped
-/// card, so it is replaced with a placeholder.
+/// Returns the id under which wrong PINs are journaled. An unknown employee number is replaced with a
+/// placeholder, because it could be a PIN or card data entered in the wrong field.
 pub(crate) fn attempt_counter_id(employee: &EmployeeId, ctx: &Context<'_>) -> EmployeeId {
     match ctx.reference.employee(employee) {
         Some(known) => known.id,
-        None => placeholder((ctx.keyed_hash)(&format!("employee {employee}"))),
+        None => placeholder_employee_id((ctx.keyed_hash)(&format!("employee {employee}"))),
     }
 }
 

@@ -1,15 +1,15 @@
 //! Training mode, implemented as a nested register that uses the same reference data.
 //!
 //! Commands are decided and applied as usual, but on a register that starts empty and is discarded when
-//! training ends. Its events are journaled inside [`model::TrainingEvent::Training`], so they do not affect rules, totals,
-//! sequence numbers or stock, and a lane that crashes is still in training mode after it restarts. Signing in
-//! or out, suspending sales and using the card terminal are refused, because they have effects outside the
-//! register.
+//! training ends. Its events are journaled inside [`model::TrainingEvent::Training`], so they do not affect
+//! rules, totals, sequence numbers or stock. A lane that crashes is still in training mode after it restarts.
+//! Signing in or out, suspending sales and using the card terminal are refused, because they have effects
+//! outside the register.
 
 use catalog::Permission;
 use model::{
     CartCommand, Command, Event, ItemCommand, PaymentMethod, Refusal, Register, SessionCommand,
-    TenderCommand, TrainingEvent, is_ticket,
+    TenderCommand, TrainingEvent, is_suspend_ticket,
 };
 
 use crate::Context;
@@ -70,7 +70,7 @@ pub(crate) fn has_external_effects(command: &Command) -> bool {
         Command::Tender(TenderCommand::Tender { with, .. }) => {
             matches!(with, PaymentMethod::Card { .. })
         }
-        Command::Item(ItemCommand::Scan { code, .. }) => is_ticket(code.trim()),
+        Command::Item(ItemCommand::Scan { code, .. }) => is_suspend_ticket(code.trim()),
         _ => false,
     }
 }

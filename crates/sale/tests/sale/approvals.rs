@@ -3,7 +3,7 @@
 use catalog::{EmployeeId, Role};
 use model::{ApprovalRequest, Approver, Event, Pin, Refusal, SessionEvent};
 use sale::{OpenApprovalRequest, approve_remotely, wrong_pin_events};
-use testkit::syntax::{command, show};
+use testkit::syntax::{command, format_event};
 
 use crate::commands::{check, refuse};
 use crate::fixture::Lane;
@@ -47,16 +47,16 @@ fn barbara() -> Approver {
 #[test]
 fn request_includes_cashier_command_and_reason() {
     let lane = Lane::after(MILK);
-    let check = |text: &str, command: &str, about: &str, needs: Role, why: &str| {
-        let asked = request(&lane, text).request;
+    let check = |text: &str, command: &str, about: &str, needs: Role, reason: &str| {
+        let sent = request(&lane, text).request;
         let got = (
-            asked.command.as_str(),
-            asked.summary.as_str(),
-            asked.required_role,
+            sent.command.as_str(),
+            sent.summary.as_str(),
+            sent.required_role,
         );
         assert_eq!(got, (command, about, needs));
-        assert_eq!(asked.reason, why, "{text}");
-        assert_eq!((asked.cashier_name.as_str(), asked.lane_number), ("Ada", 3));
+        assert_eq!(sent.reason, reason, "{text}");
+        assert_eq!((sent.cashier_name.as_str(), sent.lane_number), ("Ada", 3));
     };
     let supervisor = Role::Supervisor;
     check(
@@ -111,7 +111,7 @@ fn refuses_a_request_that_no_one_can_approve() {
 fn approver_authenticates_at_their_own_lane() {
     let price = request(&Lane::after(MILK), "price 1 1.50").request;
     let done = approve_at_other_lane(&price, "102", "1111").unwrap();
-    let shown: Vec<String> = done.iter().map(show).collect();
+    let shown: Vec<String> = done.iter().map(format_event).collect();
     assert_eq!(shown, ["102 approved override-price for lane 3: dented"]);
     let needs = Role::Supervisor;
     assert_eq!(
@@ -142,7 +142,7 @@ fn approved_command_runs_only_once() {
     let price = request(&lane, "price 1 1.50");
     let done = price.apply_remote_approval(&lane.register, &barbara(), 2, &lane.context());
     let done = done.unwrap();
-    let shown: Vec<String> = done.iter().map(show).collect();
+    let shown: Vec<String> = done.iter().map(format_event).collect();
     assert_eq!(
         shown,
         [
@@ -186,7 +186,10 @@ fn any_other_change_withdraws_the_request() {
     let pin = Pin("1111".to_owned());
     let context = lane.context();
     let done = price.approve(&lane.register, &"103".into(), &pin, &context);
-    assert_eq!(show(&done.unwrap()[0]), "103 approved override-price");
+    assert_eq!(
+        format_event(&done.unwrap()[0]),
+        "103 approved override-price"
+    );
 }
 
 #[test]
@@ -198,11 +201,14 @@ fn every_approval_records_a_reason() {
         "103 approved report-z / Z 1: 0 receipts, 0",
     );
     let mut lane = Lane::after(MILK);
-    let why = |events: Vec<Event>| match &events[0] {
+    let reason_of = |events: Vec<Event>| match &events[0] {
         Event::Session(SessionEvent::Approved { reason, .. }) => reason.clone(),
         other => panic!("{other:?}"),
     };
-    assert_eq!(why(lane.submit("102?: price 1 1.50").unwrap()), "dented");
+    assert_eq!(
+        reason_of(lane.submit("102?: price 1 1.50").unwrap()),
+        "dented"
+    );
     let mut idle = Lane::after("in 101 1111");
-    assert_eq!(why(idle.submit("102: train").unwrap()), "asked for");
+    assert_eq!(reason_of(idle.submit("102: train").unwrap()), "asked for");
 }

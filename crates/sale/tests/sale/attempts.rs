@@ -1,4 +1,5 @@
-//! Tests of the backoff after wrong PINs: after three free attempts, each failure lengthens the wait.
+//! Tests of the backoff after wrong PINs. The first three attempts need no wait, and each further failure
+//! lengthens it.
 
 use model::{Refusal, Register};
 use sale::evolve;

@@ -1,9 +1,9 @@
 //! Given/when/then tests for every command and refusal.
 
 use catalog::BookVersion;
-use model::{CartEvent, Event, LINES_MAX, Refusal, Register, SaleEvent, SessionEvent};
+use model::{CART_LINES_MAX, CartEvent, Event, Refusal, Register, SaleEvent, SessionEvent};
 use money::Unit;
-use testkit::syntax::show;
+use testkit::syntax::format_event;
 
 use crate::fixture::Lane;
 
@@ -16,12 +16,12 @@ pub fn check(given: &str, when: &str, then: &str) {
         Ok(events) => events,
         Err(refusal) => panic!("refused: {refusal}"),
     };
-    let got: Vec<String> = events.iter().map(show).collect();
+    let got: Vec<String> = events.iter().map(format_event).collect();
     assert_eq!(got.join(" / "), then, "{given} / {when}");
 }
 
-/// Asserts that after the commands in `given`, the command `when` is refused with a message containing
-/// `message` and changes nothing except the count of wrong PINs.
+/// Runs the commands in `given`, then asserts that the command `when` is refused with a message containing
+/// `message`. The refusal must change nothing except the count of wrong PINs.
 #[track_caller]
 pub fn refuse(given: &str, when: &str, message: &str) -> Refusal {
     let mut lane = Lane::after(given);
@@ -400,12 +400,12 @@ fn nothing_is_added_while_paying() {
 #[test]
 fn limits_the_number_of_lines_in_a_cart() {
     let mut lane = Lane::after("in 101 1111 / open");
-    for _ in 0..LINES_MAX {
+    for _ in 0..CART_LINES_MAX {
         lane.run("scan yogurt");
     }
     // Voided lines count toward the limit, because their numbers are not reused.
     lane.run("void 1");
-    let lines = LINES_MAX;
+    let lines = CART_LINES_MAX;
     assert_eq!(lane.submit("scan yogurt"), Err(Refusal::CartFull { lines }));
     lane.run("cash 2000");
     lane.run("scan yogurt");

@@ -3,7 +3,7 @@
 
 use catalog::{Permission, Role};
 use model::{DrawerEvent, Event, LaneAtClose, LaneDayStatus, Tally};
-use testkit::syntax::show;
+use testkit::syntax::format_event;
 
 use crate::commands::{check, refuse};
 use crate::fixture::Lane;
@@ -87,7 +87,7 @@ fn stores_notes_but_refuses_card_numbers() {
 
 #[test]
 fn suspends_and_resumes_a_sale() {
-    check(MILK, "suspend", "S3-1 put aside, 1 lines");
+    check(MILK, "suspend", "S3-1 suspended, 1 lines");
     refuse(ADA, "suspend", "no open sale");
     let suspended = "in 101 1111 / scan 4006381333931 / suspend";
     check(suspended, "resume S3-1", "S3-1 goes on, 1 lines");
@@ -108,7 +108,7 @@ fn suspends_and_resumes_a_sale() {
     check(
         "in 101 1111 / scan yogurt / suspend / scan yogurt / cash / scan book",
         "suspend",
-        "S3-2 put aside, 1 lines",
+        "S3-2 suspended, 1 lines",
     );
 }
 
@@ -140,7 +140,8 @@ fn cash_on_a_suspended_sale_stays_in_its_original_drawer() {
         let suspended = "in 101 1111 / drawer 100 / scan 4006381333931 / cash 1 / suspend";
         let first = Lane::after(suspended);
         let mut second = Lane::after("in 102 1111 / drawer 50");
-        let [in_first, in_second] = [&first, &second].map(|lane| lane.register.period.cash());
+        let [in_first, in_second] =
+            [&first, &second].map(|lane| lane.register.period.expected_cash_minor());
         assert_eq!((in_first, in_second), (10_100, 5_000), "{script}");
         second.shared = first.shared;
         second.run(script);
@@ -150,13 +151,13 @@ fn cash_on_a_suspended_sale_stays_in_its_original_drawer() {
         ] {
             let drawer = register.drawer.unwrap().cash_minor;
             assert_eq!(
-                (drawer, register.period.cash()),
+                (drawer, register.period.expected_cash_minor()),
                 (expected, expected),
                 "{script}"
             );
         }
     };
-    // The total is 2.15, of which 1.00 is in the first drawer.
+    // The total is 2.15. The customer has already paid 1.00 into the first lane's drawer.
     check("resume S3-1 / cash", 10_100, 5_115);
     check("resume S3-1 / take back / void sale", 10_100, 4_900);
     check("resume S3-1 / suspend", 10_100, 5_000);
@@ -195,12 +196,13 @@ fn opens_a_drawer_moves_cash_and_counts_it() {
 fn drawer_count_reports_over_and_short() {
     let mut lane = Lane::after(DRAWER);
     lane.run("scan 4006381333931 / cash 20 / drop 50 / pay in 5 change / pay out 1.15 stamps");
-    // 100.00 + 2.15 − 50.00 + 5.00 − 1.15.
+    // The drawer should hold 56.00: 100.00 at opening + 2.15 sale − 50.00 drop + 5.00 paid in − 1.15 paid
+    // out.
     let events = lane.submit("count 50x1 5x1 1x1").unwrap();
-    assert_eq!(show(&events[0]), "counted 56.00 of 56.00");
+    assert_eq!(format_event(&events[0]), "counted 56.00 of 56.00");
     assert_eq!(lane.register.drawer, None);
     let sums = lane.register.period.as_ref();
-    assert_eq!(sums.cash(), 5600);
+    assert_eq!(sums.expected_cash_minor(), 5600);
     assert_eq!((sums.over_short.count, sums.over_short.amount), (1, 0));
 }
 
@@ -235,12 +237,12 @@ fn a_business_day_is_opened_and_closed() {
     check(
         "in 103 1111 / open day",
         "close day",
-        "day 2026-11-27 closed, 0 unshared",
+        "day 2026-11-27 closed, 0 unreplicated",
     );
     check(
         "in 103 1111 / open day / scan yogurt / cash",
         "close day",
-        "day 2026-11-27 closed, 1 unshared",
+        "day 2026-11-27 closed, 1 unreplicated",
     );
     refuse(
         "in 103 1111 / open day / open",
@@ -270,8 +272,8 @@ fn closes_the_store_despite_missing_lanes() {
     lane.shared.lanes = lanes.collect();
     let events = lane.submit("close store").unwrap();
     assert_eq!(
-        show(&events[0]),
-        "store closed 2026-11-27 by 103, 0 unshared, lane 1 Closed, lane 2 Open, lane 3 Missing"
+        format_event(&events[0]),
+        "store closed 2026-11-27 by 103, 0 unreplicated, lane 1 Closed, lane 2 Open, lane 3 Missing"
     );
 }
 
@@ -285,7 +287,7 @@ fn sales_belong_to_the_day_that_is_open() {
     let mut lane = Lane::after("in 103 1111");
     lane.reference.settings.day_starts_at_hour = 6;
     lane.run("scan yogurt / cash");
-    // It is five in the morning.
+    // It is 5 a.m. and the business day starts at 6 a.m., so the sale belongs to the previous day.
     assert_eq!(
         lane.register.last_receipt.unwrap().day.to_string(),
         "2026-11-26"
@@ -296,16 +298,16 @@ fn sales_belong_to_the_day_that_is_open() {
 fn a_z_report_ends_a_period() {
     let mut lane = Lane::after("in 103 1111 / scan yogurt / cash / scan book / cash");
     let events = lane.submit("z").unwrap();
-    assert_eq!(show(&events[0]), "Z 1: 2 receipts, 1170");
+    assert_eq!(format_event(&events[0]), "Z 1: 2 receipts, 1170");
     assert_eq!(*lane.register.period, Tally::default());
     lane.run("scan yogurt / cash");
     let events = lane.submit("z").unwrap();
-    assert_eq!(show(&events[0]), "Z 2: 1 receipts, 100");
+    assert_eq!(format_event(&events[0]), "Z 2: 1 receipts, 100");
     refuse(MILK, "103: z", "A sale is open");
 }
 
-/// Regression test found by `register_stays_consistent_under_any_commands`: the approval was not counted in
-/// any report.
+/// Regression test for a bug found by `register_stays_consistent_under_any_commands`: the approval for a Z
+/// report was not counted in any report.
 #[test]
 fn the_approval_of_a_report_is_in_that_report() {
     let lane = Lane::after("in 101 1111 / scan yogurt / cash / 103: z");
@@ -376,5 +378,8 @@ fn partial_tallies_add_up_to_the_whole() {
     }
     let counted: Vec<&Event> = lane.journal.iter().filter(|e| Tally::counts(e)).collect();
     assert!(counted.len() > 60);
-    assert_eq!(lane.register.drawer.unwrap().cash_minor, whole.cash());
+    assert_eq!(
+        lane.register.drawer.unwrap().cash_minor,
+        whole.expected_cash_minor()
+    );
 }

@@ -44,7 +44,7 @@ fn reverses_shared_tenders_and_credits_the_rest() {
         let (register, report) = (&lane.register, &lane.register.period);
         assert_eq!(register.drawer, drawer, "{paid}");
         assert_eq!(
-            (report.receipts.amount, Some(report.cash())),
+            (report.receipts.amount, Some(report.expected_cash_minor())),
             (0, drawer.map(|drawer| drawer.cash_minor)),
             "{paid}"
         );

@@ -14,18 +14,18 @@ use model::{
     BusinessDay, CardRequest, Cart, CartEvent, CartId, Command, CustomerEvent, DrawerEvent, Event,
     LaneAtClose, LaneId, LimitedResource, LocalTime, OpenSale, PriceCheck, PromotionUses,
     PurchaseHistory, Receipt, ReceiptCode, Refusal, Register, SaleEvent, SoldReceipt, StoreId,
-    Totals, account_key, points_key,
+    Totals, account_balance_key, points_key,
 };
 use money::{Currency, Money, Quantity, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
     Context, DecideError, Lookups, Need, Reservations, StoreQueries, decide, evolve,
-    handle_card_response, handle_offline_charge, price, price_check, refusal_events,
+    handle_card_response, handle_offline_charge, price_cart, price_check, refusal_events,
 };
-use testkit::syntax::{command, offline_charge_response, terminal_response};
+use testkit::syntax::{command, parse_offline_charge, parse_terminal_response};
 
 pub const LANE: LaneId = LaneId([0xa0; 16]);
-/// The store's mark is `K7QF`.
+/// The id of the test store, chosen so that its receipt numbers end in the store mark `K7QF`.
 pub const STORE: StoreId = StoreId([0x99, 0xee, 0xf0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
 
 const PROMOTIONS: &str = include_str!("../shop/promotions.toml");
@@ -190,9 +190,13 @@ impl TestCatalog {
     }
 }
 
-/// Returns the tax categories that are split by authority. `local` has three authorities, `clothes` has a
-/// city tax from 110.00 per piece, `luxury` taxes the amount above 175.00 per piece, `school` has a tax
-/// holiday on the test date for items up to 1000.00, and `contained` is included in the price.
+/// Returns the tax categories that are split by authority:
+///
+///  - `local` has three authorities.
+/// - `clothes` has a city tax on pieces that cost 110.00 or more.
+/// - `luxury` taxes the amount above 175.00 per piece.
+/// - `school` has a tax holiday on the test date for items up to 1000.00.
+/// - `contained` is included in the price.
 fn multi_part_tax(id: &TaxId) -> Option<TaxCategory> {
     let part = |name: &str, percent: &str| TaxPart {
         name: name.to_owned(),
@@ -348,9 +352,9 @@ pub struct FakeStoreState {
     pub customers: BTreeMap<CustomerId, Option<Customer>>,
     /// Maps each merged customer to the customer it was merged into.
     pub merged_into: BTreeMap<CustomerId, CustomerId>,
-    /// Business days of the store that were closed.
+    /// The business days that were closed for the whole store.
     pub closed: BTreeSet<BusinessDay>,
-    /// The other lanes of the store.
+    /// The other lanes in the store.
     pub lanes: Vec<LaneAtClose>,
     /// Receipts for which head office did not respond.
     pub unanswered: BTreeSet<String>,
@@ -387,7 +391,7 @@ impl FakeStoreState {
                 let known = self.customer(catalog_data, customer);
                 let mut known = known.unwrap_or_else(|| Customer::new(customer.clone()));
                 for (field, text) in fields {
-                    known.set(*field, text).unwrap();
+                    known.set_field(*field, text).unwrap();
                 }
                 self.customers.insert(customer.clone(), Some(known));
             }
@@ -417,7 +421,7 @@ impl FakeStoreState {
                 }
             }
         }
-        for (key, minor) in receipt.unreceipted() {
+        for (key, minor) in receipt.unreceipted_refunds() {
             let sum = self.unreceipted_minor.entry((receipt.day, key));
             *sum.or_default() += minor;
         }
@@ -425,7 +429,10 @@ impl FakeStoreState {
             *self.credit_minor.entry(key).or_default() += added;
         }
         for (customer, added) in receipt.account_changes() {
-            *self.credit_minor.entry(account_key(customer)).or_default() += added;
+            *self
+                .credit_minor
+                .entry(account_balance_key(customer))
+                .or_default() += added;
         }
         for (of, tender, minor) in receipt.refunds() {
             let source = self.receipts.get_mut(of.as_str()).unwrap();
@@ -484,11 +491,11 @@ impl StoreQueries for FakeStoreState {
             .copied()
     }
 
-    fn store_closed(&self, day: &BusinessDay) -> bool {
+    fn is_store_closed(&self, day: &BusinessDay) -> bool {
         self.closed.contains(day)
     }
 
-    fn lanes(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
+    fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
         self.lanes.clone()
     }
 
@@ -496,11 +503,15 @@ impl StoreQueries for FakeStoreState {
         self.credit_minor.get(number).copied()
     }
 
-    fn coupon_used(&self, single: &str) -> Option<String> {
+    fn coupon_redeemed_on(&self, single: &str) -> Option<String> {
         self.coupons.get(single).cloned()
     }
 
-    fn bought(&self, customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32> {
+    fn units_bought(
+        &self,
+        customer: &CustomerId,
+        items: &BTreeSet<ItemId>,
+    ) -> BTreeMap<ItemId, u32> {
         let mut bought: BTreeMap<ItemId, u32> = BTreeMap::new();
         let theirs = self
             .receipts
@@ -508,9 +519,9 @@ impl StoreQueries for FakeStoreState {
             .filter(|sold| sold.receipt.customer.as_ref() == Some(customer));
         let changes = theirs.flat_map(|sold| {
             [
-                sold.receipt.bought(),
+                sold.receipt.units_bought(),
                 sold.receipt
-                    .bought_change(&BTreeMap::new(), &sold.returned_milli),
+                    .units_bought_change(&BTreeMap::new(), &sold.returned_milli),
             ]
         });
         for (item, pieces) in changes.flatten() {
@@ -523,7 +534,7 @@ impl StoreQueries for FakeStoreState {
         bought
     }
 
-    fn history(&self, customer: &CustomerId) -> PurchaseHistory {
+    fn purchase_history(&self, customer: &CustomerId) -> PurchaseHistory {
         let mut history = self.histories.get(customer).cloned().unwrap_or_default();
         for sold in self
             .receipts
@@ -566,7 +577,7 @@ impl StoreQueries for FakeStoreState {
             for receipt in receipts {
                 let to_customer = customer.is_some() && receipt.customer.as_ref() == customer;
                 for (_, times) in receipt.totals.redemptions().filter(|(of, _)| of == id) {
-                    given.add(times, receipt.day == *day, to_customer);
+                    given.add_redemptions(times, receipt.day == *day, to_customer);
                 }
             }
             let elsewhere = self.redeemed_elsewhere.get(*id).copied().unwrap_or(0);
@@ -577,15 +588,15 @@ impl StoreQueries for FakeStoreState {
         given.collect()
     }
 
-    fn suspended(&self, slip: &str) -> Option<Cart> {
-        self.suspended.get(slip).cloned()
+    fn suspended_sale(&self, ticket: &str) -> Option<Cart> {
+        self.suspended.get(ticket).cloned()
     }
 
     fn unreplicated_receipts(&self) -> u64 {
         self.unreplicated_receipts
     }
 
-    fn supply(&self, _what: &LimitedResource) -> i64 {
+    fn unspent_units(&self, _what: &LimitedResource) -> i64 {
         1
     }
 
@@ -639,18 +650,18 @@ pub struct Lane {
     pub terminal: Option<&'static str>,
     /// The weight on the scale. `None` if the scale is empty or missing.
     pub on_scale: Option<Quantity>,
-    /// `None` if head office is unreachable, in which case the lane keeps the data it already has.
+    /// The simulated head office, or `None` if it is unreachable. In that case the lane keeps the data it
+    /// already has.
     pub head_office: Option<HeadOffice>,
-    /// All needs that commands have fetched so far.
+    /// The external data that commands have requested so far.
     pub fetched: Vec<Need>,
 }
 
-/// A fake head office.
 #[derive(Clone, Default)]
 pub struct HeadOffice {
     /// Receipts by their codes.
     pub receipts: BTreeMap<String, SoldReceipt>,
-    /// The quantity of any line that can still be reserved, in thousandths.
+    /// The maximum quantity that head office will reserve for each line, in thousandths.
     pub reservable_milli: i64,
 }
 
@@ -698,14 +709,14 @@ impl Lane {
         }
         let context = self.context();
         if let Some(rest) = text.strip_prefix("terminal ") {
-            let (number, answer) = terminal_response(&self.register, rest);
-            let decision = handle_card_response(&self.register, number, &answer, &context);
+            let (number, response) = parse_terminal_response(&self.register, rest);
+            let decision = handle_card_response(&self.register, number, &response, &context);
             self.append(decision.clone().unwrap_or_default());
             return decision;
         }
         if let Some(rest) = text.strip_prefix("later ") {
-            let (stored, answer) = offline_charge_response(&self.register, rest);
-            let decision = handle_offline_charge(&self.register, &stored, &answer, &context);
+            let (stored, response) = parse_offline_charge(&self.register, rest);
+            let decision = handle_offline_charge(&self.register, &stored, &response, &context);
             self.append(decision.clone().unwrap_or_default());
             return decision;
         }
@@ -723,7 +734,7 @@ impl Lane {
         decision
     }
 
-    /// Decides a command as a real lane does, fetching its needs and retrying.
+    /// Decides a command as a real lane does: fetches any missing data and tries again.
     fn decide_with_lookups(&mut self, command: &Command) -> Result<Vec<Event>, Refusal> {
         let mut lookups = Lookups::default();
         loop {
@@ -737,7 +748,7 @@ impl Lane {
                 Err(DecideError::Needs(needs)) => {
                     needs.iter().for_each(|need| self.ask_head_office(need));
                     self.fetched.extend(needs.iter().cloned());
-                    lookups.fetched(needs, self.on_scale);
+                    lookups.record_fetched(needs, self.on_scale);
                 }
             }
         }
@@ -751,13 +762,13 @@ impl Lane {
             Need::Reservation(_) | Need::Journal(_) | Need::ChainResource { .. } | Need::Weight => {
             }
             Need::Receipt(code) => {
-                let name = ReceiptCode::name(code, STORE);
+                let name = ReceiptCode::to_local_id(code, STORE);
                 let found = office.receipts.get(code).cloned();
                 self.shared.receipts.extend(found.map(|sold| (name, sold)));
             }
             Need::ReserveReturn { items, .. } => {
                 let held = items.iter().map(|of| {
-                    let line = (ReceiptCode::name(&of.receipt, STORE), of.line);
+                    let line = (ReceiptCode::to_local_id(&of.receipt, STORE), of.line);
                     (line, of.milli.min(office.reservable_milli))
                 });
                 self.shared.reserved_milli.extend(held);
@@ -779,13 +790,13 @@ impl Lane {
             queries: &self.shared,
             lookups: None,
             reservations: if self.is_offline {
-                Reservations::of(&self.shares, true)
+                Reservations::from_shares(&self.shares, true)
             } else {
                 Reservations::UNCONTENDED
             },
             terminal: self.terminal,
-            // Scenarios hard-code store credit numbers, so their secrets are zero. Coupon secrets only need
-            // to be distinct.
+            // Scenarios hard-code store credit numbers, so hash to zero for everything except coupons. Coupon
+            // secrets only need to be distinct.
             keyed_hash: &|text| {
                 text.strip_prefix("coupon")
                     .unwrap_or_default()
@@ -816,10 +827,9 @@ impl Lane {
         self.journal.extend(events);
     }
 
-    /// Returns the open cart's current totals.
     pub fn totals(&self) -> Totals {
         let cart = self.register.cart.as_ref().unwrap();
-        price(cart, &self.promotions, self.now, Currency::USD)
+        price_cart(cart, &self.promotions, self.now, Currency::USD)
     }
 }
 
@@ -834,7 +844,8 @@ fn import_files_match_the_fixture() {
             match record.unwrap() {
                 Record::Item(mut item) => {
                     let known = catalog_data.item(&item.id).unwrap();
-                    // Imports contain neither the item's own id as a code nor its earlier prices.
+                    // The import files do not list an item's own id among its codes, and they have no price
+                    // history. Copy both from the fixture.
                     let own = ItemCode::Internal(item.id.0.clone());
                     if known.codes.contains(&own) {
                         item.codes.push(own);

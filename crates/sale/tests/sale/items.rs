@@ -1,8 +1,8 @@
 //! Tests of items with special rules: open prices, serial numbers, linked items, kits and tare weights.
 
 use model::{CartEvent, Command, Event, ItemCommand, Refusal};
-use testkit::syntax::show;
-use testkit::totals::assert_balances;
+use testkit::syntax::format_event;
+use testkit::totals::assert_receipt_balances;
 
 use crate::commands::refuse;
 use crate::fixture::Lane;
@@ -12,7 +12,7 @@ use crate::fixture::Lane;
 fn check(commands: &str, last: &str, expected: &[&str]) {
     let mut lane = Lane::after(&format!("in 102 1111 / open / {commands}"));
     let events = lane.submit(last).unwrap();
-    let shown: Vec<String> = events.iter().map(show).collect();
+    let shown: Vec<String> = events.iter().map(format_event).collect();
     assert_eq!(shown, expected, "{commands} / {last}");
 }
 
@@ -141,7 +141,7 @@ fn linked_items_are_added_and_voided_together() {
         ],
     );
     let mut lane = Lane::after("in 102 1111 / scan water x 2 / cash");
-    assert_balances(lane.register.last_receipt.as_ref().unwrap());
+    assert_receipt_balances(lane.register.last_receipt.as_ref().unwrap());
     // The bottle can be returned separately.
     lane.run("return 3-000001 2 x 1 / cash");
     let back = lane.register.last_receipt.as_ref().unwrap();
@@ -151,7 +151,7 @@ fn linked_items_are_added_and_voided_together() {
 #[test]
 fn linked_items_count_toward_the_line_limit() {
     let mut lane = Lane::after("in 102 1111");
-    for _ in 0..model::LINES_MAX - 1 {
+    for _ in 0..model::CART_LINES_MAX - 1 {
         lane.run("scan yogurt");
     }
     let message = lane.submit("scan water").unwrap_err().to_string();
@@ -196,7 +196,7 @@ fn subtracts_tare_from_an_entered_weight() {
         "line 1 x 0.010",
         "not more than the tare of 20 g",
     );
-    // Weights on labels and of items without a tare are already net.
+    // No tare is subtracted if the item has none, or if the weight comes from a label.
     check(
         "",
         "scan 4011 x 0.250",

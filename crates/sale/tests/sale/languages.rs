@@ -1,7 +1,7 @@
 //! Tests of localized refusal messages.
 
 use catalog::{Language, Role};
-use model::{Reason, Refusal, tender_name};
+use model::{Reason, Refusal, localize_tender_kind};
 use money::{Currency, Money, Quantity, Unit};
 
 fn dollars(text: &str) -> Money {
@@ -96,9 +96,9 @@ fn unknown_tender_falls_back_to_its_id() {
         left: dollars("3"),
     };
     for language in Language::ALL {
-        assert_eq!(tender_name("store-card", language), None);
+        assert_eq!(localize_tender_kind("store-card", language), None);
         let (message, _) = refusal.localize(language);
         assert!(message.contains("store-card"), "{message}");
     }
-    assert_eq!(tender_name("cash", Language::German), Some("Bar"));
+    assert_eq!(localize_tender_kind("cash", Language::German), Some("Bar"));
 }

@@ -3,13 +3,18 @@
 use model::Receipt;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use sale::{price, unavailable_promotions};
-use testkit::syntax::show;
+use sale::{price_cart, unavailable_promotions};
+use testkit::syntax::format_event;
 
 use crate::fixture::Lane;
 
-/// Bread costs 1.00 instead of 3.00 for the first 50 in the store. Wine is 2.00 off for 4 units a day. A book
-/// is 1.00 off once per customer. Yogurt is 0.50 off twice per customer and day.
+/// Four promotions with limits:
+///
+///
+/// - Bread costs 1.00 instead of 3.00 for the first 50 units sold in the store.
+/// - Wine is 2.00 off for the first 4 units each day.
+/// - A book is 1.00 off, once per customer.
+/// - Yogurt is 0.50 off, twice per customer per day.
 const LIMITED: &str = r#"
 schema = 1
 
@@ -49,10 +54,9 @@ fn lane() -> Lane {
     lane
 }
 
-/// Runs a command and returns its events as text.
 fn events_of(lane: &mut Lane, command: &str) -> Vec<String> {
     let events = lane.submit(command).unwrap();
-    events.iter().map(show).collect()
+    events.iter().map(format_event).collect()
 }
 
 fn discount(lane: &Lane) -> i64 {
@@ -72,7 +76,7 @@ fn pay(lane: &mut Lane, command: &str) -> Receipt {
     let receipt = lane.register.last_receipt.as_deref().unwrap();
     cart.lines.clone_from(&receipt.lines);
     cart.terms = receipt.detail.terms.clone();
-    let totals = price(&cart, &lane.promotions, receipt.priced_at, Currency::USD);
+    let totals = price_cart(&cart, &lane.promotions, receipt.priced_at, Currency::USD);
     assert_eq!(totals, receipt.totals);
     receipt.clone()
 }
@@ -107,7 +111,7 @@ fn rechecks_limits_on_every_change_and_at_payment() {
     assert_eq!(events_of(&mut lane, "scan 4006381333931").len(), 2);
     let events_shown = events_of(&mut lane, "scan bread");
     assert_eq!(events_shown[1..], ["left first-50 50 given"]);
-    // A change above what the sale could use produces no event.
+    // No event is needed while the remaining limit is more than the sale could use.
     elsewhere(&mut lane, 40);
     assert_eq!(events_of(&mut lane, "scan bread").len(), 1);
     elsewhere(&mut lane, 49);
@@ -117,7 +121,7 @@ fn rechecks_limits_on_every_change_and_at_payment() {
     elsewhere(&mut lane, 50);
     let events = lane.journal.len();
     let receipt = pay(&mut lane, "cash 20");
-    assert_eq!(show(&lane.journal[events]), "left first-50 0 given");
+    assert_eq!(format_event(&lane.journal[events]), "left first-50 0 given");
     assert_eq!(receipt.totals.discount.minor(), 0);
     assert_eq!(receipt.detail.terms.remaining_uses["first-50"], 0);
     // Limits are frozen once payment has begun.
@@ -156,7 +160,7 @@ fn customer_limit_holds_across_two_open_sales() {
     assert_eq!(discount(&lane), 100);
     let events = lane.journal.len();
     let receipt = pay(&mut lane, "cash");
-    assert_eq!(show(&lane.journal[events]), "left given once 1");
+    assert_eq!(format_event(&lane.journal[events]), "left given once 1");
     assert_eq!(receipt.totals.discount.minor(), 0);
 }
 

@@ -97,14 +97,14 @@ fn fetches_needed_data_or_refuses() {
         let output = [true, false].map(|is_available| {
             let mut lane = Lane::after(SOLD);
             if is_available {
-                lane.on_scale = Some(Quantity::thousandths(455, Unit::Kilogram));
+                lane.on_scale = Some(Quantity::from_milli(455, Unit::Kilogram));
                 lane.head_office = Some(head_office());
             }
             let done = commands.split(" / ").map(|text| lane.submit(text));
             match done.last().expect("there are commands") {
                 Ok(events) => events
                     .iter()
-                    .map(testkit::syntax::show)
+                    .map(testkit::syntax::format_event)
                     .collect::<Vec<_>>()
                     .join(" / "),
                 Err(refusal) => refusal.to_string(),
@@ -119,7 +119,7 @@ fn fetches_needed_data_or_refuses() {
     let scanned = format!("That is receipt {OTHER_STORE_RECEIPT}.");
     check("scan 3R1K7QG00000000", &scanned, &unknown);
     check(&format!("return {OTHER_STORE_RECEIPT} 3"), "book", &unknown);
-    // This store's own items can be returned either way.
+    // This store's own items can be returned whether or not head office is reachable.
     check(
         "return 3-000001 3 / cash",
         "receipt 3-000002",

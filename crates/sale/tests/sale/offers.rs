@@ -3,7 +3,7 @@
 use model::Receipt;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use testkit::totals::assert_adds_up;
+use testkit::totals::assert_totals_add_up;
 
 use crate::fixture::{Lane, usd};
 
@@ -35,7 +35,7 @@ fn receipt(lane: &Lane) -> &Receipt {
 #[track_caller]
 fn pays(lane: &mut Lane, commands: &str, cents: i64) {
     lane.run(&format!("{commands} / cash"));
-    assert_adds_up(&receipt(lane).totals);
+    assert_totals_add_up(&receipt(lane).totals);
     assert_eq!(receipt(lane).totals.total.minor(), cents, "{commands}");
 }
 
@@ -150,12 +150,12 @@ fn printed_coupons_expire_and_cannot_be_guessed() {
         .map(|coupon| coupon.to_presented().to_string())
         .collect();
     assert_eq!(codes.len(), 3);
-    let refused = |lane: &mut Lane, code: &str, why: &str| {
+    let refused = |lane: &mut Lane, code: &str, expected: &str| {
         let message = lane
             .submit(&format!("scan {code}"))
             .unwrap_err()
             .to_string();
-        assert!(message.contains(why), "{code}: {message}");
+        assert!(message.contains(expected), "{code}: {message}");
     };
     for guess in ["B", "B:3-000001", "B:3-000001-AAAAAAAA"] {
         refused(lane, guess, "no record");

@@ -6,13 +6,13 @@ use money::{Currency, Money};
 
 use crate::fixture::{Lane, usd};
 
-/// Three yogurts for 2.50, two colas with deposit and tax, a book for 10.70 with tax included.
+/// A sale of three yogurts for 2.50, two colas with deposit and tax, and a book for 10.70 including tax.
 const SOLD: &str = "in 102 1111 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
 /// The code of the other store's receipt. This store has a receipt with the same number.
 const OTHER_STORE_RECEIPT: &str = "3-000001-K7QG";
 
-/// Creates a lane that knows another store's receipt for the same items. Head office has reserved
-/// `reserved_milli` of its third line for the next sale.
+/// Creates a lane that has made the sale `SOLD` and knows of an identical receipt from another store. Head
+/// office has reserved the quantity `reserved_milli` from that receipt's third line for the next sale.
 fn lane_with_remote_receipt(reserved_milli: Option<i64>) -> Lane {
     let mut lane = Lane::after(SOLD);
     let mut sold = SoldReceipt::new(lane.shared.receipts["3-000001"].receipt.clone());

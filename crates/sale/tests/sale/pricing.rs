@@ -3,8 +3,8 @@
 use catalog::Tier;
 use model::{Cart, CartPhase};
 use money::{Currency, Money};
-use sale::price;
-use testkit::totals::{assert_adds_up, assert_balances};
+use sale::price_cart;
+use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
 
 use crate::fixture::{Lane, usd};
 
@@ -14,7 +14,7 @@ use crate::fixture::{Lane, usd};
 fn check(commands: &str, expected: [i64; 6]) {
     let lane = Lane::after(&format!("in 102 1111 / open / {commands}"));
     let totals = lane.totals();
-    assert_adds_up(&totals);
+    assert_totals_add_up(&totals);
     let got = [
         totals.gross,
         totals.discount,
@@ -111,7 +111,7 @@ fn receipts_balance() {
         "scan 4006381333931 / cash 1 / take back / void 1 / scan book / cash 50",
     ] {
         let lane = Lane::after(&format!("in 101 1111 / {commands}"));
-        assert_balances(lane.register.last_receipt.as_ref().unwrap());
+        assert_receipt_balances(lane.register.last_receipt.as_ref().unwrap());
     }
 }
 
@@ -156,6 +156,6 @@ fn price_can_be_recomputed_from_the_receipt() {
         refund_override: None,
         voids: None,
     };
-    let again = price(&cart, &lane.promotions, receipt.priced_at, Currency::USD);
+    let again = price_cart(&cart, &lane.promotions, receipt.priced_at, Currency::USD);
     assert_eq!(again, receipt.totals);
 }

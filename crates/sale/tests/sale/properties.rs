@@ -6,8 +6,8 @@ use catalog::ItemId;
 use model::{CartPhase, DrawerEvent, Event, Refusal, Register, SaleEvent, StockEvent, Tally};
 use money::Quantity;
 use proptest::prelude::*;
-use sale::{evolve, price};
-use testkit::totals::{assert_adds_up, assert_balances};
+use sale::{evolve, price_cart};
+use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
 
 use crate::fixture::Lane;
 
@@ -133,14 +133,14 @@ fn check_register(lane: &Lane) {
     };
     assert!(lane.register.cashier.is_some(), "no cart without a cashier");
     let totals = lane.totals();
-    assert_adds_up(&totals);
+    assert_totals_add_up(&totals);
     assert_eq!(totals, lane.totals(), "pricing is deterministic");
     match cart.phase {
         CartPhase::Selling => assert!(cart.tenders.is_empty()),
         CartPhase::Paying { at, due } => {
             let currency = due.currency();
-            assert_eq!(price(cart, &lane.promotions, at, currency).total, due);
-            let paid = cart.paid().unwrap();
+            assert_eq!(price_cart(cart, &lane.promotions, at, currency).total, due);
+            let paid = cart.amount_paid().unwrap();
             let open = if due.is_negative() {
                 paid > due
             } else {
@@ -162,7 +162,7 @@ fn check_cash(lane: &Lane) {
     lane.journal[since..]
         .iter()
         .for_each(|event| facts.add(event));
-    assert_eq!(drawer.cash_minor, facts.cash());
+    assert_eq!(drawer.cash_minor, facts.expected_cash_minor());
 }
 
 /// Checks that each Z report equals the merged tallies of its period. The period is split at `cuts`, given in
@@ -249,7 +249,7 @@ proptest! {
                         prop_assert_eq!(&json, event);
                         if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
                             receipts += 1;
-                            assert_balances(receipt);
+                            assert_receipt_balances(receipt);
                             prop_assert_eq!(&receipt.id, &format!("3-{receipts:06}"));
                         }
                     }
@@ -269,7 +269,7 @@ proptest! {
         check_stock(&lane);
     }
 
-    /// Scan order does not affect the total, through either rounding or promotions.
+    /// Scan order does not affect the total, even with rounding and promotions.
     #[test]
     fn the_order_of_scanning_does_not_change_the_total(
         scans in prop::sample::subsequence(

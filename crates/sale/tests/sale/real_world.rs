@@ -3,7 +3,7 @@
 use catalog::{Gtin, Item, ItemCode};
 use model::Receipt;
 use money::{Money, Unit};
-use testkit::totals::assert_balances;
+use testkit::totals::assert_receipt_balances;
 
 use crate::fixture::{Lane, at, usd};
 
@@ -32,7 +32,7 @@ fn paid(lane: &mut Lane, commands: &str) -> Receipt {
     lane.run(commands);
     assert!(lane.register.cart.is_none());
     let receipt = *lane.register.last_receipt.clone().unwrap();
-    assert_balances(&receipt);
+    assert_receipt_balances(&receipt);
     receipt
 }
 
@@ -108,7 +108,7 @@ fn limits_scale_with_the_currency() {
         lane.reference
             .settings
             .unreceipted_returns
-            .return_max(rupiah),
+            .return_limit_minor(rupiah),
         50_000_000
     );
 }
@@ -204,7 +204,8 @@ fn refuses_items_during_banned_hours() {
     refused(&mut lane, "cash", "NotSoldNow");
     lane.now = sunday(30);
     paid(&mut lane, "cash");
-    // Paying one cent before the ban does not allow paying the rest much later.
+    // Paying one cent while the item may still be sold does not let the customer pay the rest during
+    // restricted hours.
     lane.run("age 21 / scan 96385074 / cash 0.01");
     lane.now = sunday(7 * 24 + 9);
     refused(&mut lane, "cash", "NotSoldNow");
@@ -245,7 +246,7 @@ fn no_sale_starts_while_the_date_is_uncertain() {
     refused(&mut lane, "date 2026-11-26 9:30", "NotAllowed");
     let events = lane.submit("date 2026-11-28 9:30").unwrap();
     assert_eq!(
-        testkit::syntax::show(&events[0]),
+        testkit::syntax::format_event(&events[0]),
         "date 2026-11-28 09:30 by 101"
     );
 }

@@ -4,9 +4,9 @@ use catalog::{BookVersion, PriceSince};
 use model::Refusal;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use sale::newest_total;
-use testkit::syntax::show;
-use testkit::totals::assert_balances;
+use sale::repriced_total;
+use testkit::syntax::format_event;
+use testkit::totals::assert_receipt_balances;
 
 use crate::fixture::{Lane, usd};
 
@@ -48,21 +48,21 @@ fn reprices_at_payment_if_the_total_drops() {
             250,
             None,
             "cash",
-            "quoted anew by book 6 1:2.50: 4.00 is 3.50",
+            "repriced by book 6 1:2.50: 4.00 is 3.50",
         ),
         (
             bread,
             250,
             None,
             "with check 77",
-            "quoted anew by book 6 1:2.50: 4.00 is 3.50",
+            "repriced by book 6 1:2.50: 4.00 is 3.50",
         ),
         (
             bread,
             300,
             Some(HALF_PRICE),
             "cash",
-            "quoted anew by book 6: 4.00 is 2.00",
+            "repriced by book 6: 4.00 is 2.00",
         ),
         // Bread is more expensive but half off.
         (
@@ -70,7 +70,7 @@ fn reprices_at_payment_if_the_total_drops() {
             400,
             Some(HALF_PRICE),
             "cash",
-            "quoted anew by book 6 1:4.00: 4.00 is 2.50",
+            "repriced by book 6 1:4.00: 4.00 is 2.50",
         ),
         // The total would be higher or the same.
         (bread, 350, None, "cash", ""),
@@ -91,19 +91,19 @@ fn reprices_at_payment_if_the_total_drops() {
             350,
             None,
             "requote",
-            "quoted anew by book 6 1:3.50: 4.00 is 4.50",
+            "repriced by book 6 1:3.50: 4.00 is 4.50",
         ),
         (
             bread,
             300,
             None,
             "requote",
-            "quoted anew by book 6: 4.00 is 4.00",
+            "repriced by book 6: 4.00 is 4.00",
         ),
     ] {
         let mut lane = lane_with(given, price, promotions);
         let events = lane.submit(when).unwrap();
-        let repriced: Vec<String> = events.iter().map(show).collect();
+        let repriced: Vec<String> = events.iter().map(format_event).collect();
         let repriced = repriced.iter().find(|event| event.starts_with("quoted"));
         assert_eq!(
             repriced.map_or("", String::as_str),
@@ -155,7 +155,7 @@ fn refuses_to_reprice_an_up_to_date_sale() {
 #[test]
 fn reprices_a_quote_only_after_it_expires() {
     const DAY_MS: u64 = 24 * 60 * 60 * 1000;
-    let higher = "quoted anew by book 6 1:3.50: 4.00 is 4.50";
+    let higher = "repriced by book 6 1:3.50: 4.00 is 4.50";
     for (kept, days, expected) in [
         ("keep quote 2026-11-28", 0, None),
         ("keep quote 2026-11-28", 1, None),
@@ -167,7 +167,7 @@ fn reprices_a_quote_only_after_it_expires() {
         let mut lane = lane_with(&given, 350, None);
         lane.now.unix_ms += days * DAY_MS;
         let events = lane.submit("resume S3-1").unwrap();
-        let shown: Vec<String> = events.iter().map(show).collect();
+        let shown: Vec<String> = events.iter().map(format_event).collect();
         let expected: Vec<&str> = ["S3-1 goes on, 2 lines"]
             .into_iter()
             .chain(expected)
@@ -177,7 +177,8 @@ fn reprices_a_quote_only_after_it_expires() {
     }
 }
 
-/// Yogurt is half price in a first time window, and bread in a second window right after it.
+/// Yogurt is half price during one time window. Bread is half price during a second window that starts when
+/// the first ends.
 const HOURS: &str = r#"
 schema = 1
 
@@ -204,7 +205,7 @@ fn lane_in_first_window(commands: &str) -> Lane {
     let clock = |minutes: u64| {
         let mut at = lane.now;
         at.unix_ms += minutes * MINUTE_MS;
-        at.iso()[11..16].to_owned()
+        at.to_iso_string()[11..16].to_owned()
     };
     let first = format!("{}-{}", clock(0), clock(10));
     let second = format!("{}-{}", clock(10), clock(70));
@@ -243,14 +244,14 @@ fn keeps_timed_promotions_from_the_first_scan_unless_the_total_drops() {
             "scan bread",
             15,
             "cash",
-            "quoted anew by book 5: 3.00 is 1.50",
+            "repriced by book 5: 3.00 is 1.50",
             150,
         ),
         (
             "scan bread / scan yogurt",
             15,
             "cash",
-            "quoted anew by book 5: 3.50 is 2.50",
+            "repriced by book 5: 3.50 is 2.50",
             250,
         ),
         // The cashier can reprice even if the total goes up.
@@ -258,7 +259,7 @@ fn keeps_timed_promotions_from_the_first_scan_unless_the_total_drops() {
             "scan yogurt",
             15,
             "requote / cash",
-            "quoted anew by book 5: 0.50 is 1.00",
+            "repriced by book 5: 0.50 is 1.00",
             100,
         ),
     ] {
@@ -266,14 +267,14 @@ fn keeps_timed_promotions_from_the_first_scan_unless_the_total_drops() {
         lane.now.unix_ms += minutes * MINUTE_MS;
         let begun = lane.journal.len();
         lane.run(when);
-        let shown: Vec<String> = lane.journal[begun..].iter().map(show).collect();
+        let shown: Vec<String> = lane.journal[begun..].iter().map(format_event).collect();
         assert!(
             shown.iter().any(|event| event == expected),
             "{given}, {when}: {shown:?}"
         );
         let receipt = lane.register.last_receipt.as_deref().unwrap();
         assert_eq!(receipt.totals.total, usd(total), "{given}, {when}");
-        assert_balances(receipt);
+        assert_receipt_balances(receipt);
     }
 }
 
@@ -283,7 +284,7 @@ fn reports_a_new_total_only_after_promotions_change() {
         let mut lane = lane_in_first_window("scan yogurt");
         lane.now.unix_ms += minutes * MINUTE_MS;
         let cart = lane.register.cart.as_ref().unwrap();
-        newest_total(cart, &lane.reference, &lane.promotions, lane.now)
+        repriced_total(cart, &lane.reference, &lane.promotions, lane.now)
     };
     assert_eq!(total(5), None);
     assert_eq!(total(15), Some(usd(100)));

@@ -3,25 +3,25 @@
 use catalog::PartialReturns;
 use model::LineTotal;
 use proptest::prelude::*;
-use testkit::totals::{assert_adds_up, assert_balances};
+use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
 
 use crate::commands::refuse;
 use crate::fixture::Lane;
 
-/// Three yogurts for 2.50, two colas with deposit and tax, a book with tax included.
+/// A sale of three yogurts for 2.50, two colas with deposit and tax, and a book whose price includes tax.
 const SOLD: &str = "in 102 1111 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
 
 fn total(commands: &str) -> i64 {
     let lane = Lane::after(&format!("{SOLD} / {commands}"));
     let totals = lane.totals();
-    assert_adds_up(&totals);
+    assert_totals_add_up(&totals);
     totals.total.minor()
 }
 
 #[test]
 fn refunds_the_amount_paid_for_a_line() {
     assert_eq!(total("return 3-000001 1"), -250);
-    // 3.00, deposits of 0.50 and tax of 0.24.
+    // The colas cost 3.00, plus 0.50 in deposits and 0.24 in tax.
     assert_eq!(total("return 3-000001 2"), -374);
     assert_eq!(total("return 3-000001 3"), -1070);
     assert_eq!(total("return 3-000001 1 x 1"), -83);
@@ -39,7 +39,7 @@ fn supports_even_and_uneven_exchanges() {
     assert_eq!(total("return 3-000001 1 x 1 / scan yogurt"), 17);
     let lane = Lane::after(&format!("{SOLD} / return 3-000001 3 / scan book / cash"));
     let receipt = lane.register.last_receipt.unwrap();
-    assert_balances(&receipt);
+    assert_receipt_balances(&receipt);
     assert_eq!(receipt.totals.total.minor(), 0);
 }
 
@@ -49,7 +49,7 @@ fn cash_refund_comes_out_of_the_drawer() {
     let before = lane.register.drawer.as_ref().unwrap().cash_minor;
     lane.run("return 3-000001 3 / cash");
     let receipt = lane.register.last_receipt.as_ref().unwrap();
-    assert_balances(receipt);
+    assert_receipt_balances(receipt);
     assert_eq!(receipt.totals.total.minor(), -1070);
     let after = lane.register.drawer.as_ref().unwrap().cash_minor;
     assert_eq!(after, before - 1070);
@@ -137,7 +137,7 @@ fn refuses_items_that_another_lane_returned_in_the_meantime() {
     check(2, 1_000, None);
     check(1, 2_000, Some("only 1 can still be returned"));
     check(1, 3_000, Some("only 0 can still be returned"));
-    // Two units remain, but their refund depends on which units they are.
+    // Two units remain, but another lane returned the first one, so the refund computed here is out of date.
     check(1, 1_000, Some("only 2 can still be returned"));
     // After the line is voided and entered again, the refund succeeds.
     let mut lane = Lane::after(&format!("{SOLD} / return 3-000001 1 x 2"));
@@ -270,8 +270,8 @@ fn pay_out(lane: &mut Lane, back: &mut [i64; 4]) -> i64 {
     }
     lane.run("cash");
     let receipt = lane.register.last_receipt.as_ref().unwrap();
-    assert_balances(receipt);
-    assert_adds_up(&receipt.totals);
+    assert_receipt_balances(receipt);
+    assert_totals_add_up(&receipt.totals);
     receipt
         .totals
         .lines

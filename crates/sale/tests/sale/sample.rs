@@ -3,7 +3,7 @@
 use catalog::{Import, Item, ItemCode, Record};
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use testkit::totals::assert_adds_up;
+use testkit::totals::assert_totals_add_up;
 
 use crate::fixture::Lane;
 
@@ -38,7 +38,7 @@ fn check(commands: &str, expected: &[(&str, i64)]) {
     let mut lane = lane();
     lane.run(commands);
     let totals = lane.totals();
-    assert_adds_up(&totals);
+    assert_totals_add_up(&totals);
     let money = totals.promotions.iter();
     let money = money.map(|p| (p.promotion.as_str(), p.amount.minor()));
     let points = totals.points.iter().map(|p| (p.promotion.as_str(), 0));

@@ -4,7 +4,7 @@
 use catalog::Settings;
 use model::{Event, PriceCheck, Refusal, Register, Totals};
 use sale::evolve;
-use testkit::scenario::{File, SaleScript, ScenarioTarget, files, format_failure, run};
+use testkit::scenario::{File, SaleScript, ScenarioTarget, format_failure, load_all, run};
 
 use crate::fixture::Lane;
 
@@ -47,7 +47,7 @@ fn run_on_register(scenario: &SaleScript) -> Vec<String> {
 #[test]
 fn all_scenarios_pass() {
     let (mut failures, mut names, mut end_to_end) = (Vec::new(), Vec::new(), 0);
-    for (file, scenarios) in files() {
+    for (file, scenarios) in load_all() {
         for scenario in &scenarios {
             let wrong = run_on_register(scenario);
             end_to_end += usize::from(scenario.end_to_end);
@@ -102,13 +102,16 @@ fn runner_reports_failed_expectations() {
         "does not hold of",
     );
     check(&format!("{when}lane = ['no sale']"), "does not hold of");
-    let asked = "check = 'yogurt'\n";
-    check(asked, "it expects nothing");
+    let price_check = "check = 'yogurt'\n";
+    check(price_check, "it expects nothing");
     check(
-        &format!("{asked}price = ['total 2.00']"),
+        &format!("{price_check}price = ['total 2.00']"),
         "'total 2.00' does not hold of",
     );
-    check(&format!("{asked}refused = 'no'"), "it was not refused");
+    check(
+        &format!("{price_check}refused = 'no'"),
+        "it was not refused",
+    );
     let refused = "when = 'scan yogurt'\n";
     check(
         &format!("{refused}then = 'line 1'"),
@@ -145,13 +148,16 @@ fn manual_shows_the_default_settings() {
     let limits = |settings: &Settings| {
         let (of, usd) = (&settings.unreceipted_returns, settings.currency);
         (
-            of.return_max(usd),
-            of.day_max(usd),
-            of.cash_max(usd),
+            of.return_limit_minor(usd),
+            of.daily_limit_minor(usd),
+            of.cash_limit_minor(usd),
             of.tenders.clone(),
         )
     };
     assert_eq!(limits(&documented), limits(&defaults));
     let action = catalog::Permission::ReturnUnreceipted;
-    assert_eq!(documented.role_for(action), defaults.role_for(action));
+    assert_eq!(
+        documented.required_role(action),
+        defaults.required_role(action)
+    );
 }

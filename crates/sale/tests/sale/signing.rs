@@ -36,7 +36,7 @@ fn apply(lane: &mut Lane, signing_event: SigningEvent) -> bool {
 }
 
 fn last(lane: &Lane) -> Option<Signature> {
-    let receipt = lane.register.active().last_receipt.as_ref();
+    let receipt = lane.register.active_register().last_receipt.as_ref();
     receipt.expect("a receipt").detail.signature.clone()
 }
 
@@ -52,7 +52,11 @@ fn signs_receipts_in_order_and_only_once() {
     );
     let state = |lane: &Lane| {
         let known = &lane.register.signatures;
-        (known.next(), known.signed_through, known.pending)
+        (
+            known.next_link_number(),
+            known.signed_through,
+            known.pending,
+        )
     };
     assert_eq!(
         state(&lane),
@@ -72,7 +76,7 @@ fn signs_receipts_in_order_and_only_once() {
     let Some(Signature::Signed(link)) = last(&lane) else {
         panic!("the receipt is signed");
     };
-    assert_eq!(link.code(), "text 2_s");
+    assert_eq!(link.qr_code_text(), "text 2_s");
     assert!(apply(&mut lane, signed(3, 17, None)));
     assert_eq!(state(&lane), (4, 17, 0));
     assert!(
@@ -113,7 +117,12 @@ fn training_receipts_are_signed_and_marked() {
     assert_eq!(lane.register.signatures.pending, 2);
     apply(&mut lane, signed(1, 10, None));
     apply(&mut lane, signed(2, 14, Some("T3-000001")));
-    let id = lane.register.active().last_receipt.as_ref().unwrap();
+    let id = lane
+        .register
+        .active_register()
+        .last_receipt
+        .as_ref()
+        .unwrap();
     assert_eq!(id.id, "T3-000001");
     assert!(matches!(last(&lane), Some(Signature::Signed(_))));
     let scanned = Event::Training(TrainingEvent::Training {

@@ -3,13 +3,14 @@
 
 use catalog::TaxRounding;
 use model::{Tally, Totals};
-use testkit::totals::{assert_adds_up, assert_balances};
+use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
 
 use crate::fixture::{Lane, at};
 
-/// Formats each tax of a sale as `tax taxable amount: part taxable amount, …`, followed by the total.
+/// Formats each tax in a sale as `<tax> <taxable> <amount>: <part> <taxable> <amount>, …`, followed by the
+/// total.
 fn shown(totals: &Totals) -> Vec<String> {
-    assert_adds_up(totals);
+    assert_totals_add_up(totals);
     let taxes = totals.taxes.iter().map(|tax| {
         let parts = tax.parts.iter();
         let parts = parts.map(|part| format!("{} {} {}", part.name, part.taxable, part.amount));
@@ -47,7 +48,8 @@ fn by_line(commands: &str, expected: &[&str]) {
 
 #[test]
 fn computes_tax_per_authority() {
-    // 4 %, 0.375 % and 4.5 % of 1.01 are 4.04, 0.37875 and 4.545 cents.
+    // The state, county and city rates are 4%, 0.375% and 4.5%. On a price of 1.01, that is 4.04, 0.37875 and
+    // 4.545 cents.
     by_line(
         "scan pen",
         &[
@@ -62,7 +64,7 @@ fn computes_tax_per_authority() {
             "total 3.30",
         ],
     );
-    // 11.20 includes 5% and 7% tax: 11.20 × 5/112 and 11.20 × 7/112.
+    // The price of 11.20 includes a 5% tax and a 7% tax, which come to 11.20 × 5/112 and 11.20 × 7/112.
     by_line(
         "scan maple",
         &[
@@ -171,7 +173,7 @@ fn exempt_customer_pays_no_added_tax() {
     let mut lane = lane(TaxRounding::Line, false);
     lane.run("scan 4006381333931 / customer 702 / cash");
     let receipt = lane.register.last_receipt.clone().unwrap();
-    assert_balances(&receipt);
+    assert_receipt_balances(&receipt);
     let certificate = receipt.detail.terms.customer_snapshot.exemption.as_deref();
     assert_eq!(certificate, Some("EX-17"));
     let period = &lane.register.period;
@@ -191,7 +193,7 @@ fn taxes_deposits_if_configured() {
     by_line(colas, &["standard 9.00 0.72: ", "total 11.22"]);
     let taxed = &["standard 10.50 0.84: ", "total 11.34"];
     check(TaxRounding::Line, true, colas, taxed);
-    // The sale uses the setting from when it was opened.
+    // The sale uses the setting that was in effect when the sale was opened.
     let mut lane = lane(TaxRounding::Line, true);
     lane.reference.settings.deposits_taxed = false;
     lane.run(colas);
@@ -206,7 +208,8 @@ fn taxes_deposits_if_configured() {
 #[test]
 fn tax_can_be_rounded_once_per_receipt() {
     let three = "scan 4006381333931 / scan 4006381333931 / scan 4006381333931";
-    // 8% of 1.99 is 15.92 cents. Three lines give 3 × 16 when rounded per line, or 47.76 when rounded once.
+    // 8% of 1.99 is 15.92 cents. For three lines, rounding each line gives 3 × 16 = 48 cents. Rounding the
+    // sum of 47.76 cents also gives 48.
     by_line(three, &["standard 5.97 0.48: ", "total 6.45"]);
     let ten = "scan pen / scan pen / scan pen / scan pen / scan pen / scan pen / scan pen / scan pen / scan pen / scan pen";
     by_line(
@@ -216,7 +219,7 @@ fn tax_can_be_rounded_once_per_receipt() {
             "total 11.00",
         ],
     );
-    // 3.7875 and 45.45 cents.
+    // The county tax is 3.7875 cents and the city tax is 45.45 cents before rounding.
     check(
         TaxRounding::Invoice,
         false,
@@ -226,7 +229,8 @@ fn tax_can_be_rounded_once_per_receipt() {
             "total 10.99",
         ],
     );
-    // Each authority rounds once for all items with the same rate: 4% of 121.01.
+    // Each authority's tax is rounded once for all items with the same rate. Here the state tax is 4% of the
+    // combined price of 121.01.
     check(
         TaxRounding::Invoice,
         false,
@@ -277,7 +281,7 @@ fn return_refunds_the_tax_of_each_authority() {
     let sold = lane.register.last_receipt.clone().unwrap();
     lane.run("return 3-000001 1 x 3 / return 3-000001 2 / return 3-000001 1 x 4 / cash");
     let back = lane.register.last_receipt.clone().unwrap();
-    assert_balances(&back);
+    assert_receipt_balances(&back);
     let of = |totals: &Totals| {
         let parts = totals.taxes.iter().flat_map(|tax| &tax.parts);
         let parts = parts.map(|part| (part.taxable.minor(), part.amount.minor()));

@@ -2,8 +2,8 @@
 
 use catalog::{ForeignRate, PointsValue};
 use model::{CartEvent, Event, Refusal, Tender};
-use testkit::syntax::show;
-use testkit::totals::assert_balances;
+use testkit::syntax::format_event;
+use testkit::totals::assert_receipt_balances;
 
 use crate::commands::{check, refuse};
 use crate::fixture::Lane;
@@ -27,7 +27,7 @@ fn swiss(commands: &str) -> Lane {
 #[track_caller]
 fn paid(lane: &Lane, expected: &str) {
     let receipt = lane.register.last_receipt.as_ref().unwrap();
-    assert_balances(receipt);
+    assert_receipt_balances(receipt);
     let parts = receipt
         .tenders
         .iter()
@@ -165,7 +165,7 @@ fn voids_a_single_tender() {
 fn issues_and_spends_store_credit() {
     let mut lane = Lane::after("in 102 1111 / scan yogurt x 3 / cash / return 3-000001 1");
     let events = lane.submit("with credit -").unwrap();
-    let shown: Vec<String> = events.iter().map(show).collect();
+    let shown: Vec<String> = events.iter().map(format_event).collect();
     assert_eq!(
         shown.join(" / "),
         "due -2.50 / store-credit -2.50 / receipt 3-000002, total -2.50, change 0.00"

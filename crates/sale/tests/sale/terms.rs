@@ -1,12 +1,12 @@
-//! Tests of the promotion inputs other than lines: coupons, manual discounts, customer, location and the
-//! quoted tender.
+//! Tests of everything that affects promotions apart from the lines: coupons, manual discounts, customer,
+//! location and the quoted tender.
 
 use model::{Receipt, Totals};
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use sale::price;
-use testkit::syntax::show;
-use testkit::totals::{assert_adds_up, assert_balances};
+use sale::price_cart;
+use testkit::syntax::format_event;
+use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
 
 use crate::fixture::{Lane, usd};
 
@@ -15,7 +15,11 @@ use crate::fixture::{Lane, usd};
 fn check(before: &str, command: &str, expected: &str) {
     let mut lane = Lane::after(before);
     let output = match lane.submit(command) {
-        Ok(events) => events.iter().map(show).collect::<Vec<_>>().join(" / "),
+        Ok(events) => events
+            .iter()
+            .map(format_event)
+            .collect::<Vec<_>>()
+            .join(" / "),
         Err(refusal) => refusal.to_string(),
     };
     assert!(output.contains(expected), "'{command}': {output}");
@@ -25,7 +29,7 @@ fn check(before: &str, command: &str, expected: &str) {
 #[track_caller]
 fn check_discounts(commands: &str, expected: &[(&str, i64)]) -> Totals {
     let totals = Lane::after(&format!("in 101 1111 / {commands}")).totals();
-    assert_adds_up(&totals);
+    assert_totals_add_up(&totals);
     let got: Vec<(&str, i64)> = totals
         .promotions
         .iter()
@@ -124,7 +128,7 @@ fn manufacturer_coupon_requires_its_qualifying_purchase() {
     // With two coupons but only one qualifying purchase, the customer keeps the second coupon.
     let mut lane = Lane::after("in 101 1111 / scan 036000291452");
     lane.run(&format!("{scan_coupon} / {scan_coupon} / cash"));
-    assert_balances(receipt(&lane));
+    assert_receipt_balances(receipt(&lane));
     assert_eq!(receipt(&lane).detail.coupons_used.len(), 1);
     assert!(receipt(&lane).detail.coupons_used[0].requirements.is_some());
 }
@@ -133,7 +137,7 @@ fn manufacturer_coupon_requires_its_qualifying_purchase() {
 fn single_use_coupon_is_redeemed_once_and_only_if_it_applies() {
     let mut lane = Lane::after("in 101 1111 / scan book / scan SPRING:7 / cash");
     assert_eq!(receipt(&lane).detail.coupons_used.len(), 1);
-    assert_balances(receipt(&lane));
+    assert_receipt_balances(receipt(&lane));
     lane.run("scan book");
     let refused = lane.submit("scan SPRING:7").unwrap_err().to_string();
     assert_eq!(refused, "The coupon SPRING:7 was used on receipt 3-000001.");
@@ -171,7 +175,7 @@ fn manual_discounts_are_limited_by_role() {
     let lane = Lane::after("in 101 1111 / scan book / 102: off 20% damaged / cash");
     assert_eq!(receipt(&lane).totals.discount, usd(214));
     assert_eq!(receipt(&lane).detail.terms.discounts[0].by.0, "102");
-    assert_balances(receipt(&lane));
+    assert_receipt_balances(receipt(&lane));
 }
 
 #[test]
@@ -247,10 +251,11 @@ fn tender_discount_must_be_quoted_before_payment() {
         "account 9.70 / receipt",
     );
     let lane = Lane::after(&format!("{quoted} / with account"));
-    assert_balances(receipt(&lane));
+    assert_receipt_balances(receipt(&lane));
 }
 
-/// A tender's price is quoted before payment. A card's brand is only known when the terminal responds.
+/// The price for a tender is quoted before payment, but a card's brand is not known until the terminal
+/// responds.
 #[test]
 fn quotes_a_price_for_any_tender_or_card_brand() {
     const OFF: &str = r#"
@@ -271,7 +276,11 @@ tender = "TENDER"
         let (before, last) = commands.rsplit_once(" / ").unwrap();
         lane.run(before);
         let output = match lane.submit(last) {
-            Ok(events) => events.iter().map(show).collect::<Vec<_>>().join(" / "),
+            Ok(events) => events
+                .iter()
+                .map(format_event)
+                .collect::<Vec<_>>()
+                .join(" / "),
             Err(refusal) => refusal.to_string(),
         };
         assert!(output.contains(expected), "{tender}, {commands}: {output}");
@@ -317,7 +326,7 @@ tender = "TENDER"
     );
     lane.run("take back / quote / cash");
     assert_eq!(receipt(&lane).totals.total, usd(1070));
-    assert_balances(receipt(&lane));
+    assert_receipt_balances(receipt(&lane));
 }
 
 #[test]
@@ -343,7 +352,7 @@ fn receipt_terms_reproduce_the_price() {
     again.lines.clone_from(&receipt.lines);
     again.terms = receipt.detail.terms.clone();
     let currency = receipt.totals.total.currency();
-    let totals = price(&again, &lane.promotions, receipt.priced_at, currency);
+    let totals = price_cart(&again, &lane.promotions, receipt.priced_at, currency);
     assert_eq!(totals, receipt.totals);
 }
 
@@ -378,7 +387,7 @@ who = { bought = { units = 3, items = ["yogurt", "cheese"] } }
     };
     let bought = |text: &str| Some(text.to_owned());
     assert_eq!(buy("customer 700 / scan yogurt x 2"), (usd(0), None));
-    // Neither another customer's purchases nor other items count.
+    // Purchases by another customer do not count, and neither do purchases of other items.
     assert_eq!(buy("scan yogurt x 5"), (usd(0), None));
     assert_eq!(
         buy("customer 700 / scan bread x 5"),

@@ -9,7 +9,7 @@ use ledger::{Table, TableError, Tables};
 use rusqlite::{Connection, params};
 
 use super::{LANE, STORE, TestDir, Writer, overwrite, truncate};
-use crate::database::{self, Limits};
+use crate::database::{self, DatabaseLimits};
 use crate::raft_log::RAFT_LOG;
 use crate::{
     Journal, OfflineJournal, QuarantinedFile, RaftLogDb, RaftWrite, Snapshots, StateDb,
@@ -20,7 +20,7 @@ const ENTRIES: usize = 200;
 const VOTE: &[u8] = b"for lane 2";
 
 /// Returns a cleanly closed data directory with data in each database.
-fn filled() -> TestDir {
+fn populated_dir() -> TestDir {
     let dir = TestDir::new();
     let disk = dir.disk();
     let (journal, _) = Journal::open(disk.clone(), STORE).unwrap();
@@ -95,13 +95,14 @@ fn check_quarantined(
 
 const FILES: [&str; 3] = ["journal.db", "store.db", "raft.db"];
 
-/// Otherwise, a copy of the database file without its write-ahead log would lack the latest commits.
+/// Without the checkpoint, the latest commits would exist only in the write-ahead log. A copy of just the
+/// database file would then be missing them.
 #[test]
 fn closing_connections_concurrently_still_checkpoints_the_wal() {
     let dir = TestDir::new();
     for _ in 0..100 {
         let (database, writer, _) =
-            database::open(&dir.disk(), &RAFT_LOG, Limits::default()).unwrap();
+            database::open(&dir.disk(), &RAFT_LOG, DatabaseLimits::default()).unwrap();
         let reader = database.connect_reader().unwrap();
         let ready = AtomicUsize::new(0);
         std::thread::scope(|scope| {
@@ -122,14 +123,15 @@ fn closing_connections_concurrently_still_checkpoints_the_wal() {
 
 #[test]
 fn quarantines_a_file_found_damaged_at_startup() {
-    let check = |what: &str, damage: &dyn Fn(&Path)| {
+    let check = |label: &str, damage: &dyn Fn(&Path)| {
         for file in FILES {
-            let dir = filled();
+            let dir = populated_dir();
             let path = dir.file(file);
             damage(&path);
             let damaged = fs::read(&path).ok();
             let quarantined = open_and_read(&dir, file).unwrap();
-            let quarantined = quarantined.unwrap_or_else(|| panic!("{file} {what} went unnoticed"));
+            let quarantined =
+                quarantined.unwrap_or_else(|| panic!("{file} {label} went unnoticed"));
             check_quarantined(file, &quarantined, &dir, damaged.as_deref());
         }
     };
@@ -148,7 +150,7 @@ fn quarantines_a_file_found_damaged_at_startup() {
 #[test]
 fn reports_later_damage_and_quarantines_the_file_at_the_next_start() {
     for file in FILES {
-        let dir = filled();
+        let dir = populated_dir();
         let path = dir.file(file);
         let pages = fs::metadata(&path).unwrap().len() / 4096;
         overwrite(&path, pages / 2 * 4096, &[0x55; 4096]);
@@ -173,7 +175,7 @@ fn never_returns_a_corrupted_entry() {
         connection.execute(write, params![bytes, seq]).unwrap();
     };
     for seq in [1, 2, ENTRIES / 2, ENTRIES - 1, ENTRIES] {
-        let dir = filled();
+        let dir = populated_dir();
         let (journal, _) = Journal::open(dir.disk(), STORE).unwrap();
         flip(&dir, seq);
         let at = seq as u64;
@@ -182,11 +184,12 @@ fn never_returns_a_corrupted_entry() {
             let error = error.unwrap_err();
             assert!(matches!(error, StorageError::Damaged { .. }), "{error}");
             assert!(matches!(
-                journal.damage(),
+                journal.first_damage(),
                 Some(StorageError::Damaged { .. })
             ));
         }
-        // Earlier entries are still readable, except the one just before, which can no longer be verified.
+        // Earlier entries are still readable, except for the one just before the corrupted entry. It cannot
+        // be verified, because its hash is stored in the corrupted entry.
         if seq > 2 {
             assert_eq!(read(1, seq - 2).unwrap().len(), seq - 2, "before {seq}");
         }
@@ -202,7 +205,7 @@ fn never_returns_a_corrupted_entry() {
 #[test]
 fn keeps_a_suspect_file_that_passes_its_check() {
     for file in FILES {
-        let dir = filled();
+        let dir = populated_dir();
         let status = dir.file(&format!("{file}.status"));
         fs::write(&status, "check: a loose cable").unwrap();
         assert_eq!(open_and_read(&dir, file).unwrap(), None);
@@ -213,7 +216,7 @@ fn keeps_a_suspect_file_that_passes_its_check() {
 #[test]
 fn finishes_a_quarantine_interrupted_by_a_crash() {
     for file in FILES {
-        let dir = filled();
+        let dir = populated_dir();
         fs::write(
             dir.file(&format!("{file}.status")),
             "quarantine: it was bent",
@@ -232,7 +235,7 @@ fn finishes_a_quarantine_interrupted_by_a_crash() {
 #[test]
 fn a_newer_format_is_refused_and_left_alone() {
     for file in FILES {
-        let dir = filled();
+        let dir = populated_dir();
         let connection = Connection::open(dir.file(file)).unwrap();
         connection.pragma_update(None, "user_version", 99).unwrap();
         drop(connection);
@@ -250,7 +253,7 @@ fn a_newer_format_is_refused_and_left_alone() {
 
 #[test]
 fn an_offline_reader_reports_damage_and_changes_nothing() {
-    let dir = filled();
+    let dir = populated_dir();
     let checked = |dir: &TestDir| check_databases(&dir.path);
     assert!(checked(&dir).iter().all(|(_, outcome)| outcome.is_ok()));
     overwrite(&dir.file("journal.db"), 0, &[0x55; 100]);
@@ -307,7 +310,7 @@ fn open_reader(dir: &TestDir, file: &str) -> Result<ReadAll, StorageError> {
             let (log, _) = RaftLogDb::open(disk, WriteRetry::disabled())?;
             Box::new(move || {
                 let entries = log.read(0..u64::MAX, usize::MAX)?.into_iter();
-                let vote = log.value("vote")?.map(|vote| (b"vote".to_vec(), vote));
+                let vote = log.read_value("vote")?.map(|vote| (b"vote".to_vec(), vote));
                 Ok(entries
                     .map(|(index, bytes)| (index.to_be_bytes().to_vec(), bytes))
                     .chain(vote)
@@ -328,7 +331,7 @@ fn rng(seed: u64) -> impl FnMut(u64) -> u64 {
     }
 }
 
-/// Flips one random bit outside the first page, which is read at every start.
+/// Flips one random bit in the file. The first page is excluded, because it is read at every start.
 fn flip(path: &Path, seed: u64) {
     let mut below = rng(seed);
     let mut bytes = fs::read(path).unwrap();
@@ -337,10 +340,11 @@ fn flip(path: &Path, seed: u64) {
     overwrite(path, place as u64, &bytes[place..=place]);
 }
 
-/// Flips one bit in an uncached page of an open database, for 200 seeds. Each read must return either
-/// uncorrupted data or an error that names the file. After an error, the next start must quarantine the file.
+/// Flips one bit in an uncached page of an open database, and repeats this with 200 different seeds. Each
+/// read must return either uncorrupted data or an error that names the file. After an error, the next start
+/// must quarantine the file.
 fn check_flipped_bits(file: &str) {
-    let whole = filled();
+    let whole = populated_dir();
     let read = open_reader(&whole, file).unwrap();
     let written = read().unwrap();
     drop(read);
@@ -392,10 +396,9 @@ fn bit_flips_in_the_raft_log_never_yield_corrupted_data() {
     check_flipped_bits("raft.db");
 }
 
-/// Corruption in the state must not spread into a snapshot.
 #[test]
 fn refuses_to_snapshot_a_corrupted_state() {
-    let dir = filled();
+    let dir = populated_dir();
     let connection = Connection::open(dir.file("store.db")).unwrap();
     let changed = "UPDATE kv SET value = x'08' WHERE key = x'00000007'";
     assert_eq!(connection.execute(changed, []).unwrap(), 1);
@@ -408,7 +411,7 @@ fn refuses_to_snapshot_a_corrupted_state() {
         refused.to_string().contains("store.db is damaged"),
         "{refused}"
     );
-    assert_eq!(state.reader.damage(), Some(refused));
+    assert_eq!(state.reader.first_damage(), Some(refused));
     assert!(snapshots.current().is_none());
 }
 
@@ -429,10 +432,10 @@ fn scrub_all(state: &StateDb) -> Result<(), StorageError> {
 fn writers_and_the_scrub_detect_a_corrupted_key() {
     let rows = [1, 63, 64, 127, 128, 1000, 1998, 1999_u32];
     for (row, sorts_after) in rows.into_iter().flat_map(|row| [(row, true), (row, false)]) {
-        let dir = filled();
+        let dir = populated_dir();
         let (mut state, _) = StateDb::open(dir.disk()).unwrap();
         scrub_all(&state).unwrap();
-        assert_eq!(state.reader.damage(), None);
+        assert_eq!(state.reader.first_damage(), None);
         // Corrupt the key in a way that preserves the sort order.
         let key = row.to_be_bytes();
         let changed = if sorts_after {
@@ -447,7 +450,7 @@ fn writers_and_the_scrub_detect_a_corrupted_key() {
         assert_eq!(rows.unwrap(), 1);
         drop(connection);
         let read = state.reader.read(|tables| tables.get(Table::Item, &key));
-        // The search ends at the corrupted row only if that row sorts after the original key.
+        // The search reaches the corrupted row only if its corrupted key sorts after the original key.
         if sorts_after {
             assert!(matches!(read, Err(StorageError::Damaged { .. })), "{row}")
         } else {
@@ -467,38 +470,38 @@ fn writers_and_the_scrub_detect_a_corrupted_key() {
             matches!(found, StorageError::Damaged { .. }),
             "{row}: {found}"
         );
-        assert!(state.reader.damage().is_some());
+        assert!(state.reader.first_damage().is_some());
         drop(state);
         let (_, quarantined) = StateDb::open(dir.disk()).unwrap();
         assert!(quarantined.is_some(), "{row}");
     }
 }
 
-/// If a page's cell index loses its last row, all visible rows are valid but one is missing.
+/// Lowering the row count in a SQLite page header hides a row, even though all visible rows are still valid.
 #[test]
 fn the_scrub_detects_a_page_that_hides_a_row() {
-    const PAGE: usize = 4096;
+    const PAGE_BYTES: usize = 4096;
     /// The type byte of an index leaf page.
     const LEAF: u8 = 0x0A;
-    let dir = filled();
+    let dir = populated_dir();
     let (state, _) = StateDb::open(dir.disk()).unwrap();
     scrub_all(&state).unwrap();
     let path = dir.file("store.db");
     let bytes = fs::read(&path).unwrap();
     let counts_odd = |page: usize| {
-        let at = page * PAGE;
+        let at = page * PAGE_BYTES;
         bytes[at] == LEAF && bytes[at + 4] % 2 == 1 && bytes[at + 4] > 1
     };
     // Search from the end to avoid pages that readers have cached.
-    let mut pages = (1..bytes.len() / PAGE).rev();
+    let mut pages = (1..bytes.len() / PAGE_BYTES).rev();
     let page = pages
         .find(|page| counts_odd(*page))
         .expect("a page of rows");
-    let count = page * PAGE + 4;
+    let count = page * PAGE_BYTES + 4;
     overwrite(&path, count as u64, &[bytes[count] - 1]);
     let found = scrub_all(&state).unwrap_err();
     assert!(matches!(found, StorageError::Damaged { .. }), "{found}");
-    assert_eq!(state.reader.damage(), Some(found));
+    assert_eq!(state.reader.first_damage(), Some(found));
     drop(state);
     let (_, quarantined) = StateDb::open(dir.disk()).unwrap();
     assert!(quarantined.is_some());

@@ -7,7 +7,7 @@ use futures::future::join_all;
 use ledger::{EntryError, Head};
 
 use super::{LANE, PEER, STORE, TestDir, Writer};
-use crate::database::Limits;
+use crate::database::DatabaseLimits;
 use crate::{Journal, OfflineJournal, StorageError};
 
 fn open(dir: &TestDir) -> Journal {
@@ -129,10 +129,10 @@ fn storing_replicas_is_idempotent_and_skips_gaps() {
 #[test]
 fn a_full_disk_loses_no_acknowledged_entries() {
     let dir = TestDir::new();
-    let limits = Limits {
+    let limits = DatabaseLimits {
         pages_max: Some(12),
     };
-    let (journal, _) = Journal::open_limited(dir.disk(), STORE, limits).unwrap();
+    let (journal, _) = Journal::open_with_limits(dir.disk(), STORE, limits).unwrap();
     let mut lane = Writer::new(LANE);
     let name = "x".repeat(1000);
     let mut durable = Vec::new();
@@ -197,9 +197,9 @@ fn a_forked_branch_can_be_deleted_and_replaced() {
     let branch = [start.clone(), vec![copy.entry("copy"), copy.entry("more")]].concat();
     let entries = [start, vec![peer.entry("original")]].concat();
     block_on(journal.store_replicas(branch)).unwrap();
-    assert_eq!(journal.unverified(), BTreeSet::new());
-    // While the forked branch is stored, entries of the other branch are skipped and the lane is marked as
-    // unverified.
+    assert_eq!(journal.unverified_lanes(), BTreeSet::new());
+    // As long as the journal holds the forked branch, it skips entries from the other branch and marks the
+    // lane as unverified.
     let third = vec![entries[2].clone()];
     let due = BTreeMap::from([(PEER, 5)]);
     assert_eq!(block_on(journal.store_replicas(third.clone())), Ok(due));
@@ -209,7 +209,7 @@ fn a_forked_branch_can_be_deleted_and_replaced() {
     };
     fourth.entry("4");
     block_on(journal.store_replicas(vec![fourth.entry("5")])).unwrap();
-    assert_eq!(journal.unverified(), BTreeSet::from([PEER]));
+    assert_eq!(journal.unverified_lanes(), BTreeSet::from([PEER]));
     let forget = |end| block_on(journal.delete_branch(PEER, keep, end)).unwrap();
     assert!(!forget(keep), "the head does not match");
     assert!(forget(copy.head));
@@ -220,7 +220,7 @@ fn a_forked_branch_can_be_deleted_and_replaced() {
     let journal = open(&dir);
     assert_eq!(journal.read(PEER, 1, 9, 1 << 20).unwrap(), entries);
     assert_eq!(
-        journal.unverified(),
+        journal.unverified_lanes(),
         BTreeSet::from([PEER]),
         "not verified since reopening"
     );

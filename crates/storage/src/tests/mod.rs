@@ -20,7 +20,6 @@ const STORE: StoreId = StoreId([1; 16]);
 const LANE: LaneId = LaneId([2; 16]);
 const PEER: LaneId = LaneId([3; 16]);
 
-/// A temporary data directory.
 struct TestDir {
     path: PathBuf,
     _temporary: tempfile::TempDir,
@@ -79,7 +78,7 @@ impl Writer {
     }
 
     fn entry(&mut self, name: &str) -> Entry {
-        let entry = Entry::seal(&EntryBody {
+        let entry = Entry::from_body(&EntryBody {
             v: ledger::CLUSTER_VERSION,
             store: STORE,
             lane: self.lane,

@@ -11,7 +11,7 @@ use providers::Clock;
 use tokio::sync::oneshot;
 
 use super::TestDir;
-use crate::database::Limits;
+use crate::database::DatabaseLimits;
 use crate::{RaftLogDb, RaftWrite, StorageError, WriteRetry};
 
 fn open(dir: &TestDir) -> RaftLogDb {
@@ -63,8 +63,8 @@ fn writes_survive_an_abrupt_drop() {
     });
     drop(log);
     let log = open(&dir);
-    assert_eq!(log.value("vote").unwrap(), Some(b"two".to_vec()));
-    assert_eq!(log.value("committed").unwrap(), Some(b"3".to_vec()));
+    assert_eq!(log.read_value("vote").unwrap(), Some(b"two".to_vec()));
+    assert_eq!(log.read_value("committed").unwrap(), Some(b"3".to_vec()));
     assert_eq!(indexes(&log), [0, 1, 2, 3, 4]);
     assert_eq!(log.read(1..3, usize::MAX).unwrap().len(), 2);
     assert_eq!(log.read(1..5, 16).unwrap().len(), 2);
@@ -105,7 +105,7 @@ fn purged_entries_are_hidden_immediately() {
         let purge = RaftWrite::PurgeTo(4989, "purged", b"id".to_vec());
         write(&log, purge).await.unwrap();
         assert_eq!(indexes(&log), (4990..5000).collect::<Vec<_>>());
-        assert_eq!(log.value("purged").unwrap(), Some(b"id".to_vec()));
+        assert_eq!(log.read_value("purged").unwrap(), Some(b"id".to_vec()));
         write(&log, append(5000..5001)).await.unwrap();
         let all = RaftWrite::PurgeTo(6000, "purged", b"id".to_vec());
         write(&log, all).await.unwrap();
@@ -129,7 +129,7 @@ impl Clock for ClosingClock {
         0
     }
 
-    fn monotonic(&self) -> Duration {
+    fn monotonic_time(&self) -> Duration {
         Duration::ZERO
     }
 
@@ -150,8 +150,8 @@ fn on_a_full_disk_a_write_waits_until_the_lane_closes() {
     });
     let retry = WriteRetry::new(clock.clone());
     *clock.retry.lock().unwrap() = retry.clone();
-    let limits = Limits { pages_max: Some(8) };
-    let (log, _) = RaftLogDb::open_limited(dir.disk(), retry, limits).unwrap();
+    let limits = DatabaseLimits { pages_max: Some(8) };
+    let (log, _) = RaftLogDb::open_with_limits(dir.disk(), retry, limits).unwrap();
     let written = block_on(write(&log, append_large(0)));
     let failed = block_on(async {
         let mut index = 1;
@@ -172,8 +172,8 @@ fn append_large(index: u64) -> RaftWrite {
 #[test]
 fn after_a_failed_write_nothing_more_is_written() {
     let dir = TestDir::new();
-    let limits = Limits { pages_max: Some(8) };
-    let (log, _) = RaftLogDb::open_limited(dir.disk(), WriteRetry::disabled(), limits).unwrap();
+    let limits = DatabaseLimits { pages_max: Some(8) };
+    let (log, _) = RaftLogDb::open_with_limits(dir.disk(), WriteRetry::disabled(), limits).unwrap();
     block_on(async {
         let mut index = 0;
         let error = loop {

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use ledger::{Table, Tables, computed_hash};
+use ledger::{Table, Tables, compute_hash};
 
 use super::{TestDir, overwrite};
 use crate::{
@@ -67,10 +67,10 @@ fn transactions_are_atomic_and_persistent() {
     assert_eq!(common_value(&state.reader), (7, 10));
     assert_eq!(state.writer.applied_index().unwrap(), 7);
     assert_eq!(
-        state.writer.private("members").unwrap(),
+        state.writer.read_private("members").unwrap(),
         Some(7_u64.to_be_bytes().to_vec())
     );
-    assert_eq!(state.writer.private("other").unwrap(), None);
+    assert_eq!(state.writer.read_private("other").unwrap(), None);
 }
 
 #[test]
@@ -147,10 +147,10 @@ impl Drop for StopGuard<'_> {
 
 /// Transfers a snapshot to another data directory.
 fn transfer(snapshot: &SnapshotFile, to: &Snapshots) -> Result<SnapshotFile, StorageError> {
-    let mut incoming = to.receive()?;
+    let mut incoming = to.start_receiving()?;
     loop {
-        // Reopen the sender for each chunk to test resuming from the receiver's position.
-        let SnapshotChunk { bytes, last } = snapshot.rows()?.chunk(incoming.last())?;
+        // Reopen the snapshot for each chunk, to test resuming from the receiver's position.
+        let SnapshotChunk { bytes, last } = snapshot.open_rows()?.read_chunk(incoming.last())?;
         if last.is_none() {
             return incoming.finish(&snapshot.seal());
         }
@@ -161,11 +161,11 @@ fn transfer(snapshot: &SnapshotFile, to: &Snapshots) -> Result<SnapshotFile, Sto
 
 fn all_hash(reader: &StateReader) -> String {
     reader
-        .read(|tables| computed_hash(tables).unwrap().to_string())
+        .read(|tables| compute_hash(tables).unwrap().to_string())
         .unwrap()
 }
 
-/// Verifying a running lane keeps a read transaction open for minutes.
+/// Long reads occur in practice: verifying a running lane keeps a read transaction open for minutes.
 #[test]
 fn a_long_read_does_not_block_installing_a_snapshot() {
     let (here, there) = (TestDir::new(), TestDir::new());
@@ -179,10 +179,10 @@ fn a_long_read_does_not_block_installing_a_snapshot() {
     let file = transfer(&snapshot.unwrap(), &received).unwrap();
     received.adopt(&file).unwrap();
     let read = to.reader.read(|tables| {
-        let before = computed_hash(tables).unwrap();
+        let before = compute_hash(tables).unwrap();
         to.writer.replace_with(&file).unwrap();
         assert_eq!(
-            computed_hash(tables).unwrap(),
+            compute_hash(tables).unwrap(),
             before,
             "the reader's view is unchanged"
         );
@@ -225,7 +225,7 @@ fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
     assert_eq!(all_hash(&reader), hash);
     assert_eq!(to.writer.applied_index().unwrap(), 40);
     assert_eq!(
-        file.private("members").unwrap(),
+        file.read_private("members").unwrap(),
         Some(40_u64.to_be_bytes().to_vec())
     );
     drop((to, reader, received, file, there_disk));
@@ -256,15 +256,15 @@ fn rejects_a_snapshot_that_does_not_match_its_seal() {
     let snapshots = Snapshots::open(disk).unwrap();
     apply(&mut state.writer, 5, 2000);
     let snapshot = snapshots.build(&state.reader).unwrap();
-    let chunk = snapshot.rows().unwrap().chunk(None).unwrap();
+    let chunk = snapshot.open_rows().unwrap().read_chunk(None).unwrap();
 
-    let mut incoming = snapshots.receive().unwrap();
+    let mut incoming = snapshots.start_receiving().unwrap();
     let mut changed = chunk.bytes.clone();
     *changed.last_mut().unwrap() ^= 1;
     incoming.append(&changed).unwrap();
     assert!(incoming.finish(&snapshot.seal()).is_err());
 
-    let mut incoming = snapshots.receive().unwrap();
+    let mut incoming = snapshots.start_receiving().unwrap();
     assert!(incoming.append(&chunk.bytes[1..]).is_err());
     drop(incoming);
 
@@ -296,7 +296,7 @@ fn only_adopted_snapshots_count_and_the_newest_is_kept() {
     for index in 1..=6 {
         apply(&mut state.writer, index, 10);
         snapshots.build(&state.reader).unwrap();
-        let mut unfinished = snapshots.receive().unwrap();
+        let mut unfinished = snapshots.start_receiving().unwrap();
         unfinished.append(&[]).unwrap();
     }
     let again = Snapshots::open(disk).unwrap();

@@ -26,30 +26,30 @@ fn request_count(world: &World) -> usize {
 fn a_leader_applies_all_publications_and_then_polls() {
     let mut world = World::new(2);
     publish(&world, [1, 2, 5]);
-    world.lead(0, true);
-    world.run(SECOND);
+    world.set_leader(0, true);
+    world.run_for(SECOND);
     assert_eq!(applied(&world), [1, 2, 5]);
     assert_eq!(world.hq.lock().unwrap().requests, [0, 1, 2, 5]);
-    world.run(10 * MINUTE);
+    world.run_for(10 * MINUTE);
     assert_eq!(request_count(&world), 4 + 30, "every 20 seconds");
     publish(&world, [6]);
-    world.run(20 * SECOND);
+    world.run_for(20 * SECOND);
     assert_eq!(applied(&world), [1, 2, 5, 6]);
 }
 
 #[test]
 fn a_batch_acknowledgment_triggers_a_download() {
     let mut world = World::new(1);
-    world.lead(0, true);
-    world.run(SECOND);
+    world.set_leader(0, true);
+    world.run_for(SECOND);
     publish(&world, [1]);
     world.append(1);
-    world.run(SECOND);
+    world.run_for(SECOND);
     assert_eq!(applied(&world), [1]);
     let before = request_count(&world);
     for _ in 0..10 {
         world.append(1);
-        world.run(SECOND);
+        world.run_for(SECOND);
     }
     assert_eq!(
         request_count(&world),
@@ -62,13 +62,13 @@ fn a_batch_acknowledgment_triggers_a_download() {
 fn a_follower_sends_no_requests() {
     let mut world = World::new(2);
     publish(&world, [1]);
-    world.run(MINUTE);
+    world.run_for(MINUTE);
     assert_eq!(request_count(&world), 0);
-    world.lead(1, true);
-    world.run(SECOND);
-    world.lead(1, false);
+    world.set_leader(1, true);
+    world.run_for(SECOND);
+    world.set_leader(1, false);
     let before = request_count(&world);
-    world.run(MINUTE);
+    world.run_for(MINUTE);
     assert_eq!((applied(&world), request_count(&world)), (vec![1], before));
 }
 
@@ -78,8 +78,8 @@ fn retries_after_lost_responses_and_failed_proposals() {
     publish(&world, 1..=3);
     world.store.lock().unwrap().apply_failures = 2;
     world.hq.lock().unwrap().requests_to_lose = 3;
-    world.lead(0, true);
-    world.run(MINUTE);
+    world.set_leader(0, true);
+    world.run_for(MINUTE);
     assert_eq!(applied(&world), [1, 2, 3]);
 }
 
@@ -88,11 +88,11 @@ fn a_lane_without_a_store_sends_no_requests() {
     let mut world = World::new(1);
     publish(&world, [1]);
     world.store.lock().unwrap().is_unknown = true;
-    world.lead(0, true);
+    world.set_leader(0, true);
     world.append(1);
-    world.run(MINUTE);
+    world.run_for(MINUTE);
     assert_eq!(request_count(&world), 0);
     world.store.lock().unwrap().is_unknown = false;
-    world.run(20 * SECOND);
+    world.run_for(20 * SECOND);
     assert_eq!(applied(&world), [1]);
 }

@@ -12,10 +12,10 @@ use world::{Fault, World};
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
 
-fn leading(entries: usize) -> World {
+fn world_with_leader(entries: usize) -> World {
     let mut world = World::new(1);
     world.append(entries);
-    world.lead(0, true);
+    world.set_leader(0, true);
     world
 }
 
@@ -24,9 +24,13 @@ fn a_leader_queries_the_cursor_and_then_uploads_full_batches() {
     let check = |entries: usize, bytes: usize, expected: &[usize]| {
         let mut world = World::new(1);
         world.append_sized(entries, bytes);
-        world.lead(0, true);
-        world.run(MINUTE);
-        assert_eq!(world.tried(), expected, "{entries} of {bytes} bytes");
+        world.set_leader(0, true);
+        world.run_for(MINUTE);
+        assert_eq!(
+            world.attempted_batch_sizes(),
+            expected,
+            "{entries} of {bytes} bytes"
+        );
         world.assert_in_sync();
         let acknowledged = world.status[0].borrow().acknowledged;
         assert_eq!(acknowledged, Some(entries as u64));
@@ -41,16 +45,20 @@ fn a_leader_queries_the_cursor_and_then_uploads_full_batches() {
 
 #[test]
 fn batches_new_entries_and_sends_nothing_when_idle() {
-    let mut world = leading(1);
-    world.run(SECOND);
+    let mut world = world_with_leader(1);
+    world.run_for(SECOND);
     for _ in 0..10 {
         world.append(1);
-        world.run(SECOND / 100);
+        world.run_for(SECOND / 100);
     }
-    world.run(SECOND);
-    assert_eq!(world.tried(), [0, 1, 10]);
-    world.run(60 * MINUTE);
-    assert_eq!(world.tried(), [0, 1, 10], "nothing new, nothing sent");
+    world.run_for(SECOND);
+    assert_eq!(world.attempted_batch_sizes(), [0, 1, 10]);
+    world.run_for(60 * MINUTE);
+    assert_eq!(
+        world.attempted_batch_sizes(),
+        [0, 1, 10],
+        "nothing new, nothing sent"
+    );
     world.assert_in_sync();
 }
 
@@ -64,15 +72,15 @@ fn a_recovered_store_uploads_entries_whose_numbers_were_reused() {
         store.cursor = 3;
         let mut hq = world.hq.lock().unwrap();
         hq.held = (1..).zip(store.entries[..3].iter().cloned()).collect();
-        // Head office also has seven more entries from lanes that were lost.
+        // Head office's cursor also counts seven entries from lanes that the store has since lost.
         hq.reported_cursor = Some(10);
     }
-    world.lead(0, true);
-    world.run(MINUTE);
-    assert_eq!(world.tried(), [0, 2]);
+    world.set_leader(0, true);
+    world.run_for(MINUTE);
+    assert_eq!(world.attempted_batch_sizes(), [0, 2]);
     world.append(1);
-    world.run(MINUTE);
-    assert_eq!(world.tried(), [0, 2, 1]);
+    world.run_for(MINUTE);
+    assert_eq!(world.attempted_batch_sizes(), [0, 2, 1]);
     world.assert_in_sync();
 }
 
@@ -80,10 +88,10 @@ fn a_recovered_store_uploads_entries_whose_numbers_were_reused() {
 fn a_follower_uploads_nothing() {
     let mut world = World::new(2);
     world.append(5);
-    world.run(MINUTE);
-    assert!(world.tried().is_empty());
-    world.lead(1, true);
-    world.run(MINUTE);
+    world.run_for(MINUTE);
+    assert!(world.attempted_batch_sizes().is_empty());
+    world.set_leader(1, true);
+    world.run_for(MINUTE);
     world.assert_in_sync();
     assert_eq!(world.status[0].borrow().acknowledged, None);
     assert_eq!(world.status[1].borrow().acknowledged, Some(5));
@@ -93,11 +101,11 @@ fn a_follower_uploads_nothing() {
 fn failures_leave_no_gap_and_no_duplicate() {
     use Fault::*;
     let check = |faults: &[Fault]| {
-        let mut world = leading(10);
-        world.fail(faults);
-        world.run(SECOND);
+        let mut world = world_with_leader(10);
+        world.inject_faults(faults);
+        world.run_for(SECOND);
         world.append(10);
-        world.run(10 * MINUTE);
+        world.run_for(10 * MINUTE);
         world.assert_in_sync();
         assert_eq!(world.problem(0), None, "{faults:?}");
     };
@@ -112,26 +120,26 @@ fn failures_leave_no_gap_and_no_duplicate() {
 
 #[test]
 fn resends_a_batch_after_a_lost_acknowledgment() {
-    let mut world = leading(10);
-    world.fail(&[Fault::Arrives, Fault::AckLost]);
-    world.run(MINUTE);
-    assert_eq!(world.tried(), [0, 10, 10]);
+    let mut world = world_with_leader(10);
+    world.inject_faults(&[Fault::Arrives, Fault::AckLost]);
+    world.run_for(MINUTE);
+    assert_eq!(world.attempted_batch_sizes(), [0, 10, 10]);
     world.assert_in_sync();
 }
 
 #[test]
 fn reports_a_failure_until_it_clears_and_retries_with_backoff() {
     let check = |fault: Fault, expected: &str| {
-        let mut world = leading(1);
-        world.fail(&[fault; 100]);
-        world.run(10 * MINUTE);
+        let mut world = world_with_leader(1);
+        world.inject_faults(&[fault; 100]);
+        world.run_for(10 * MINUTE);
         assert_eq!(world.problem(0).as_deref(), Some(expected));
-        // Backoff starts at half a second and doubles up to 15-30 s. That gives about 6 attempts, plus 20 to
-        // 40 at the cap.
-        let tried = world.tried().len();
+        // The delay starts at half a second and doubles until it reaches its cap of 15 to 30 seconds. In ten
+        // minutes, that gives about 6 attempts before the cap and 20 to 40 after it.
+        let tried = world.attempted_batch_sizes().len();
         assert!((20..=46).contains(&tried), "{tried} tries in ten minutes");
         world.hq.lock().unwrap().faults.clear();
-        world.run(MINUTE);
+        world.run_for(MINUTE);
         assert_eq!(world.problem(0), None);
         world.assert_in_sync();
     };
@@ -150,25 +158,29 @@ fn a_new_leader_commits_the_cursor_that_the_old_leader_did_not() {
     let mut world = World::new(2);
     world.append(8);
     world.store.lock().unwrap().cursor_failures = 1;
-    world.lead(0, true);
-    world.run(SECOND / 10);
+    world.set_leader(0, true);
+    world.run_for(SECOND / 10);
     assert_eq!(world.hq.lock().unwrap().cursor(), 8);
     assert_eq!(world.store.lock().unwrap().cursor, 0);
-    world.lead(0, false);
-    world.lead(1, true);
-    world.run(MINUTE);
-    assert_eq!(world.tried(), [0, 8, 0], "nothing is sent a second time");
+    world.set_leader(0, false);
+    world.set_leader(1, true);
+    world.run_for(MINUTE);
+    assert_eq!(
+        world.attempted_batch_sizes(),
+        [0, 8, 0],
+        "nothing is sent a second time"
+    );
     world.assert_in_sync();
 }
 
 #[test]
 fn a_cursor_that_could_not_be_committed_is_committed_later() {
-    let mut world = leading(8);
+    let mut world = world_with_leader(8);
     world.store.lock().unwrap().cursor_failures = 3;
-    world.run(SECOND / 10);
+    world.run_for(SECOND / 10);
     assert_eq!(world.problem(0).as_deref(), Some("no quorum"));
-    world.run(MINUTE);
-    assert_eq!(world.tried(), [0, 8]);
+    world.run_for(MINUTE);
+    assert_eq!(world.attempted_batch_sizes(), [0, 8]);
     assert_eq!(world.problem(0), None);
     world.assert_in_sync();
 }
@@ -178,19 +190,19 @@ fn a_late_delivery_from_an_old_leader_is_harmless() {
     let check = |arrives_before_the_new_leaders: bool| {
         let mut world = World::new(2);
         world.append(6);
-        world.fail(&[Fault::Arrives, Fault::Held]);
-        world.lead(0, true);
-        world.run(SECOND);
-        world.lead(0, false);
+        world.inject_faults(&[Fault::Arrives, Fault::Held]);
+        world.set_leader(0, true);
+        world.run_for(SECOND);
+        world.set_leader(0, false);
         world.append(3);
         if arrives_before_the_new_leaders {
             world.release_held();
         }
-        world.lead(1, true);
-        world.run(MINUTE);
+        world.set_leader(1, true);
+        world.run_for(MINUTE);
         world.release_held();
         world.append(2);
-        world.run(MINUTE);
+        world.run_for(MINUTE);
         world.assert_in_sync();
     };
     check(true);
@@ -200,45 +212,50 @@ fn a_late_delivery_from_an_old_leader_is_harmless() {
 #[test]
 fn two_concurrent_leaders_are_harmless() {
     let mut world = World::new(2);
-    world.lead(0, true);
-    world.lead(1, true);
+    world.set_leader(0, true);
+    world.set_leader(1, true);
     for _ in 0..50 {
         world.append(7);
-        world.run(SECOND / 3);
+        world.run_for(SECOND / 3);
     }
-    world.run(MINUTE);
+    world.run_for(MINUTE);
     world.assert_in_sync();
 }
 
 #[test]
 fn a_head_office_restored_from_a_backup_gets_everything_again() {
-    let mut world = leading(10);
-    world.run(MINUTE);
+    let mut world = world_with_leader(10);
+    world.run_for(MINUTE);
     world.hq.lock().unwrap().held.truncate(3);
     // The next upload reveals that head office's cursor has moved back.
     world.append(1);
-    world.run(MINUTE);
+    world.run_for(MINUTE);
     let gaps = std::mem::take(&mut world.hq.lock().unwrap().gaps);
     assert_eq!(gaps, 1);
-    assert_eq!(world.tried(), [0, 10, 1, 8]);
+    assert_eq!(world.attempted_batch_sizes(), [0, 10, 1, 8]);
     assert_eq!(world.problem(0), None);
     world.assert_in_sync();
 
-    world.lead(0, false);
-    world.run(SECOND);
+    world.set_leader(0, false);
+    world.run_for(SECOND);
     world.hq.lock().unwrap().held.clear();
-    world.lead(0, true);
-    world.run(MINUTE);
-    assert_eq!(world.tried(), [0, 10, 1, 8, 0, 11]);
+    world.set_leader(0, true);
+    world.run_for(MINUTE);
+    assert_eq!(world.attempted_batch_sizes(), [0, 10, 1, 8, 0, 11]);
     world.assert_in_sync();
 }
 
 #[test]
 fn reports_a_head_office_cursor_beyond_the_stores_entries() {
-    let mut world = leading(5);
+    let mut world = world_with_leader(5);
     world.hq.lock().unwrap().reported_cursor = Some(99);
-    world.run(MINUTE);
-    assert!(world.tried().iter().all(|entries| *entries == 0));
+    world.run_for(MINUTE);
+    assert!(
+        world
+            .attempted_batch_sizes()
+            .iter()
+            .all(|entries| *entries == 0)
+    );
     assert_eq!(
         world.problem(0).as_deref(),
         Some("not an entry of this store")
@@ -247,10 +264,10 @@ fn reports_a_head_office_cursor_beyond_the_stores_entries() {
 
 #[test]
 fn backs_off_when_head_office_accepts_nothing() {
-    let mut world = leading(5);
+    let mut world = world_with_leader(5);
     world.hq.lock().unwrap().accepts_nothing = true;
-    world.run(10 * MINUTE);
-    let tried = world.tried().len();
+    world.run_for(10 * MINUTE);
+    let tried = world.attempted_batch_sizes().len();
     assert!((20..=47).contains(&tried), "{tried} tries in ten minutes");
     assert_eq!(
         world.problem(0).as_deref(),
@@ -263,9 +280,9 @@ fn backs_off_when_head_office_accepts_nothing() {
 
 #[test]
 fn the_uploader_and_downloader_stop_with_their_lane() {
-    let mut world = leading(5);
-    world.fail(&[Fault::Hangs]);
-    world.run(SECOND);
+    let mut world = world_with_leader(5);
+    world.inject_faults(&[Fault::Hangs]);
+    world.run_for(SECOND);
     assert_eq!(world.close(), 2);
 }
 
@@ -310,24 +327,24 @@ proptest! {
         for step in steps {
             match step {
                 Step::Append(count) => world.append(count),
-                Step::Fail(fault) => world.fail(&[fault]),
+                Step::Fail(fault) => world.inject_faults(&[fault]),
                 Step::FailCursor => world.store.lock().unwrap().cursor_failures += 1,
-                Step::Lead(lane, leads) => world.lead(lane, leads),
+                Step::Lead(lane, leads) => world.set_leader(lane, leads),
                 Step::Restore(held) => world.hq.lock().unwrap().held.truncate(held),
                 Step::ReleaseHeld => world.release_held(),
-                Step::Run(ms) => world.run(Duration::from_millis(ms)),
+                Step::Run(ms) => world.run_for(Duration::from_millis(ms)),
             }
         }
         world.hq.lock().unwrap().faults.clear();
         world.store.lock().unwrap().cursor_failures = 0;
-        world.lead(1, false);
-        world.lead(2, false);
-        world.lead(0, true);
+        world.set_leader(1, false);
+        world.set_leader(2, false);
+        world.set_leader(0, true);
         world.append(1);
-        world.run(2 * MINUTE);
+        world.run_for(2 * MINUTE);
         world.release_held();
         world.append(1);
-        world.run(2 * MINUTE);
+        world.run_for(2 * MINUTE);
         world.hq.lock().unwrap().gaps = 0;
         world.assert_in_sync();
     }

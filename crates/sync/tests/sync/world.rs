@@ -13,13 +13,13 @@ use futures::task::LocalSpawnExt;
 use ledger::{Entry, Epoch, LaneId, StoreId};
 use providers::{Clock, Random};
 use sync::{
-    CommittedError, CommittedState, Downloader, DownloaderDeps, HqLink, HqLinkError,
+    CommittedState, CommittedStateError, Downloader, DownloaderDeps, HqLink, HqLinkError,
     PublicationSink, StoreIdentity, UploadStatus, Uploader, UploaderDeps,
 };
 use tokio::sync::watch;
 use wire::{
-    HQ_BATCH_ENTRIES_MAX, HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqLane, HqPublication,
-    HqReceipt,
+    HQ_BATCH_ENTRIES_MAX, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqLane,
+    HqPublication, HqReceipt,
 };
 
 pub const STORE: StoreId = StoreId([7; 16]);
@@ -37,10 +37,10 @@ struct Timers {
 
 impl Clock for VirtualClock {
     fn wall_ms(&self) -> u64 {
-        self.monotonic().as_millis() as u64
+        self.monotonic_time().as_millis() as u64
     }
 
-    fn monotonic(&self) -> Duration {
+    fn monotonic_time(&self) -> Duration {
         self.0.lock().unwrap().now
     }
 
@@ -98,7 +98,6 @@ pub enum Fault {
     Hangs,
     /// The batch arrives when the test releases it, even if the sender has given up.
     Held,
-    /// Head office refuses the batch.
     Refused,
 }
 
@@ -109,7 +108,7 @@ pub struct FakeHq {
     pub faults: VecDeque<Fault>,
     /// The number of entries in each attempted delivery, in order.
     pub tried: Vec<usize>,
-    /// The number of deliveries that started after a gap.
+    /// The number of batches that left a gap after head office's cursor.
     pub gaps: u64,
     /// Overrides the cursor that head office reports.
     pub reported_cursor: Option<u64>,
@@ -156,7 +155,7 @@ struct FakeLink(Arc<Mutex<FakeHq>>);
 
 #[async_trait]
 impl HqLink for FakeLink {
-    async fn reservations(
+    async fn request_reservations(
         &self,
         _: StoreId,
         _: wire::HqReservationRequest,
@@ -181,14 +180,14 @@ impl HqLink for FakeLink {
                 }
                 Fault::Hangs => None,
                 Fault::Held => {
-                    let (answer, answered) = oneshot::channel();
-                    hq.in_flight.push_back((batch, answer));
-                    Some(answered)
+                    let (sender, receiver) = oneshot::channel();
+                    hq.in_flight.push_back((batch, sender));
+                    Some(receiver)
                 }
             }
         };
         match late {
-            Some(answered) => answered.await.map_err(|_| unreachable()),
+            Some(receiver) => receiver.await.map_err(|_| unreachable()),
             None => std::future::pending().await,
         }
     }
@@ -215,14 +214,14 @@ impl HqLink for FakeLink {
         Ok(next)
     }
 
-    async fn receipt(&self, _: StoreId, _: &str) -> Result<Option<HqReceipt>, HqLinkError> {
+    async fn fetch_receipt(&self, _: StoreId, _: &str) -> Result<Option<HqReceipt>, HqLinkError> {
         unreachable!("neither the uploader nor the downloader looks up receipts")
     }
 
     async fn hold_return(
         &self,
         _: StoreId,
-        _: HoldReturn,
+        _: HoldReturnRequest,
     ) -> Result<HoldReturnResponse, HqLinkError> {
         unreachable!("neither the uploader nor the downloader holds returns")
     }
@@ -237,7 +236,7 @@ pub struct FakeStore {
     pub recovered: bool,
     /// The numbers of the applied publications, in order.
     pub publications: Vec<u64>,
-    /// Whether the lanes have yet to apply the store's creation.
+    /// Whether the lanes do not know their store yet, because they have not applied its creation.
     pub is_unknown: bool,
     pub apply_failures: u32,
     /// The number of attempts to apply a publication out of order.
@@ -250,7 +249,7 @@ struct FakeCommitted(Arc<Mutex<FakeStore>>);
 
 #[async_trait]
 impl CommittedState for FakeCommitted {
-    fn store(&self) -> Result<Option<StoreIdentity>, CommittedError> {
+    fn store_identity(&self) -> Result<Option<StoreIdentity>, CommittedStateError> {
         let recovered = Epoch { number: 2, mark: 7 };
         Ok(Some(StoreIdentity {
             id: STORE,
@@ -263,15 +262,19 @@ impl CommittedState for FakeCommitted {
         }))
     }
 
-    fn lanes(&self) -> Result<Vec<HqLane>, CommittedError> {
+    fn lanes(&self) -> Result<Vec<HqLane>, CommittedStateError> {
         Ok((1..=3).map(hq_lane).collect())
     }
 
-    fn hq_cursor(&self) -> Result<u64, CommittedError> {
+    fn hq_cursor(&self) -> Result<u64, CommittedStateError> {
         Ok(self.0.lock().unwrap().cursor)
     }
 
-    fn entries_after(&self, after: u64, limit: usize) -> Result<Vec<(u64, Entry)>, CommittedError> {
+    fn entries_after(
+        &self,
+        after: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, Entry)>, CommittedStateError> {
         let store = self.0.lock().unwrap();
         let numbered = (1..).zip(store.entries.iter().cloned());
         Ok(numbered
@@ -280,14 +283,14 @@ impl CommittedState for FakeCommitted {
             .collect())
     }
 
-    async fn move_cursor(&self, cursor: u64) -> Result<(), CommittedError> {
+    async fn advance_cursor(&self, cursor: u64) -> Result<(), CommittedStateError> {
         let mut store = self.0.lock().unwrap();
         if store.cursor_failures > 0 {
             store.cursor_failures -= 1;
-            return Err(CommittedError("no quorum".to_owned()));
+            return Err(CommittedStateError("no quorum".to_owned()));
         }
         if cursor > store.entries.len() as u64 {
-            return Err(CommittedError("not an entry of this store".to_owned()));
+            return Err(CommittedStateError("not an entry of this store".to_owned()));
         }
         store.cursor = store.cursor.max(cursor);
         store.applied.as_ref().unwrap().send_modify(|n| *n += 1);
@@ -297,7 +300,7 @@ impl CommittedState for FakeCommitted {
 
 #[async_trait]
 impl PublicationSink for FakeCommitted {
-    fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedError> {
+    fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedStateError> {
         let store = self.0.lock().unwrap();
         let last = store.publications.last().copied().unwrap_or(0);
         Ok((!store.is_unknown).then_some((STORE, last)))
@@ -307,15 +310,15 @@ impl PublicationSink for FakeCommitted {
         &self,
         after: u64,
         publication: HqPublication,
-    ) -> Result<(), CommittedError> {
+    ) -> Result<(), CommittedStateError> {
         let mut store = self.0.lock().unwrap();
         if store.apply_failures > 0 {
             store.apply_failures -= 1;
-            return Err(CommittedError("no quorum".to_owned()));
+            return Err(CommittedStateError("no quorum".to_owned()));
         }
         if store.publications.last().copied().unwrap_or(0) != after {
             store.refused += 1;
-            return Err(CommittedError("not what is next".to_owned()));
+            return Err(CommittedStateError("not what is next".to_owned()));
         }
         store.publications.push(publication.number);
         Ok(())
@@ -414,16 +417,16 @@ impl World {
     }
 
     /// Sets whether `lane` believes that it is the leader.
-    pub fn lead(&mut self, lane: usize, leading: bool) {
+    pub fn set_leader(&mut self, lane: usize, leading: bool) {
         self.leading[lane].send_replace(leading);
     }
 
-    pub fn fail(&mut self, faults: &[Fault]) {
+    pub fn inject_faults(&mut self, faults: &[Fault]) {
         self.hq.lock().unwrap().faults.extend(faults);
     }
 
-    pub fn run(&mut self, duration: Duration) {
-        let end = self.clock.monotonic() + duration;
+    pub fn run_for(&mut self, duration: Duration) {
+        let end = self.clock.monotonic_time() + duration;
         self.pool.run_until_stalled();
         while self.clock.advance(end) {
             self.pool.run_until_stalled();
@@ -433,10 +436,10 @@ impl World {
     /// Delivers all held batches to head office.
     pub fn release_held(&mut self) {
         let mut hq = self.hq.lock().unwrap();
-        while let Some((batch, answer)) = hq.in_flight.pop_front() {
+        while let Some((batch, sender)) = hq.in_flight.pop_front() {
             let ack = hq.ingest(batch);
             // The sender may have given up.
-            let _ = answer.send(ack);
+            let _ = sender.send(ack);
         }
     }
 
@@ -447,7 +450,7 @@ impl World {
         *self.ended.lock().unwrap()
     }
 
-    pub fn tried(&self) -> Vec<usize> {
+    pub fn attempted_batch_sizes(&self) -> Vec<usize> {
         self.hq.lock().unwrap().tried.clone()
     }
 
@@ -455,8 +458,8 @@ impl World {
         self.status[lane].borrow().problem.clone()
     }
 
-    /// Asserts that head office has each of the store's entries once and in order, that no delivery started
-    /// after a gap, and that the store's cursor is up to date.
+    /// Asserts that head office has each of the store's entries once and in order, that no batch left a gap,
+    /// and that the store's cursor is up to date.
     pub fn assert_in_sync(&self) {
         let hq = self.hq.lock().unwrap();
         let store = self.store.lock().unwrap();

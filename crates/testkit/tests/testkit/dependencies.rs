@@ -38,9 +38,9 @@ const IMPURE: [&str; 12] = [
     "rand",
 ];
 
-/// Heavy crates, each with the only workspace crates that may depend on it.
+/// Slow-to-build crates, each paired with the only workspace crates that may depend on it.
 const RESTRICTED: [(&str, &[&str]); 9] = [
-    ("workspace-hack", &["node", "simulations"]),
+    ("workspace-hack", &["node", "simulations", "bench"]),
     ("openraft", &["consensus"]),
     ("libp2p", &["mesh"]),
     ("mdns-sd", &["mesh"]),
@@ -103,7 +103,6 @@ const MAY_USE: [(&str, &[&str]); 11] = [
 ];
 
 struct Workspace {
-    /// The names of the workspace crates.
     crates: BTreeSet<String>,
     /// The direct dependencies of each crate, excluding dev and build dependencies.
     direct: BTreeMap<String, BTreeSet<String>>,
@@ -164,7 +163,8 @@ fn transitive_dependencies(name: &str) -> BTreeSet<String> {
     names.map(str::to_owned).collect()
 }
 
-/// Returns each package that a build of `selection` reaches through `edges`, as `name version|features`.
+/// Lists the packages needed to build `selection`, following only the dependency kinds in `edges`. Each is
+/// formatted as `name version|features`.
 fn cargo_tree(selection: &[&str], edges: &str) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
         .args(["tree", "--offline", "--locked", "--prefix", "none"])
@@ -265,7 +265,8 @@ fn only_the_binary_depends_on_leaf_crates() {
 fn binaries_resolve_the_same_features() {
     let members = Workspace::read().crates;
     // Cargo resolves features separately for build scripts and macros, so a crate can appear twice. The first
-    // pass leaves those out, so that they cannot hide a difference in the code that is linked.
+    // pass leaves out build scripts and macros, so that their features cannot hide a difference in the linked
+    // code.
     for edges in ["normal,no-proc-macro", "normal,build"] {
         let workspace = cargo_tree(&["--workspace"], &format!("{edges},dev"));
         for binary in ["node", "simulations"] {

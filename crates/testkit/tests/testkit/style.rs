@@ -1,6 +1,6 @@
 //! Style rules for the source code: functions are short, and public type names are unique.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// The maximum length of a function in lines, from its signature to its closing brace. A function whose
@@ -16,7 +16,9 @@ fn functions_fit_on_a_screen() {
         let file = path.file_stem().unwrap_or_default().to_string_lossy();
         let lines: Vec<&str> = text.lines().collect();
         for (at, line) in lines.iter().enumerate() {
-            let Some(name) = function(line) else { continue };
+            let Some(name) = function_name(line) else {
+                continue;
+            };
             let indent = line.len() - line.trim_start().len();
             let is_end = |end: &&str| end.len() == indent + 1 && end.ends_with('}');
             // A signature may span several lines, and a trait method may have no body.
@@ -59,14 +61,14 @@ fn only_a_lone_match_is_a_dispatch() {
 }
 
 /// Returns the name of the function that starts on this line, if any.
-fn function(line: &str) -> Option<&str> {
+fn function_name(line: &str) -> Option<&str> {
     let (before, after) = line.trim_start().split_once("fn ")?;
     let mut words = before.split_whitespace();
-    let is_one = words.all(|word| {
+    let is_function = words.all(|word| {
         word.starts_with("pub") || matches!(word, "const" | "async" | "unsafe" | "extern")
     });
     let end = after.find(|c: char| !c.is_alphanumeric() && c != '_')?;
-    (is_one && end > 0).then(|| &after[..end])
+    (is_function && end > 0).then(|| &after[..end])
 }
 
 #[test]
@@ -123,4 +125,37 @@ fn collect(dir: &Path, files: &mut Vec<(PathBuf, String)>) {
             files.push((path, text));
         }
     }
+}
+
+/// Nonstandard words, each paired with its replacement.
+const NONSTANDARD_TERMS: [(&str, &str); 11] = [
+    ("anew", "again"),
+    ("dearest", "most expensive"),
+    ("papers", "print jobs"),
+    ("planted", "injected"),
+    ("scarce", "limited"),
+    ("shipper", "uploader"),
+    ("sibling", "peer"),
+    ("siblings", "peers"),
+    ("unshared", "unreplicated"),
+    ("vouch", "approve remotely"),
+    ("vouched", "approved remotely"),
+];
+
+#[test]
+fn sources_use_standard_terms() {
+    let mut found = Vec::new();
+    for (path, text) in sources() {
+        let text = text.to_lowercase();
+        let words: BTreeSet<&str> = text.split(|c: char| !c.is_alphabetic()).collect();
+        for (word, term) in NONSTANDARD_TERMS {
+            if words.contains(word) {
+                found.push(format!(
+                    "{}: write \"{term}\", not \"{word}\"",
+                    path.display()
+                ));
+            }
+        }
+    }
+    assert!(found.is_empty(), "{found:#?}");
 }

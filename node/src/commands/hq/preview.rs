@@ -1,5 +1,7 @@
-//! Previews the changes that a publication would make in a store that has applied all earlier publications.
-//! The preview cannot account for a store's own imports, because head office does not know about them.
+//! Previews the changes that a publication would make to a store.
+//!
+//! The preview assumes that the store has applied all earlier publications. It cannot account for the store's
+//! own imports, because head office does not know about them.
 
 use catalog::ImportSummary;
 use hq_http::HttpHqLink;
@@ -27,7 +29,7 @@ impl Preview {
             supports: ledger::CLUSTER_VERSION,
         };
         ledger::apply(&mut preview.tables, 0, &create)?;
-        while let Some(publication) = office.history(store, preview.last).await? {
+        while let Some(publication) = office.peek_publication(store, preview.last).await? {
             preview.apply_publication(publication)?;
             if preview.last.is_multiple_of(100) {
                 eprintln!("comparing with publication {} …", preview.last);
@@ -36,7 +38,7 @@ impl Preview {
         Ok(preview)
     }
 
-    /// Applies these records on top of all earlier ones and summarizes the changes. The notes list the
+    /// Applies `records` as the next publication and summarizes the changes. The summary's notes list the
     /// records that the store would skip.
     pub fn apply_records(&mut self, records: Vec<HqRecord>) -> anyhow::Result<ImportSummary> {
         self.apply_publication(HqPublication {

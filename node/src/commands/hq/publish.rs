@@ -21,24 +21,25 @@ use reqwest::{RequestBuilder, Response};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use wire::{HQ_PUBLICATION_RECORDS_MAX, HqPublish, HqRecord};
+use wire::{HQ_PUBLICATION_RECORDS_MAX, HqPublishRequest, HqRecord};
 
 use super::preview::Preview;
-use crate::commands::import::{confirm, describe, kind_of, read_content, read_map};
+use crate::commands::import::{
+    confirm_large_import, describe_import, infer_toml_kind, read_column_map, read_import_file,
+};
 use crate::production::SystemRandom;
 use crate::report::{Exit, Report};
 
-/// The maximum size of a publication's records, so that it gets through a slow connection. A single record
-/// may exceed it.
-const PUBLICATION_BYTES: usize = 256 * 1024;
+/// The maximum total size of the records in one publication, chosen so that it can be sent over a slow
+/// connection. A single larger record is sent on its own.
+const PUBLICATION_BYTES_MAX: usize = 256 * 1024;
 
-/// The timeout for a request to head office.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The arguments that identify a head office.
 #[derive(Debug, Args)]
 pub struct HeadOfficeArgs {
-    /// The URL of head office, such as http://hq.example:7800.
+    /// The URL of head office, such as `http://hq.example:7800`.
     #[arg(long = "to", value_name = "URL")]
     pub url: String,
     /// The file that contains head office's token (`hq-token` in its data directory).
@@ -80,14 +81,11 @@ pub struct PublishArgs {
 }
 
 pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
-    crate::commands::check_name(&args.author)?;
+    crate::commands::reject_card_data(&args.author)?;
     let stores = stores(&args.store)?;
     let (records, mut reports) = read(args)?;
-    if let Some(reason) = records
-        .iter()
-        .flatten()
-        .find_map(lane::validation::card_data_error)
-    {
+    let mut all = records.iter().flatten();
+    if let Some(reason) = all.find_map(lane::validation::card_data_error) {
         anyhow::bail!(reason);
     }
     // Publish each file separately, so that its rows are merged with the results of the earlier files.
@@ -96,20 +94,18 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
         .map(|file| split_into_publications(file))
         .collect::<anyhow::Result<Vec<_>>>()?;
     let office = HeadOfficeClient::new(&args.office)?;
-    // Without `--store`, preview against an unused store id, which has only the publications addressed to all
-    // stores.
-    let store = stores
-        .iter()
-        .flatten()
-        .next()
-        .copied()
-        .unwrap_or(StoreId([0xff; 16]));
+    // Without `--store`, preview against an unused store id. Such a store has received only the publications
+    // addressed to all stores.
+    let first = stores.iter().flatten().next();
+    let store = first.copied().unwrap_or(StoreId([0xff; 16]));
     let link = HttpHqLink::new(&office.url, &office.token)?;
     let preview = office.runtime.block_on(Preview::load(&link, store));
     let mut preview = preview.context("nothing was published")?;
     for (parts, report) in files.iter().zip(&mut reports) {
         for records in parts {
-            report.summary.add(preview.apply_records(records.clone())?);
+            report
+                .summary
+                .merge(preview.apply_records(records.clone())?);
         }
     }
     if args.dry_run {
@@ -117,14 +113,14 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
     }
     if !args.yes && std::io::stdin().is_terminal() {
         for (file, report) in args.files.iter().zip(&reports) {
-            confirm(file, &json!(report)).context("nothing was published")?;
+            confirm_large_import(file, &json!(report)).context("nothing was published")?;
         }
     }
     let parts = files.concat();
     let count = parts.len();
     let mut numbers: Vec<u64> = Vec::new();
     for records in parts {
-        let publish = HqPublish {
+        let publish = HqPublishRequest {
             author: args.author.clone(),
             stores: stores.clone(),
             records,
@@ -160,7 +156,7 @@ fn report(args: &PublishArgs, numbers: &[u64], reports: Vec<ImportReport>) -> Re
     let skipped: u64 = reports.iter().map(|report| report.rows_skipped).sum();
     let mut lines = vec![text];
     for (file, report) in args.files.iter().zip(&reports) {
-        lines.push(describe(
+        lines.push(describe_import(
             file,
             &json!(report),
             if args.dry_run {
@@ -214,26 +210,27 @@ fn read_file(
     file: &Path,
     currency: Currency,
 ) -> anyhow::Result<(Vec<Record>, ImportReport)> {
-    let bytes = read_content(file)?;
+    let bytes = read_import_file(file)?;
     let source = ImportSource {
-        kind: args.kind.clone().or_else(|| kind_of(file)),
+        kind: args.kind.clone().or_else(|| infer_toml_kind(file)),
         author: args.author.clone(),
         bytes: bytes.into(),
-        map: read_map(args.map.as_deref())?,
+        map: read_column_map(args.map.as_deref())?,
         dry_run: false,
     };
     Ok(read_records(&source, currency, Arc::new(SystemRandom))?)
 }
 
-/// Splits records into publications.
 fn split_into_publications(records: &[Record]) -> anyhow::Result<Vec<Vec<HqRecord>>> {
     let mut parts: Vec<Vec<HqRecord>> = Vec::new();
     let mut bytes = 0;
     for record in records {
-        let record = HqRecord::of(record)?;
+        let record = HqRecord::from_record(record)?;
         bytes += record.0.len();
         match parts.last_mut() {
-            Some(part) if part.len() < HQ_PUBLICATION_RECORDS_MAX && bytes <= PUBLICATION_BYTES => {
+            Some(part)
+                if part.len() < HQ_PUBLICATION_RECORDS_MAX && bytes <= PUBLICATION_BYTES_MAX =>
+            {
                 part.push(record);
             }
             _ => {
@@ -257,7 +254,7 @@ pub fn publications(args: &HeadOfficeArgs) -> anyhow::Result<Report> {
         "publications": listed.publications,
         "stores": listed.stores,
     });
-    Ok(Report::done(lines.join("\n"), json))
+    Ok(Report::success(lines.join("\n"), json))
 }
 
 fn publication_line(publication: &PublicationSummary) -> String {
@@ -293,7 +290,6 @@ fn store_line(store: &PublicationProgress) -> String {
     format!("{name} ({}): {progress}", store.store)
 }
 
-/// An HTTP client for head office.
 struct HeadOfficeClient {
     runtime: tokio::runtime::Runtime,
     http: reqwest::Client,
@@ -323,7 +319,7 @@ impl HeadOfficeClient {
         })
     }
 
-    fn publish(&self, publish: &HqPublish) -> anyhow::Result<u64> {
+    fn publish(&self, publish: &HqPublishRequest) -> anyhow::Result<u64> {
         let request = self.http.post(format!("{}/v1/publications", self.url));
         let published: Published = self.send(request.body(wire::encode(publish)?))?;
         Ok(published.number)

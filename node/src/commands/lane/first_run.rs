@@ -22,7 +22,7 @@ use crate::production::{RunningLane, start_lane};
 const FIRST_EMPLOYEE: &str = "1";
 const FIRST_LANE: &str = "Lane 1";
 /// The time to spend searching for a store's other lanes, in seconds.
-const JOIN_LIMIT_S: u64 = 30;
+const JOIN_TIMEOUT_S: u64 = 30;
 /// The sample files to import, ordered so that each comes after the files it refers to.
 const SAMPLE_FILES: [&str; 4] = ["departments", "items", "customers", "promotions"];
 
@@ -30,10 +30,10 @@ const SAMPLE_FILES: [&str; 4] = ["departments", "items", "customers", "promotion
 struct Country {
     code: &'static str,
     currency: &'static str,
-    /// The fallback for when the machine has no time zone configured.
+    /// The time zone to use if the machine has none configured.
     time_zone: &'static str,
-    /// The standard and reduced tax rates in percent, included in prices. `None` if tax is added to prices
-    /// and varies by location.
+    /// The standard and reduced tax rates, in percent, for a country whose prices include tax. `None` if tax
+    /// is added at checkout and varies by location.
     tax: Option<(&'static str, &'static str)>,
 }
 
@@ -51,7 +51,8 @@ const fn country(
     }
 }
 
-/// The supported countries, with their standard VAT rate and their reduced rate for food as of 2026.
+/// The supported countries. Each pair of tax rates is the standard VAT rate and the reduced rate for food, as
+/// of 2026.
 const COUNTRIES: [Country; 10] = [
     country("US", "USD", "America/New_York", None),
     country("CA", "CAD", "America/Toronto", None),
@@ -66,7 +67,7 @@ const COUNTRIES: [Country; 10] = [
 ];
 
 /// Returns whether a data directory has no lane yet.
-pub fn is_empty(dir: &std::path::Path) -> bool {
+pub fn has_no_lane(dir: &std::path::Path) -> bool {
     !dir.join(LANE_FILE).exists()
 }
 
@@ -75,7 +76,7 @@ pub fn required_step(lane: Option<&Lane>) -> Option<FirstRun> {
     let Some(lane) = lane else {
         return Some(FirstRun::NoLane);
     };
-    let people = lane.read(|tables| StoreView::new(tables).employees());
+    let people = lane.read_committed(|tables| StoreView::new(tables).employees());
     // Only the first lane needs setup. A lane that has joined will receive the employees shortly.
     let is_first = lane.identity().number == 1;
     let nobody = people.is_ok_and(|people| people.is_empty());
@@ -94,7 +95,7 @@ pub async fn create_or_join(args: &LaneArgs, query: &Query) -> anyhow::Result<Ru
                 code: code.clone(),
                 lane_name: lane_name.clone(),
                 again: false,
-                wait: JOIN_LIMIT_S,
+                wait: JOIN_TIMEOUT_S,
                 network: args.options.network.clone(),
             };
             join_store(&join).await?;
@@ -105,7 +106,7 @@ pub async fn create_or_join(args: &LaneArgs, query: &Query) -> anyhow::Result<Ru
 }
 
 /// Sets up a new store's currency, time zone, taxes, first manager and initial items.
-pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
+pub async fn set_up_store(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     let Query::SetUp {
         name,
         country,
@@ -118,8 +119,9 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     else {
         return Ok(QueryReply::Joined);
     };
-    // A lane that has lost its state also has no employees until it has caught up, so ask whether the store
-    // really has none.
+    // An empty employee list does not prove that the store is new: a lane that lost its state has no
+    // employees until it catches up. Instead, try to authorize without credentials, which succeeds only if
+    // the store really has no employees.
     if lane.authorize(&lane::Authorization::None).await.is_err() {
         bail!("this store is already set up, or this register is still catching up with it");
     }
@@ -133,19 +135,19 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     let here = here
         .iana_name()
         .filter(|name| name.contains('/') && !name.starts_with("Etc/"));
-    let so_far = lane.read(|tables| Ok(StoreView::new(tables).settings()))?;
+    let current_settings = lane.read_committed(|tables| Ok(StoreView::new(tables).settings()))?;
     let settings = Settings {
         store_name: name,
         currency: country.currency.parse()?,
         time_zone: here.unwrap_or(country.time_zone).to_owned(),
         language,
-        // These countries have withdrawn their smallest coins.
+        // These countries have withdrawn their smallest coins, so cash totals must be rounded.
         cash_rounding_minor: match country.code {
             "CA" | "CH" | "IE" => 5,
             "MX" => 10,
-            _ => so_far.cash_rounding_minor,
+            _ => current_settings.cash_rounding_minor,
         },
-        ..Settings::clone(&so_far)
+        ..Settings::clone(&current_settings)
     };
     let employee = Employee {
         id: FIRST_EMPLOYEE.into(),
@@ -159,20 +161,25 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     let mut records = vec![Record::Settings(settings)];
     records.extend(taxes.into_iter().map(Record::Tax));
     // Add the employee last, so that everything else is ready by the time anyone can sign in.
-    change(lane, records).await?;
+    propose_records(lane, records).await?;
     if catalog == InitialCatalog::Sample {
-        for kind in SAMPLE_FILES {
-            let source = ImportSource {
-                kind: Some(kind.to_owned()),
-                author: FIRST_EMPLOYEE.to_owned(),
-                bytes: sample::text_of(kind).as_bytes().into(),
-                ..ImportSource::default()
-            };
-            import(lane, source, &mut |_| ()).await?;
-        }
+        import_sample(lane).await?;
     }
-    change(lane, vec![Record::Employee(employee)]).await?;
+    propose_records(lane, vec![Record::Employee(employee)]).await?;
     Ok(QueryReply::SetUp { employee: id })
+}
+
+async fn import_sample(lane: &Lane) -> anyhow::Result<()> {
+    for kind in SAMPLE_FILES {
+        let source = ImportSource {
+            kind: Some(kind.to_owned()),
+            author: FIRST_EMPLOYEE.to_owned(),
+            bytes: sample::file_text(kind).as_bytes().into(),
+            ..ImportSource::default()
+        };
+        import(lane, source, &mut |_| ()).await?;
+    }
+    Ok(())
 }
 
 /// Returns the tax categories that the sample items refer to, with the country's rates.
@@ -197,7 +204,7 @@ fn taxes(country: &Country, percent: Option<&str>) -> anyhow::Result<Vec<TaxCate
     taxes.into_iter().collect()
 }
 
-async fn change(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
+async fn propose_records(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
     let author = FIRST_EMPLOYEE.to_owned();
     match lane
         .propose(&Proposal::Reference {

@@ -1,4 +1,4 @@
-//! Lets a manager import items from a file through the window.
+//! Lets a manager use the checkout window to import items from a file.
 
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use catalog::Role;
 use lane::Lane;
 use lane_http::import::{ImportSource, import};
 
-use super::window_server::unavailable;
+use super::window_server::unavailable_error;
 
 /// The maximum number of entries to examine per directory.
 const ENTRIES_MAX: usize = 1_000;
@@ -24,13 +24,13 @@ pub async fn handle_query(
         return Ok(QueryReply::ItemFiles(files));
     };
     if !files.contains(&file) {
-        return Err(unavailable(format!(
+        return Err(unavailable_error(format!(
             "{file} is no longer available. Plug the USB drive in again."
         )));
     }
     let bytes = tokio::fs::read(&file)
         .await
-        .map_err(|error| unavailable(format!("{file} cannot be read: {error}.")))?;
+        .map_err(|error| unavailable_error(format!("{file} cannot be read: {error}.")))?;
     let source = ImportSource {
         map,
         dry_run,
@@ -40,7 +40,7 @@ pub async fn handle_query(
     };
     let report = import(lane, source, &mut |_| ())
         .await
-        .map_err(|error| unavailable(error.to_string()))?;
+        .map_err(|error| unavailable_error(error.to_string()))?;
     let losses = report
         .summary
         .cleared
@@ -60,8 +60,10 @@ pub async fn handle_query(
     })))
 }
 
-/// Lists the CSV files on USB drives, next to the lane's data directory, and in the home directory or one
-/// level below it, newest first.
+/// Lists the CSV files that can be imported, newest first.
+///
+/// This searches USB drives, the home directory and its direct subdirectories, and the parent of the lane's
+/// data directory.
 fn files(dir: &Path) -> Vec<String> {
     let places = [
         (Some("/media".into()), 3),

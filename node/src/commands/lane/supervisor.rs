@@ -8,7 +8,7 @@ use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use demo::processes::program;
+use demo::processes::current_exe_command;
 use serde_json::Value;
 use tokio::process::Command;
 use tokio::sync::watch;
@@ -17,19 +17,19 @@ use super::{LaneArgs, first_run};
 use crate::commands::shutdown_requested;
 use crate::report::Report;
 
-/// The supervisor gives up on a process that crashes within `QUICK_CRASH_TIME` of starting
-/// `QUICK_CRASHES_MAX` times in a row.
+/// A crash within this time of starting counts as a quick crash. The supervisor stops restarting a process
+/// after `QUICK_CRASHES_MAX` quick crashes in a row.
 const QUICK_CRASH_TIME: Duration = Duration::from_secs(1);
 const QUICK_CRASHES_MAX: u32 = 10;
 /// The exit code of a Rust program that panicked.
 const PANIC_EXIT_CODE: i32 = 101;
 /// The time that a process has to exit before it is killed. Killing it loses no data.
-const CLOSE_LIMIT: Duration = Duration::from_secs(20);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
-    let mut lane = Command::from(program()?);
+    let mut lane = Command::from(current_exe_command()?);
     lane.args(std::env::args_os().skip(1)).arg("--supervised");
-    let mut window = Command::from(program()?);
+    let mut window = Command::from(current_exe_command()?);
     window
         .arg("window")
         .arg(&args.dir)
@@ -51,7 +51,7 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     let window = async {
         let ended = keep_running("window", window, &stop).await;
         let closed = ended.is_ok_and(|status| status.success()) || *stop.borrow();
-        if !closed && !first_run::is_empty(&args.dir) {
+        if !closed && !first_run::has_no_lane(&args.dir) {
             eprintln!("no window: the lane keeps running without one.");
             return true;
         }
@@ -76,7 +76,8 @@ async fn keep_running(
     stop: &watch::Sender<bool>,
 ) -> io::Result<ExitStatus> {
     command.stdin(Stdio::piped()).kill_on_drop(true);
-    // Use a separate process group so that Ctrl-C reaches only the supervisor, which then stops its children.
+    // Put the child in its own process group, so that Ctrl-C reaches only the supervisor. The supervisor then
+    // stops its children.
     #[cfg(unix)]
     command.process_group(0);
     let mut stop = stop.subscribe();
@@ -90,7 +91,7 @@ async fn keep_running(
         };
         let Some(status) = ended else {
             drop(lifeline);
-            return tokio::time::timeout(CLOSE_LIMIT, child.wait()).await?;
+            return tokio::time::timeout(CLOSE_TIMEOUT, child.wait()).await?;
         };
         quick_crashes = if started.elapsed() < QUICK_CRASH_TIME {
             quick_crashes + 1

@@ -1,5 +1,5 @@
 //! The lane's side of the connection to its checkout window. The window may also be used to create the lane:
-//! see [`first_run`].
+//! see `run_setup`.
 
 use std::io;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::production::RunningLane;
 /// The pause after a failure to accept a connection.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// Serves windows, and owns the lane while doing so.
+/// Accepts connections from checkout windows. Owns the running lane until the server is closed.
 pub struct WindowServer {
     host: Arc<Host>,
     accepting: Option<JoinHandle<()>>,
@@ -31,8 +31,8 @@ pub struct WindowServer {
 
 struct Host {
     args: LaneArgs,
-    /// Set once a window has submitted first-time setup. The reply to that request then ends the setup, so no
-    /// separate update is needed.
+    /// Set once a window has submitted first-time setup. The reply to that request tells the window that
+    /// setup is finished, so no `FirstRunFinished` update is needed.
     setup_requested: AtomicBool,
     lane: watch::Sender<Option<Lane>>,
     /// Locked while a lane is being created, so that it is created only once.
@@ -57,7 +57,8 @@ impl WindowServer {
         WindowServer { host, accepting }
     }
 
-    /// Disconnects the windows, which keep their unanswered requests, and closes the lane.
+    /// Disconnects the windows and closes the lane. Each window keeps its unanswered requests so that it can
+    /// resend them.
     pub async fn close(self) {
         self.accepting.iter().for_each(JoinHandle::abort);
         if let Some(running) = self.host.running.lock().await.take() {
@@ -137,7 +138,7 @@ impl Host {
         // Dropping `tasks` aborts the task when this connection ends.
         let (mut tasks, searched) = (JoinSet::new(), lane.clone());
         tasks.spawn(async move { searched.maintain_search_index().await });
-        let (mut view, mut events) = (lane.view(), lane.events());
+        let (mut view, mut events) = (lane.view(), lane.subscribe_events());
         view.mark_changed();
         loop {
             let update = tokio::select! {
@@ -175,7 +176,7 @@ impl Host {
         while let Some((request_id, request)) = queue.recv().await {
             let result = match self.lane() {
                 Ok(lane) => {
-                    let result = lane.command(request).await;
+                    let result = lane.execute(request).await;
                     lane.fresh_view().await;
                     result
                 }
@@ -187,13 +188,13 @@ impl Host {
 
     fn lane(&self) -> Result<Lane, LaneProblem> {
         let lane = self.lane.borrow().clone();
-        lane.ok_or_else(|| unavailable("This register does not belong to a store yet."))
+        lane.ok_or_else(|| unavailable_error("This register does not belong to a store yet."))
     }
 
     async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
         if matches!(query, Query::SetUp { .. } | Query::Join { .. }) {
             let begun = self.run_setup(query).await;
-            return begun.map_err(|error| unavailable(format!("{error:#}.")));
+            return begun.map_err(|error| unavailable_error(format!("{error:#}.")));
         }
         match query {
             Query::ItemFiles | Query::ImportItems { .. } => {
@@ -215,19 +216,19 @@ impl Host {
         };
         self.lane.send_replace(Some(lane.clone()));
         match first_run::required_step(Some(&lane)) {
-            Some(_) => first_run::set_up(&lane, query).await,
+            Some(_) => first_run::set_up_store(&lane, query).await,
             None => Ok(QueryReply::Joined),
         }
     }
 }
 
-pub(super) fn unavailable(message: impl Into<String>) -> LaneProblem {
+pub(super) fn unavailable_error(message: impl Into<String>) -> LaneProblem {
     let message = message.into();
     LaneProblem::Unavailable { message }
 }
 
-/// Converts an event into an update if it has information that the view lacks, such as a card terminal's
-/// decline reason or a Z report.
+/// Converts an event into an update for the window. An event is converted only if it carries information that
+/// is not in the view, such as a Z report or the reason a card was declined.
 fn update_for_event(lane: &Lane, event: &Event) -> Option<Update> {
     match event {
         Event::Training(TrainingEvent::Training { event }) => update_for_event(lane, event),
@@ -235,7 +236,7 @@ fn update_for_event(lane: &Lane, event: &Event) -> Option<Update> {
             number, report, at, ..
         }) => {
             let settings = lane
-                .read(|tables| Ok(StoreView::new(tables).settings()))
+                .read_committed(|tables| Ok(StoreView::new(tables).settings()))
                 .ok()?;
             let document = lane.z_report_document(*number, report, *at, &settings, false);
             Some(Update::ReportZ(devices::render_text(&document)))

@@ -13,12 +13,12 @@ use jiff::tz::TimeZone;
 use money::{Quantity, Unit};
 use promotions::Instant;
 
-/// Synonyms for each column name. The first one that appears in the header is used.
-const ITEM: [&str; 2] = ["item", "product_id"];
-const QUANTITY: [&str; 1] = ["quantity"];
-const BASKET: [&str; 3] = ["basket", "basket_id", "receipt"];
-const TIME: [&str; 2] = ["time", "transaction_timestamp"];
-const HOUSEHOLD: [&str; 3] = ["household", "household_id", "customer"];
+/// The accepted names for each column. The first name that appears in the header is used.
+const ITEM_COLUMNS: [&str; 2] = ["item", "product_id"];
+const QUANTITY_COLUMNS: [&str; 1] = ["quantity"];
+const BASKET_COLUMNS: [&str; 3] = ["basket", "basket_id", "receipt"];
+const TIME_COLUMNS: [&str; 2] = ["time", "transaction_timestamp"];
+const HOUSEHOLD_COLUMNS: [&str; 3] = ["household", "household_id", "customer"];
 
 /// A basket from a past sale.
 #[derive(Debug, PartialEq, Eq)]
@@ -30,13 +30,13 @@ pub struct PastBasket {
 
 /// An invalid row.
 #[derive(Debug, PartialEq, Eq)]
-pub struct BadRow {
+pub struct InvalidRow {
     /// The 1-based line number in the file.
     pub line: u64,
     pub why: String,
 }
 
-impl fmt::Display for BadRow {
+impl fmt::Display for InvalidRow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "line {}: {}", self.line, self.why)
     }
@@ -47,7 +47,7 @@ impl fmt::Display for BadRow {
 pub struct PastBasketFile {
     /// The baskets, sorted by time. Baskets with equal or missing times stay in file order.
     pub baskets: Vec<PastBasket>,
-    pub bad: Vec<BadRow>,
+    pub bad: Vec<InvalidRow>,
     /// The items that are not in the catalog, with the number of rows for each.
     pub unknown: BTreeMap<ItemId, u64>,
 }
@@ -59,7 +59,8 @@ struct Columns {
     basket: Option<usize>,
     time: Option<usize>,
     household: Option<usize>,
-    /// In a Lanemesh export, the column with the row's type: sale, return, tender and so on.
+    /// The column that holds the row's type (sale, return, tender and so on), if the file is a Lanemesh
+    /// export.
     kind: Option<usize>,
 }
 
@@ -93,11 +94,11 @@ pub fn read(
                 continue;
             }
             Ok(record) => (record.position(), columns.row(record, items, zone)),
-            Err(error) => (error.position(), Err(unreadable(error))),
+            Err(error) => (error.position(), Err(describe_csv_error(error))),
         };
         let line = line.map_or(0, csv::Position::line);
-        if let Err(why) = row.and_then(|row| file.add(row, &mut indexes)) {
-            file.bad.push(BadRow { line, why });
+        if let Err(why) = row.and_then(|row| file.add_row(row, &mut indexes)) {
+            file.bad.push(InvalidRow { line, why });
         }
     }
     file.baskets
@@ -105,7 +106,7 @@ pub fn read(
     Ok(file)
 }
 
-fn unreadable(error: &csv::Error) -> String {
+fn describe_csv_error(error: &csv::Error) -> String {
     match error.kind() {
         csv::ErrorKind::UnequalLengths {
             expected_len, len, ..
@@ -130,11 +131,11 @@ impl Columns {
             })
         };
         Ok(Columns {
-            item: needed(&ITEM)?,
-            quantity: needed(&QUANTITY)?,
-            basket: column(&BASKET),
-            time: column(&TIME),
-            household: column(&HOUSEHOLD),
+            item: needed(&ITEM_COLUMNS)?,
+            quantity: needed(&QUANTITY_COLUMNS)?,
+            basket: column(&BASKET_COLUMNS),
+            time: column(&TIME_COLUMNS),
+            household: column(&HOUSEHOLD_COLUMNS),
             kind: column(&["receipt"]).and(column(&["kind"])),
         })
     }
@@ -173,7 +174,7 @@ impl Columns {
 
 impl PastBasketFile {
     /// Adds a row to its basket, creating the basket on its first row.
-    fn add(&mut self, row: Row, indexes: &mut BTreeMap<String, usize>) -> Result<(), String> {
+    fn add_row(&mut self, row: Row, indexes: &mut BTreeMap<String, usize>) -> Result<(), String> {
         let next = self.baskets.len();
         let index = *indexes.entry(row.basket.clone()).or_insert(next);
         if index == next {
@@ -205,7 +206,7 @@ mod tests {
     use super::super::tests::sample;
     use super::*;
 
-    /// `16102` is sold by the piece, `potatoes` by the kilogram.
+    /// Returns the test items. Item `16102` is sold by the piece, and `potatoes` is sold by the kilogram.
     fn items() -> BTreeMap<ItemId, Item> {
         let mut items = super::super::items(&sample("items.csv"), Currency::USD).unwrap();
         let mut potatoes = items[&ItemId("16102".to_owned())].clone();
@@ -215,8 +216,10 @@ mod tests {
         items
     }
 
-    /// Checks the parse result against a summary such as `8: 16102 2, potatoes 0.4; bad line 3: …; unknown x
-    /// 1`, in which each basket is labeled with its household.
+    /// Parses `text` and compares a summary of the result with `expected`.
+    ///
+    /// A summary looks like `8: 16102 2, potatoes 0.4; bad line 3: …; unknown x 1`. Each basket starts with
+    /// its household (here `8`), followed by its items and their quantities.
     fn check(text: &str, expected: &str) {
         let file = read(text.as_bytes(), &items(), &TimeZone::UTC).unwrap();
         let baskets = file.baskets.iter().map(|basket| {

@@ -13,7 +13,7 @@ use promotions::{
 };
 use serde_json::json;
 
-use super::{book, items, line_of, parse_time, problems_report, read_item_column, records};
+use super::{basket_line, book, items, parse_time, problems_report, read_item_column, records};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
@@ -92,7 +92,6 @@ pub struct PriceArgs {
     pub currency: Currency,
 }
 
-/// Runs `lanemesh price`.
 pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
     let items = items(&args.catalog, args.currency)?;
     let (file, book) = match book(&args.promotions, args.currency)? {
@@ -135,7 +134,7 @@ pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
     let explained = explain(&book, &basket, &customer, at);
     let text = priced_text(&basket, &items, &explained, args.explain);
     let json = serde_json::to_value(&explained).context("cannot serialize the pricing as JSON")?;
-    Ok(Report::done(text, json!({ "ok": true, "priced": json })))
+    Ok(Report::success(text, json!({ "ok": true, "priced": json })))
 }
 
 /// Builds the shopper from the customer file and the command-line options.
@@ -298,7 +297,7 @@ fn basket(
             );
         }
         let quantity = Quantity::parse(&text, found.sold_by)?;
-        let mut line = line_of(number, found, quantity);
+        let mut line = basket_line(number, found, quantity);
         let tax = taxes.get(&found.tax);
         line.tax = tax.map(|tax| (tax.rate, tax.included));
         lines.push(line);
@@ -310,7 +309,7 @@ fn priced_text(
     basket: &Basket,
     items: &BTreeMap<ItemId, Item>,
     explained: &ExplainedPricing,
-    why: bool,
+    show_verdicts: bool,
 ) -> String {
     let pricing = &explained.pricing;
     let mut rows = Vec::new();
@@ -335,8 +334,8 @@ fn priced_text(
     }
     let total = gross - pricing.total();
     rows.push(format!("{:44} {total:>10}", "Total before tax"));
-    if pricing.points_total() > 0 {
-        rows.push(format!("{:44} {:>10}", "Points", pricing.points_total()));
+    if pricing.total_points() > 0 {
+        rows.push(format!("{:44} {:>10}", "Points", pricing.total_points()));
     }
     rows.extend(explained.refused_manual_discounts.iter().map(|refused| {
         let (text, left) = (&basket.manual[refused.discount].reason, refused.left);
@@ -345,7 +344,7 @@ fn priced_text(
     if !pricing.proven {
         rows.push("The search ended before proving that this price is optimal.".to_owned());
     }
-    if why {
+    if show_verdicts {
         rows.push(String::new());
         rows.extend(explained.verdicts.iter().map(ToString::to_string));
     }

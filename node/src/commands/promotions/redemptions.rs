@@ -1,5 +1,5 @@
-//! Counts redemptions in earlier baskets, to determine how many remain for promotions with a store-wide or
-//! daily limit.
+//! Counts the redemptions in earlier baskets, to determine how many more times a promotion with a store-wide
+//! or daily limit can be redeemed.
 
 use std::collections::BTreeMap;
 
@@ -34,10 +34,14 @@ impl<'b> RedemptionCounts<'b> {
     }
 
     /// Returns how many more times each limited promotion may be applied for this household at this time.
-    pub fn remaining(&self, at: Instant, household: Option<&String>) -> BTreeMap<PromotionId, u32> {
+    pub fn remaining_redemptions(
+        &self,
+        at: Instant,
+        household: Option<&String>,
+    ) -> BTreeMap<PromotionId, u32> {
         let of = |id: &PromotionId| {
             let day = |household: Option<&String>| {
-                let key = (id.clone(), at.day(), household.cloned());
+                let key = (id.clone(), at.local_day(), household.cloned());
                 self.daily.get(&key).copied().unwrap_or(0)
             };
             let redeemed = PriorRedemptions {
@@ -45,18 +49,21 @@ impl<'b> RedemptionCounts<'b> {
                 day: day(None),
                 customer_day: household.map_or(0, |id| day(Some(id))),
             };
-            Some((id.clone(), self.book.limits_of(id)?.remaining(&redeemed)))
+            Some((
+                id.clone(),
+                self.book.limits_of(id)?.remaining_redemptions(&redeemed),
+            ))
         };
         self.limited.iter().filter_map(of).collect()
     }
 
-    pub fn add(&mut self, pricing: &Pricing, at: Instant, household: Option<&String>) {
+    pub fn record_pricing(&mut self, pricing: &Pricing, at: Instant, household: Option<&String>) {
         let redeemed = pricing.redemption_counts().into_iter();
         for (promotion, times) in redeemed.filter(|(id, _)| self.limited.contains(id)) {
             let times = u64::from(times);
             *self.total.entry(promotion.clone()).or_default() += times;
             let mut on_day = |household: Option<String>| {
-                let key = (promotion.clone(), at.day(), household);
+                let key = (promotion.clone(), at.local_day(), household);
                 *self.daily.entry(key).or_default() += times;
             };
             on_day(None);

@@ -19,21 +19,22 @@ use serde_json::{Value, json};
 use super::past::{PastBasket, PastBasketFile};
 use super::redemptions::RedemptionCounts;
 use super::{
-    SHOWN_MAX, book, items, line_of, parse_time, past, problems_report, read_decompressed,
+    PROBLEMS_SHOWN_MAX, basket_line, book, items, parse_time, past, problems_report,
+    read_decompressed,
 };
 use crate::report::{Exit, Report};
 
 /// The number of baskets between updates of the progress bar.
-const PROGRESS_EVERY: usize = 500;
+const PROGRESS_STEP_BASKETS: usize = 500;
 
-/// The effect that a promotion would have had.
+/// The effect that a promotion would have had on the past baskets.
 #[derive(Default)]
 struct PromotionStats {
     baskets: u64,
     times: u64,
-    /// The number of units on the lines that it discounted. A weighed item counts as one unit.
+    /// The number of units on the lines that the promotion discounted. A weighed item counts as one unit.
     units: i64,
-    /// The revenue from those lines after all promotions.
+    /// The revenue from the discounted lines after all promotions.
     revenue_minor: i64,
     cost_minor: i64,
     points: i64,
@@ -104,14 +105,14 @@ pub fn run(args: &PromotionsTryArgs) -> anyhow::Result<Report> {
     let mut replay = Replay::new(&book, &file, args.currency);
     replay.place = super::place(settings);
     for (done, past) in read.baskets.iter().enumerate() {
-        progress(done, read.baskets.len());
+        draw_progress(done, read.baskets.len());
         let at = match (past.time, &args.at) {
             (Some(time), None) => time,
             _ => stated,
         };
         replay.price(past, &items, at);
     }
-    progress(read.baskets.len(), read.baskets.len());
+    draw_progress(read.baskets.len(), read.baskets.len());
     Ok(replay.report(&read))
 }
 
@@ -133,18 +134,21 @@ impl<'b> Replay<'b> {
         let lines = lines.filter_map(|((item, quantity), number)| {
             // Promotions never apply to gift cards.
             let item = items.get(item).filter(|item| !item.selling.gift_card)?;
-            Some(line_of(number, item, *quantity))
+            Some(basket_line(number, item, *quantity))
         });
         let mut basket = Basket::new(self.currency, lines.collect());
         let household = past.household.clone();
         basket.place = self.place.clone();
-        basket.reservations = self.redemptions.remaining(at, household.as_ref());
+        basket.reservations = self
+            .redemptions
+            .remaining_redemptions(at, household.as_ref());
         let known = household.as_ref().map(|id| self.household(id));
         let mut customer = known.unwrap_or_default();
         let pricing = evaluate(self.book, &basket, &customer, at);
-        self.redemptions.add(&pricing, at, household.as_ref());
+        self.redemptions
+            .record_pricing(&pricing, at, household.as_ref());
         if let Some(id) = household {
-            remember(&mut customer, &basket, &pricing, (self.book, at));
+            add_to_history(&mut customer, &basket, &pricing, (self.book, at));
             self.households.insert(id, customer);
         }
         self.count(&basket, &pricing);
@@ -267,7 +271,7 @@ impl<'b> Replay<'b> {
                 "share_percent": percent(stats.baskets, totals.baskets), "times": stats.times,
                 "units": stats.units, "revenue": money(stats.revenue_minor),
                 "cost": money(stats.cost_minor), "points": stats.points,
-                "coupons": stats.coupons, "funded_by": self.book.funded_by(id),
+                "coupons": stats.coupons, "funded_by": self.book.funder_of(id),
             })
         });
         let promotions: Vec<Value> = promotions.collect();
@@ -302,7 +306,7 @@ fn gross(basket: &Basket) -> Money {
 }
 
 /// Adds a basket to its customer's history.
-fn remember(
+fn add_to_history(
     customer: &mut Shopper,
     basket: &Basket,
     pricing: &Pricing,
@@ -317,7 +321,7 @@ fn remember(
     }
     if book.depends_on_months() {
         let month = customer.months.entry(promotions::month_of(at)).or_default();
-        month.spent_minor += pricing.paid().minor();
+        month.spent_minor += pricing.total_paid().minor();
         for applied in &pricing.applied {
             *month
                 .saved_minor
@@ -351,7 +355,7 @@ fn describe_skipped(read: &PastBasketFile) -> Vec<String> {
             "{} items are not in the catalog; their rows were skipped:",
             read.unknown.len()
         ));
-        let unknown = read.unknown.iter().take(SHOWN_MAX);
+        let unknown = read.unknown.iter().take(PROBLEMS_SHOWN_MAX);
         rows.extend(unknown.map(|(item, count)| format!("  {item}: {count}")));
     }
     if !read.bad.is_empty() {
@@ -360,7 +364,7 @@ fn describe_skipped(read: &PastBasketFile) -> Vec<String> {
         rows.extend(
             read.bad
                 .iter()
-                .take(SHOWN_MAX)
+                .take(PROBLEMS_SHOWN_MAX)
                 .map(|bad| format!("  {bad}")),
         );
     }
@@ -368,9 +372,9 @@ fn describe_skipped(read: &PastBasketFile) -> Vec<String> {
 }
 
 /// Draws a progress bar on stderr if it is a terminal.
-fn progress(done: usize, of: usize) {
+fn draw_progress(done: usize, of: usize) {
     let mut out = std::io::stderr();
-    if !out.is_terminal() || !(done.is_multiple_of(PROGRESS_EVERY) || done == of) {
+    if !out.is_terminal() || !(done.is_multiple_of(PROGRESS_STEP_BASKETS) || done == of) {
         return;
     }
     let filled = 30 * done / of.max(1);

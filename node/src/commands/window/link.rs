@@ -1,8 +1,9 @@
 //! The connection between a window and its lane: newline-delimited JSON over loopback TCP.
 //!
 //! The lane writes its port and two fresh secrets to its data directory. The window sends the first secret
-//! and the lane responds with the second. An unauthorized process can therefore neither use the lane nor take
-//! over a dead lane's port to capture a PIN.
+//! and the lane responds with the second. The first secret keeps other processes from using the lane. The
+//! second proves that the window is talking to the lane. Without it, another process could take over the port
+//! after the lane exits and capture a PIN.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -30,7 +31,7 @@ pub enum WindowRequest {
     Query(RequestId, Query),
 }
 
-/// The port and secrets with which a window connects to a lane.
+/// The port and secrets that a window needs to connect to a lane.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct LinkAddress {
     port: u16,
@@ -41,13 +42,13 @@ pub struct LinkAddress {
 pub struct LinkReader(Lines<BufReader<OwnedReadHalf>>);
 pub struct LinkWriter(OwnedWriteHalf);
 
-/// Listens for windows, and writes the address to a file in `dir` that only its owner can read.
+/// Listens for windows and writes the address to a file in `dir`. Only the file's owner can read it.
 pub async fn listen(dir: &Path) -> io::Result<(TcpListener, LinkAddress)> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let address = LinkAddress {
         port: listener.local_addr()?.port(),
-        window_secret: SystemRandom.id(),
-        lane_secret: SystemRandom.id(),
+        window_secret: SystemRandom.next_id(),
+        lane_secret: SystemRandom.next_id(),
     };
     let file = tempfile::NamedTempFile::new_in(dir)?;
     std::fs::write(&file, serde_json::to_vec(&address)?)?;
@@ -60,7 +61,7 @@ pub async fn accept(
     mut stream: TcpStream,
     address: LinkAddress,
 ) -> io::Result<(LinkReader, LinkWriter)> {
-    expect(&mut stream, address.window_secret).await?;
+    expect_secret(&mut stream, address.window_secret).await?;
     stream.write_all(&address.lane_secret).await?;
     split(stream)
 }
@@ -70,11 +71,11 @@ pub async fn connect(dir: &Path) -> io::Result<(LinkReader, LinkWriter)> {
     let address: LinkAddress = serde_json::from_slice(&std::fs::read(dir.join(ADDRESS_FILE))?)?;
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, address.port)).await?;
     stream.write_all(&address.window_secret).await?;
-    expect(&mut stream, address.lane_secret).await?;
+    expect_secret(&mut stream, address.lane_secret).await?;
     split(stream)
 }
 
-async fn expect(stream: &mut TcpStream, secret: [u8; 16]) -> io::Result<()> {
+async fn expect_secret(stream: &mut TcpStream, secret: [u8; 16]) -> io::Result<()> {
     let received = tokio::time::timeout(HANDSHAKE_TIMEOUT, stream.read_u128()).await??;
     if received == u128::from_be_bytes(secret) {
         Ok(())

@@ -17,10 +17,11 @@ use tokio::sync::watch;
 
 use crate::commands::store;
 use crate::production::{
-    DirCheck, LaneEnvironment, LaneOptions, NetworkOptions, RunningLane, SystemClock, start_on,
+    DirCheck, LaneEnvironment, LaneOptions, NetworkOptions, RunningLane, SystemClock,
+    start_lane_with,
 };
 
-const LIMIT: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A signing device that can be made unresponsive, and that records what it signed.
 struct Device {
@@ -56,7 +57,8 @@ impl Signer for Device {
     }
 }
 
-/// The system clock, except that sleeps of a second or more do not end while it is paused.
+/// A system clock that can be paused. Pausing affects only sleeps of a second or more, which do not end until
+/// the clock is resumed.
 struct PausableClock {
     system: SystemClock,
     is_paused: watch::Sender<bool>,
@@ -67,8 +69,8 @@ impl Clock for PausableClock {
         self.system.wall_ms()
     }
 
-    fn monotonic(&self) -> Duration {
-        self.system.monotonic()
+    fn monotonic_time(&self) -> Duration {
+        self.system.monotonic_time()
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
@@ -84,7 +86,7 @@ impl Clock for PausableClock {
 }
 
 async fn started(
-    folder: &Path,
+    dir: &Path,
     printer_file: &Path,
     device: Arc<Device>,
 ) -> (RunningLane, Arc<PausableClock>) {
@@ -97,28 +99,28 @@ async fn started(
         printer: Some(printer_file.display().to_string().parse().expect("a file")),
         ..LaneOptions::default()
     };
-    let env = LaneEnvironment::open(folder, DirCheck::Original, &options.network).await;
+    let env = LaneEnvironment::open(dir, DirCheck::Original, &options.network).await;
     let mut env = env.expect("the folder can be used");
     let clock = Arc::new(PausableClock {
         system: SystemClock::new(),
         is_paused: watch::Sender::new(false),
     });
     env.providers.clock = clock.clone();
-    let started = start_on(env, folder, &options, Some(device)).await;
+    let started = start_lane_with(env, dir, &options, Some(device)).await;
     (started.expect("the lane starts"), clock)
 }
 
 async fn execute(lane: &RunningLane, command: Command) {
     let request = CommandRequest { id: None, command };
     lane.lane
-        .command(request)
+        .execute(request)
         .await
         .expect("the command succeeds");
 }
 
 /// Rings up an item, pays, and returns the receipt number.
 async fn sell(lane: &RunningLane) -> String {
-    let mut items = sample::items(sample::text_of("items").as_bytes()).into_iter();
+    let mut items = sample::parse_items(sample::file_text("items").as_bytes()).into_iter();
     let plain = items.find(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
     let code = plain.expect("an item that is sold by the piece").id.0;
     let quantity = None;
@@ -132,18 +134,19 @@ async fn sell(lane: &RunningLane) -> String {
     last.expect("a receipt").id.to_string()
 }
 
-async fn wait_until(what: &str, condition: impl Fn() -> bool) {
+async fn wait_until(description: &str, condition: impl Fn() -> bool) {
     let started = Instant::now();
     while !condition() {
-        assert!(started.elapsed() < LIMIT, "{what}");
+        assert!(started.elapsed() < TIMEOUT, "{description}");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 
-/// Sells while no timeout of a second or more can expire, so a sale that waits for the device never ends.
+/// Completes a sale with long timeouts paused. If the sale waits for the signing device, it never finishes
+/// and the test fails.
 async fn sell_without_waiting(lane: &RunningLane, clock: &PausableClock) -> String {
     clock.is_paused.send_replace(true);
-    let sold = tokio::time::timeout(LIMIT, sell(lane)).await;
+    let sold = tokio::time::timeout(TIMEOUT, sell(lane)).await;
     clock.is_paused.send_replace(false);
     sold.expect("no sale waits for the device")
 }
@@ -151,7 +154,10 @@ async fn sell_without_waiting(lane: &RunningLane, clock: &PausableClock) -> Stri
 #[tokio::test(flavor = "multi_thread")]
 async fn sales_continue_while_the_signer_is_down_and_are_signed_later() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let (dir, printer_file) = (folder.path().join("lane"), folder.path().join("papers.txt"));
+    let (dir, printer_file) = (
+        folder.path().join("lane"),
+        folder.path().join("printouts.txt"),
+    );
     store::create(&dir, "Shop".to_owned(), "Lane 1".to_owned(), None, None).expect("a store");
     let device = Arc::new(Device {
         key: SoftwareSigner::new(&[7; 32]),
@@ -160,8 +166,8 @@ async fn sales_continue_while_the_signer_is_down_and_are_signed_later() {
     });
     let (lane, clock) = started(&dir, &printer_file, device.clone()).await;
     let client = LaneClient::from_dir(&dir).expect("the lane runs");
-    let client = client.authorized(sample::manager());
-    for file in sample::FILES {
+    let client = client.with_authorization(sample::manager_credentials());
+    for file in sample::SAMPLE_FILES {
         let bytes = file.text.as_bytes().to_vec();
         let imported = client.import(Some(file.kind), bytes, &mut |_| ()).await;
         imported.expect("the sample store imports");
@@ -170,7 +176,7 @@ async fn sales_continue_while_the_signer_is_down_and_are_signed_later() {
         device.signed().len() == 1
     })
     .await;
-    let person = sample::people().remove(0);
+    let person = sample::employees().remove(0);
     let sign_in = Command::Session(SessionCommand::SignIn {
         employee: person.number.as_str().into(),
         pin: Pin(person.pin),
@@ -199,7 +205,7 @@ async fn sales_continue_while_the_signer_is_down_and_are_signed_later() {
     })
     .await;
     for (id, number) in [(failed, 3), (second, 4)] {
-        let (sold, _) = lane.lane.receipt(&id).await.expect("the receipt");
+        let (sold, _) = lane.lane.find_receipt(&id).await.expect("the receipt");
         let Some(Signature::Signed(link)) = sold.receipt.detail.signature else {
             panic!("{id} is signed by now");
         };

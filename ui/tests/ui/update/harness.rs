@@ -1,13 +1,18 @@
 //! A headless test harness that feeds input to the model and describes the resulting state as text.
 //!
-//! A script consists of text to type and key names in angle brackets. `{10001}` is that item's barcode, and
-//! `~` is a space. `!NoSale` triggers an action through its key or menu. `@hold` makes the lane defer its
-//! responses, `@release` delivers them, and `@cut` partitions the lane from the quorum.
+//! A script consists of text to type, mixed with the following special tokens:
+//!
+//! - `<Enter>` presses the named key.
+//! - `{10001}` is the barcode of item 10001.
+//! - `~` is a space.
+//! - `!NoSale` triggers the named action through its key or menu.
+//! - `@hold` makes the lane defer its responses, and `@release` delivers them.
+//! - `@cut` cuts the lane off from the quorum.
 
 use expect_test::Expect;
 use model::{Command, ItemCommand};
-use ui::commands::{Action, COMMANDS, Menu, info};
-use ui::keys::{KeyInput, message};
+use ui::commands::{Action, COMMANDS, Menu, command_info};
+use ui::keys::{KeyInput, message_for_input};
 use ui::message::{Effect, Message, Sound};
 use ui::panel::Panel;
 use ui::state::Model;
@@ -27,12 +32,12 @@ pub struct TestCheckout {
 
 impl TestCheckout {
     pub fn new() -> TestCheckout {
-        TestCheckout::with_lane(support::lane())
+        TestCheckout::with_lane(support::fake_lane())
     }
 
-    /// Starts at a register that has not been set up yet.
-    pub fn first_run() -> TestCheckout {
-        TestCheckout::with_lane(support::new_register())
+    /// Starts with a lane that has not been set up yet.
+    pub fn before_setup() -> TestCheckout {
+        TestCheckout::with_lane(support::unconfigured_lane())
     }
 
     fn with_lane((lane, handle): (Box<dyn api::LanePort>, support::Handle)) -> TestCheckout {
@@ -48,21 +53,21 @@ impl TestCheckout {
         checkout
     }
 
-    pub fn signed_in() -> TestCheckout {
+    pub fn with_cashier() -> TestCheckout {
         let mut checkout = TestCheckout::new();
-        checkout.run("101 <Enter> 1234 <Enter>");
+        checkout.run_script("101 <Enter> 1234 <Enter>");
         checkout
     }
 
-    pub fn supervisor() -> TestCheckout {
+    pub fn with_supervisor() -> TestCheckout {
         let mut checkout = TestCheckout::new();
-        checkout.run("201 <Enter> 2222 <Enter>");
+        checkout.run_script("201 <Enter> 2222 <Enter>");
         checkout
     }
 
-    pub fn manager() -> TestCheckout {
+    pub fn with_manager() -> TestCheckout {
         let mut checkout = TestCheckout::new();
-        checkout.run("401 <Enter> 4444 <Enter>");
+        checkout.run_script("401 <Enter> 4444 <Enter>");
         checkout
     }
 
@@ -70,7 +75,7 @@ impl TestCheckout {
         for effect in update(&mut self.model, message) {
             match effect {
                 Effect::Submit { ticket, command } => self.lane.submit(ticket, command),
-                Effect::Query { ticket, query } => self.lane.query(ticket, query),
+                Effect::Query { ticket, query } => self.lane.send_query(ticket, query),
                 Effect::Sound(sound) => self.sounds.push(sound),
                 Effect::ToggleFullscreen => self.fullscreen += 1,
                 Effect::Close => {}
@@ -81,7 +86,7 @@ impl TestCheckout {
 
     pub fn poll_lane(&mut self) {
         loop {
-            let updates = self.lane.poll();
+            let updates = self.lane.poll_updates();
             if updates.is_empty() {
                 return;
             }
@@ -91,26 +96,26 @@ impl TestCheckout {
         }
     }
 
-    pub fn run(&mut self, script: &str) {
+    pub fn run_script(&mut self, script: &str) {
         for token in script.split_whitespace() {
             match token {
-                "@hold" => self.handle.set(|state| state.is_paused = true),
-                "@release" => self.release(),
-                "@cut" => self.handle.set(|state| {
+                "@hold" => self.handle.update_state(|state| state.is_paused = true),
+                "@release" => self.release_deferred(),
+                "@cut" => self.handle.update_state(|state| {
                     state.mode = api::Mode::Partial {
                         reachable: 2,
                         lanes: 5,
                     }
                 }),
                 "@show" => self.handle.publish_view(),
-                _ => self.enter(token),
+                _ => self.enter_token(token),
             }
             self.poll_lane();
         }
     }
 
     /// Makes the lane process its deferred commands in order and stop deferring new ones.
-    pub fn release(&mut self) {
+    pub fn release_deferred(&mut self) {
         let mut state = self.handle.0.borrow_mut();
         state.is_paused = false;
         for (ticket, command) in std::mem::take(&mut state.deferred) {
@@ -118,7 +123,7 @@ impl TestCheckout {
         }
     }
 
-    pub fn enter(&mut self, token: &str) {
+    pub fn enter_token(&mut self, token: &str) {
         if let Some(name) = token.strip_prefix('!') {
             let row = COMMANDS
                 .iter()
@@ -140,19 +145,19 @@ impl TestCheckout {
             None => {
                 let is_scanned = token.contains('{');
                 self.keystrokes += if is_scanned { 0 } else { token.chars().count() };
-                KeyInput::Text(expand(token))
+                KeyInput::Text(expand_token(token))
             }
         };
-        if let Some(message) = message(input) {
+        if let Some(message) = message_for_input(input) {
             self.dispatch(message);
         }
     }
 
     /// Triggers an action as a user would: by its key or through the menus.
     fn trigger(&mut self, action: Action) {
-        let row = info(action);
+        let row = command_info(action);
         if let Some(key) = row.key {
-            return self.enter(&format!("<{}>", key.name()));
+            return self.enter_token(&format!("<{}>", key.name()));
         }
         let opens = |menu| match menu {
             Menu::Line | Menu::More => Action::More,
@@ -166,8 +171,10 @@ impl TestCheckout {
             Some(menu) => {
                 self.trigger(opens(menu));
                 let place = menu.entries().position(|of| of.action == action);
-                self.enter(&(place.expect("the action is listed in its menu") + 1).to_string());
-                self.enter("<Enter>");
+                self.enter_token(
+                    &(place.expect("the action is listed in its menu") + 1).to_string(),
+                );
+                self.enter_token("<Enter>");
             }
             // The action is only available as an on-screen button.
             None => self.dispatch(Message::Do(action)),
@@ -201,8 +208,8 @@ impl TestCheckout {
     pub fn describe(&self) -> String {
         let model = &self.model;
         let mut lines = vec![self.describe_screen()];
-        if let Some(question) = &model.prompt {
-            lines.push(format!("{:?}: {}", question.missing, question.description));
+        if let Some(prompt) = &model.prompt {
+            lines.push(format!("{:?}: {}", prompt.missing, prompt.description));
         }
         let marked = model.current_line().map(|line| line.number);
         for line in model.lines() {
@@ -231,7 +238,7 @@ impl TestCheckout {
         if !model.queued_codes().is_empty() {
             lines.push(format!("waiting {}", model.queued_codes().join(" ")));
         }
-        for request in model.approvals() {
+        for request in model.approval_requests() {
             lines.push(format!(
                 "asked: {}, {} ({})",
                 request.command, request.summary, request.reason
@@ -252,7 +259,7 @@ pub fn sold_codes(handle: &support::Handle) -> Vec<String> {
 }
 
 /// Expands `{item}` to a barcode and `~` to a space.
-pub fn expand(token: &str) -> String {
+pub fn expand_token(token: &str) -> String {
     let mut text = token.replace('~', " ");
     while let (Some(from), Some(to)) = (text.find('{'), text.find('}')) {
         let code = support::barcode(&text[from + 1..to]);
@@ -261,8 +268,12 @@ pub fn expand(token: &str) -> String {
     text
 }
 
-pub fn check_with(mut checkout: TestCheckout, script: &str, expected: &Expect) -> TestCheckout {
-    checkout.run(script);
+pub fn check_script_on(
+    mut checkout: TestCheckout,
+    script: &str,
+    expected: &Expect,
+) -> TestCheckout {
+    checkout.run_script(script);
     expected.assert_eq(&checkout.describe());
     checkout
 }
@@ -270,11 +281,11 @@ pub fn check_with(mut checkout: TestCheckout, script: &str, expected: &Expect) -
 /// Runs the script as a signed-in cashier and checks the resulting state.
 #[track_caller]
 pub fn check(script: &str, expected: Expect) -> TestCheckout {
-    check_with(TestCheckout::signed_in(), script, &expected)
+    check_script_on(TestCheckout::with_cashier(), script, &expected)
 }
 
 /// Runs the script as a signed-in supervisor and checks the resulting state.
 #[track_caller]
 pub fn check_supervisor(script: &str, expected: Expect) -> TestCheckout {
-    check_with(TestCheckout::supervisor(), script, &expected)
+    check_script_on(TestCheckout::with_supervisor(), script, &expected)
 }

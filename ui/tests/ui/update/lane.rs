@@ -4,7 +4,7 @@ use api::{LaneProblem, Mode, QueryReply, Update};
 use ui::commands::Action;
 use ui::entry::EntryText;
 use ui::message::{Message, Sound};
-use ui::state::{ItemPrompt, Model, NoticeKind, OUTBOX_MAX};
+use ui::state::{ItemPrompt, Model, NoticeKind, OUTBOX_JOBS_MAX};
 use ui::update::update;
 
 use super::harness::{TestCheckout, sold_codes};
@@ -13,30 +13,31 @@ use crate::support;
 #[test]
 fn debug_output_never_contains_a_pin() {
     let mut checkout = TestCheckout::new();
-    checkout.run("101 <Enter> 8642");
+    checkout.run_script("101 <Enter> 8642");
     assert_eq!(checkout.model.entry.text(), "8642");
-    checkout.run("@hold <Enter>");
+    checkout.run_script("@hold <Enter>");
     assert!(
         checkout.model.in_flight.is_some(),
         "the sign-in is in flight"
     );
     let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run("{10001} <Enter> 2 <F6> 1 <Enter> 201 <Enter> @hold 8642 <Enter>");
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("{10001} <Enter> 2 <F6> 1 <Enter> 201 <Enter> @hold 8642 <Enter>");
     let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
 }
 
 #[test]
 fn a_badge_signs_in_unlocks_and_approves() {
-    let [cashier, supervisor, stranger] = [101, 201, 999].map(|number| model::Pin::badge(number).0);
+    let [cashier, supervisor, stranger] =
+        [101, 201, 999].map(|number| model::Pin::new_badge(number).0);
     let mut checkout = TestCheckout::new();
-    checkout.run(&format!(
+    checkout.run_script(&format!(
         "{cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
     ));
     assert!(checkout.model.locked);
-    checkout.run(&format!(
+    checkout.run_script(&format!(
         "{cashier} <Enter> 2 <F6> 1 <Enter> {supervisor} <Enter>"
     ));
     assert!(
@@ -51,8 +52,8 @@ fn a_burst_arrives_in_order_and_complete() {
     let items = ["10001", "10002", "10003", "10004", "10012", "10014"];
     let burst: Vec<String> = (0..60).map(|i| items[i % items.len()].to_owned()).collect();
     let script: Vec<String> = burst.iter().map(|i| format!("{{{i}}} <Enter>")).collect();
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run(&format!("@hold {} @release", script.join(" ")));
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script(&format!("@hold {} @release", script.join(" ")));
     let expected: Vec<String> = burst.iter().map(|item| support::barcode(item)).collect();
     assert_eq!(sold_codes(&checkout.handle), expected);
     assert_eq!(checkout.model.lines().len(), 60);
@@ -63,8 +64,8 @@ fn a_prompt_may_appear_while_the_next_code_is_being_scanned() {
     let code = support::barcode("10001");
     let (first, rest) = code.split_at(6);
     for item in ["{10007}", "4131"] {
-        let mut checkout = TestCheckout::signed_in();
-        checkout.run(&format!(
+        let mut checkout = TestCheckout::with_cashier();
+        checkout.run_script(&format!(
             "@hold {item} <Enter> {first} @release {rest} <Enter>"
         ));
         assert!(checkout.model.prompt.is_some(), "{}", checkout.describe());
@@ -74,10 +75,10 @@ fn a_prompt_may_appear_while_the_next_code_is_being_scanned() {
 
 #[test]
 fn a_full_queue_shows_an_error() {
-    let mut checkout = TestCheckout::signed_in();
-    let many = "4011 <Enter> ".repeat(OUTBOX_MAX + 2);
-    checkout.run(&format!("@hold {many}"));
-    assert_eq!(checkout.model.queued_codes().len(), OUTBOX_MAX);
+    let mut checkout = TestCheckout::with_cashier();
+    let many = "4011 <Enter> ".repeat(OUTBOX_JOBS_MAX + 2);
+    checkout.run_script(&format!("@hold {many}"));
+    assert_eq!(checkout.model.queued_codes().len(), OUTBOX_JOBS_MAX);
     assert_eq!(
         checkout.model.notice.map(|notice| notice.kind),
         Some(NoticeKind::Failed)
@@ -87,11 +88,11 @@ fn a_full_queue_shows_an_error() {
 #[test]
 fn scans_stay_queued_while_the_lane_is_unavailable() {
     let unavailable = || {
-        let mut checkout = TestCheckout::signed_in();
+        let mut checkout = TestCheckout::with_cashier();
         let message = "The lane is starting.".to_owned();
         let problem = LaneProblem::Unavailable { message };
         checkout.handle.0.borrow_mut().problem = Some(problem);
-        checkout.run("{10001} <Enter> {10002} <Enter>");
+        checkout.run_script("{10001} <Enter> {10002} <Enter>");
         checkout
     };
     let mut checkout = unavailable();
@@ -99,7 +100,7 @@ fn scans_stay_queued_while_the_lane_is_unavailable() {
     assert!(checkout.model.lane_down.is_some());
     // Once the lane is available again, the queued scans are sent in order.
     checkout.handle.0.borrow_mut().problem = None;
-    checkout.run("@show");
+    checkout.run_script("@show");
     assert_eq!(checkout.model.lines().len(), 2);
     assert!(checkout.model.lane_down.is_none());
 
@@ -113,7 +114,7 @@ fn scans_stay_queued_while_the_lane_is_unavailable() {
 
     // The cashier can also discard the queued scans.
     let mut checkout = unavailable();
-    checkout.run("<Esc>");
+    checkout.run_script("<Esc>");
     assert!(
         checkout.model.queued_codes().is_empty(),
         "{}",
@@ -123,15 +124,15 @@ fn scans_stay_queued_while_the_lane_is_unavailable() {
 
 #[test]
 fn a_lane_that_has_stopped_sells_nothing() {
-    let mut checkout = TestCheckout::signed_in();
+    let mut checkout = TestCheckout::with_cashier();
     let message = "The journal could not be written.".to_owned();
-    checkout.handle.set(|state| {
+    checkout.handle.update_state(|state| {
         state.mode = Mode::Stopped {
             reason: message.clone(),
         };
         state.problem = Some(LaneProblem::Stopped { message });
     });
-    checkout.run("{10001} <Enter>");
+    checkout.run_script("{10001} <Enter>");
     assert!(checkout.model.is_stopped());
     assert!(checkout.sounds.contains(&Sound::Stop));
     assert_eq!(
@@ -142,19 +143,19 @@ fn a_lane_that_has_stopped_sells_nothing() {
 
 #[test]
 fn a_slow_response_is_reported() {
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run("@hold {10001} <Enter>");
-    assert!(!checkout.model.is_slow());
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("@hold {10001} <Enter>");
+    assert!(!checkout.model.is_lane_slow());
     checkout.dispatch(Message::Clock(1_000));
-    assert!(checkout.model.is_slow());
-    checkout.run("@release");
-    assert!(!checkout.model.is_slow());
+    assert!(checkout.model.is_lane_slow());
+    checkout.run_script("@release");
+    assert!(!checkout.model.is_lane_slow());
 }
 
 #[test]
 fn a_response_with_an_unknown_ticket_is_ignored() {
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run("{10001} <Enter> <F2> milk");
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("{10001} <Enter> <F2> milk");
     let before = checkout.describe();
     let message = "late".to_owned();
     checkout.dispatch(Message::Lane(Update::CommandResult {
@@ -171,7 +172,7 @@ fn a_response_with_an_unknown_ticket_is_ignored() {
 #[test]
 fn the_clock_advances_between_views() {
     let mut checkout = TestCheckout::new();
-    let time = |checkout: &TestCheckout| checkout.model.now().map(|now| now.hour_minute());
+    let time = |checkout: &TestCheckout| checkout.model.now().map(|now| now.format_time());
     assert_eq!(time(&checkout).as_deref(), Some("07:47"));
     assert_eq!(checkout.model.ms_to_next_minute(), Some(60_000));
     checkout.dispatch(Message::Clock(59_999));
@@ -196,10 +197,12 @@ fn input_is_ignored_before_the_first_view() {
 
 #[test]
 fn a_card_payment_completes_when_the_terminal_approves() {
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run("{10001} <Enter> <F11>");
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("{10001} <Enter> <F11>");
     assert!(checkout.model.receipt.is_none());
-    checkout.handle.set(|state| state.answer_card(false));
+    checkout
+        .handle
+        .update_state(|state| state.answer_card(false));
     checkout.poll_lane();
     let notice_text = checkout
         .model
@@ -207,16 +210,18 @@ fn a_card_payment_completes_when_the_terminal_approves() {
         .as_ref()
         .map(|notice| notice.message.clone());
     assert_eq!(notice_text.as_deref(), Some("Declined: declined"));
-    checkout.run("<F11>");
-    checkout.handle.set(|state| state.answer_card(true));
+    checkout.run_script("<F11>");
+    checkout
+        .handle
+        .update_state(|state| state.answer_card(true));
     checkout.poll_lane();
     assert!(checkout.model.receipt.is_some(), "{}", checkout.describe());
 }
 
 #[test]
 fn each_outcome_plays_a_different_tone() {
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run("{10001} <Enter> 777 <Enter> {10007} <Enter>");
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("{10001} <Enter> 777 <Enter> {10007} <Enter>");
     assert_eq!(
         checkout.sounds,
         [Sound::Sold, Sound::Refused, Sound::Prompt]

@@ -1,5 +1,5 @@
-//! Data-driven tests of `update`. Each gives the cashier's input and the expected model. See `harness` for
-//! the script syntax.
+//! Data-driven tests for `update`. Each test specifies the cashier's input and the expected state of the
+//! model. See `harness` for the script syntax.
 
 mod harness;
 mod lane;
@@ -8,12 +8,12 @@ mod type_ahead;
 
 use expect_test::{Expect, expect};
 
-use harness::{TestCheckout, check, check_supervisor, check_with};
+use harness::{TestCheckout, check, check_script_on, check_supervisor};
 
 /// Runs a script with nobody signed in.
 #[track_caller]
 fn check_signed_out(script: &str, expected: Expect) {
-    check_with(TestCheckout::new(), script, &expected);
+    check_script_on(TestCheckout::new(), script, &expected);
 }
 
 #[test]
@@ -331,7 +331,7 @@ fn prompts_for_a_weight_and_never_reads_a_barcode_as_one() {
         due 3.43
     "#]],
     );
-    // Enter without a weight reads the scale again, if there is one.
+    // Pressing Enter without typing a weight reads the scale again, if a scale is attached.
     check(
         "4131 <Enter> <Enter>",
         expect![[r#"
@@ -458,7 +458,7 @@ fn lines_can_be_selected_changed_and_voided() {
         due 11442.48
     "#]],
     );
-    // The key applies to the item scanned just before it, however slow the lane is.
+    // The quantity key applies to the item scanned just before the key press, no matter how slow the lane is.
     check(
         "@hold {10001} <Enter> {10002} <Enter> 3 <F3> @release",
         expect![[r#"
@@ -1157,30 +1157,30 @@ fn signing_out_is_refused_while_a_sale_is_open() {
 
 #[test]
 fn a_new_store_can_sell_right_after_setup() {
-    check_with(
-        TestCheckout::first_run(),
+    check_script_on(
+        TestCheckout::before_setup(),
         "",
         &expect![[r#"
         Language?
     "#]],
     );
-    check_with(
-        TestCheckout::first_run(),
+    check_script_on(
+        TestCheckout::before_setup(),
         "2 <Enter>",
         &expect![[r#"
             Diese Kasse einrichten?
         "#]],
     );
-    check_with(
-        TestCheckout::first_run(),
+    check_script_on(
+        TestCheckout::before_setup(),
         "1 <Enter> 1 <Enter> Corner <Enter> 1 <Enter> 8,25 <Enter> Ann <Enter> 12 <Enter>",
         &expect![[r#"
             Choose a PIN of 4 to 8 digits?
             Refused: That entry is not valid here.
         "#]],
     );
-    check_with(
-        TestCheckout::first_run(),
+    check_script_on(
+        TestCheckout::before_setup(),
         &format!(
             "{} 777 <Enter> !AddItem Honey <Enter> 4.50 <Enter> <Enter>",
             reachability::SETUP_SCRIPT
@@ -1191,8 +1191,8 @@ fn a_new_store_can_sell_right_after_setup() {
             due 4.87
         "#]],
     );
-    check_with(
-        TestCheckout::first_run(),
+    check_script_on(
+        TestCheckout::before_setup(),
         "1 <Enter> 1 <Enter> Corner <Enter> <Esc> <Esc> <Esc> <Esc> <Esc>",
         &expect![[r#"
             Language?

@@ -1,4 +1,4 @@
-//! Checks that a user can reach every lane command and query from the window, unless it is listed as
+//! Checks that every lane command and query is reachable from the window, except for those listed as
 //! API-only.
 
 use std::collections::BTreeMap;
@@ -115,7 +115,8 @@ const COMMAND_SCRIPTS: &[(&str, &str)] = &[
     ),
 ];
 
-/// A coupon is scanned like an item, which sends the `scan` command instead.
+/// The name of the coupon command. The window never sends it, because a coupon is scanned like an item and
+/// sent as `scan`.
 const SENT_AS_SCAN: &str = "coupon";
 
 /// The setup script: language, new store, store name, country, owner's name, PIN and initial items.
@@ -181,19 +182,20 @@ fn every_command_and_query_is_reachable() {
             missing.push(format!("{name}: no script"));
             continue;
         };
-        // Sign in with a role that may run the command, except that approvals must be requested by a cashier.
+        // Sign in with a role that is allowed to run the command. The approval scripts need a cashier,
+        // because a higher role would not need approval.
         let needs_cashier = matches!(*name, "approved" | "ask-approval" | "approve" | "unlock");
         let is_setup = matches!(*name, "set-up" | "join");
         let mut checkout = if is_setup {
-            TestCheckout::first_run()
+            TestCheckout::before_setup()
         } else if needs_cashier {
-            TestCheckout::signed_in()
+            TestCheckout::with_cashier()
         } else if matches!(*name, "exceptions" | "settle") {
-            TestCheckout::manager()
+            TestCheckout::with_manager()
         } else {
-            TestCheckout::supervisor()
+            TestCheckout::with_supervisor()
         };
-        checkout.run(script);
+        checkout.run_script(script);
         if !checkout.handle.0.borrow().received.contains(name) {
             missing.push(format!(
                 "{name}: not sent by {script}: {}",
@@ -225,9 +227,9 @@ fn the_command_table_lists_exactly_the_lane_commands_and_queries() {
     }
 }
 
-/// The most common cashier tasks. Each has a setup script, the steps, the command that they must send, and
-/// the maximum number of keystrokes. Actions are triggered by their keys in the command table, and scanner
-/// input is not counted.
+/// Keystroke limits for the most common cashier tasks. Each entry holds a setup script, the steps, the
+/// command that the steps must send, and the maximum number of keystrokes. Actions are triggered by their
+/// keys in the command table. Scanner input is not counted.
 #[rustfmt::skip]
 const KEYSTROKE_BUDGETS: &[(&str, &str, &str, usize)] = &[
     ("{10001} <Enter>", "!Total !Total", "tender-cash", 2),
@@ -238,7 +240,7 @@ const KEYSTROKE_BUDGETS: &[(&str, &str, &str, usize)] = &[
     ("{10001} <Enter>", "!SuspendOrResume !SuspendOrResume", "resume", 2),
     // The receipt and the returned item have already been scanned.
     ("{10001} <Enter> {10002} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "!Submit !Submit", "return", 2),
-    // A supervisor's badge would then approve the override.
+    // A supervisor would then approve the price override by scanning a badge, which takes no keystrokes.
     ("{10001} <Enter>", "2.50 !Price !Submit", "ask-approval", 6),
     ("{10001} <Enter>", "!Customer eva !Submit", "set-customer", 5),
     ("", "4011 !PriceCheck", "price", 5),
@@ -247,11 +249,11 @@ const KEYSTROKE_BUDGETS: &[(&str, &str, &str, usize)] = &[
 #[test]
 fn common_tasks_take_few_keystrokes() {
     for (before, steps, command, max_keystrokes) in KEYSTROKE_BUDGETS {
-        let mut checkout = TestCheckout::signed_in();
-        checkout.run(before);
+        let mut checkout = TestCheckout::with_cashier();
+        checkout.run_script(before);
         checkout.keystrokes = 0;
         checkout.handle.0.borrow_mut().received.clear();
-        checkout.run(steps);
+        checkout.run_script(steps);
         assert!(
             checkout.keystrokes <= *max_keystrokes,
             "{command}: {} keys",

@@ -4,7 +4,8 @@ use ui::message::{Message, VoidTarget};
 
 use super::harness::TestCheckout;
 
-/// Each case is a script that a supervisor enters and text that the resulting state must contain.
+/// Pairs of a script and the text that the resulting state must contain. Each script runs with a supervisor
+/// signed in.
 #[rustfmt::skip]
 const CASES: &[(&str, &str)] = &[
     ("@hold {10001} <Enter> <F3> 3 <Enter> @release", "> 3 Whole wheat"),
@@ -21,8 +22,8 @@ const CASES: &[(&str, &str)] = &[
 #[test]
 fn keys_behave_the_same_regardless_of_timing() {
     for (script, expected) in CASES {
-        let mut checkout = TestCheckout::supervisor();
-        checkout.run(script);
+        let mut checkout = TestCheckout::with_supervisor();
+        checkout.run_script(script);
         assert!(
             checkout.describe().contains(expected),
             "{script}: {}",
@@ -33,24 +34,24 @@ fn keys_behave_the_same_regardless_of_timing() {
 
 #[test]
 fn a_card_payment_can_be_canceled_while_scans_are_queued() {
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run("{10001} <Enter> <F11> {10002} <Enter> <Esc>");
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("{10001} <Enter> <F11> {10002} <Enter> <Esc>");
     assert!(checkout.handle.0.borrow().received.contains(&"cancel-card"));
 }
 
 #[test]
 fn voiding_another_line_does_not_restore_the_first() {
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run("{10001} <Enter> {10002} <Enter> <F4>");
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("{10001} <Enter> {10002} <Enter> <F4>");
     checkout.dispatch(Message::SelectLine(1));
-    checkout.run("<F4>");
+    checkout.run_script("<F4>");
     assert!(checkout.model.lines().is_empty(), "{}", checkout.describe());
 }
 
 #[test]
 fn a_touched_row_keeps_the_typed_quantity() {
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run("3*cola");
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("3*cola");
     checkout.dispatch(Message::Pick(0));
     assert!(
         checkout.describe().contains("> 3 Cola"),
@@ -61,11 +62,11 @@ fn a_touched_row_keeps_the_typed_quantity() {
 
 #[test]
 fn a_double_tap_voids_only_one_tender() {
-    let mut checkout = TestCheckout::signed_in();
-    checkout.run("{10001} <Enter> 1 <F12> 0.50 <F12> @hold");
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("{10001} <Enter> 1 <F12> 0.50 <F12> @hold");
     checkout.dispatch(Message::Void(VoidTarget::Tender(1)));
     checkout.dispatch(Message::Void(VoidTarget::Tender(1)));
-    checkout.run("@release");
+    checkout.run_script("@release");
     assert!(
         checkout.describe().contains("due 2.35"),
         "{}",

@@ -1,15 +1,22 @@
-//! Regression tests for the numbered usability faults found in an earlier version of the window. Faults that
-//! need real processes (17: the window fills its screen; 37: the window outlives its lane) are tested in
-//! `tests/processes/window.rs`.
+//! Regression tests for the numbered usability faults found in an earlier version of the window.
+//!
+//! Faults 17 (filling the screen) and 37 (the window outliving its lane) need real processes, so they are
+//! tested in `tests/processes/window.rs`.
 
 use egui::accesskit::Live;
-use ui::fit::CARD_MM;
+use ui::fit::BANK_CARD_SIZE_MM;
 
 use super::*;
 
 impl TestWindow {
-    /// Runs steps separated by `, `. A step is a key name, `{item}` to scan, `[label]` to touch, `+text` that
-    /// must be on screen, `-text` that must not be, or text to type.
+    /// Runs steps separated by `, `. A step is one of:
+    ///
+    /// - a key name, to press that key
+    /// - `{item}`, to scan an item
+    /// - `[label]`, to touch a button
+    /// - `+text`, to assert that the text is on screen
+    /// - `-text`, to assert that the text is not on screen
+    /// - any other text, to type it
     #[track_caller]
     fn play(&mut self, steps: &str) {
         for step in steps.split(", ") {
@@ -33,7 +40,10 @@ impl TestWindow {
 
     fn dispatch(&mut self, message: Message) {
         let context = self.screen.ctx.clone();
-        self.screen.state_mut().checkout.handle(&context, message);
+        self.screen
+            .state_mut()
+            .checkout
+            .handle_message(&context, message);
         self.screen.run();
     }
 }
@@ -141,7 +151,7 @@ fn f13_a_promotion_on_many_lines_is_shown_once() {
     assert_eq!(window.visible_text().matches("Fruit Friday").count(), 1);
 }
 
-/// A 15.6-inch full-HD screen is 345 mm wide.
+/// Uses a 15.6-inch full-HD screen, which is 345 mm wide.
 #[test]
 fn f15_a_calibrated_screen_has_correct_physical_sizes() {
     let (screen, mm_per_pixel) = (vec2(1920.0, 1080.0), 345.0 / 1920.0);
@@ -153,10 +163,10 @@ fn f15_a_calibrated_screen_has_correct_physical_sizes() {
     let appearance = window.screen.state().checkout.model().appearance;
     assert_eq!(
         appearance.card_width,
-        Some((CARD_MM.x / mm_per_pixel) as u16)
+        Some((BANK_CARD_SIZE_MM.x / mm_per_pixel) as u16)
     );
-    let mm_per_point = zoom(screen, appearance) * mm_per_pixel;
-    let capital_mm = theme::SIZE_NAME * 0.711 * mm_per_point;
+    let mm_per_point = zoom_for_size(screen, appearance) * mm_per_pixel;
+    let capital_mm = theme::FONT_SIZE_NAME * 0.711 * mm_per_point;
     assert!((capital_mm / 800.0).atan().to_degrees() * 60.0 >= 16.0);
     for (key, least_mm) in [("Exact cash", 20.0), ("Hold", 12.0), ("Bakery", 12.0)] {
         let (_, [_, top, _, bottom]) = button_bounds(&window)
@@ -170,7 +180,7 @@ fn f15_a_calibrated_screen_has_correct_physical_sizes() {
 #[test]
 fn f16_f20_buttons_keep_their_shape_and_labels_on_narrow_screens() {
     for screen in [SCREENS[1], SCREENS[4]] {
-        let mut window = TestWindow::signed_in_at(points(screen), Language::English);
+        let mut window = TestWindow::signed_in_at(size_in_points(screen), Language::English);
         window.play("{10002}, [1 2 3]");
         assert!(window.screen.state().checkout.truncated_texts().is_empty());
         assert!(
@@ -193,14 +203,14 @@ fn f19_the_fonts_cover_every_text() {
     let window = TestWindow::signed_in();
     let items = include_str!("../../../../crates/demo/sample/items.csv");
     let texts = Language::ALL
-        .map(|language| TEXTS.source(language))
+        .map(|language| TEXTS.fluent_source(language))
         .concat()
         + items;
     let letters: BTreeSet<char> = texts
         .chars()
         .filter(|letter| !letter.is_whitespace())
         .collect();
-    let font = theme::text(theme::SIZE_NAME);
+    let font = theme::text(theme::FONT_SIZE_NAME);
     let missing: String = letters
         .into_iter()
         .filter(|letter| {
@@ -255,7 +265,7 @@ fn f32_a_new_line_and_the_total_appear_in_the_same_frame() {
 fn f34_a_screen_reader_hears_the_total_and_refusals() {
     let mut window = TestWindow::signed_in();
     window.play("{10001}, 777, Enter");
-    for (live, words) in [(Live::Polite, "$2.85"), (Live::Assertive, "777")] {
+    for (live, expected) in [(Live::Polite, "$2.85"), (Live::Assertive, "777")] {
         let mut nodes = window
             .screen
             .root()
@@ -263,8 +273,8 @@ fn f34_a_screen_reader_hears_the_total_and_refusals() {
             .map(|node| node.accesskit_node());
         assert!(
             nodes.any(|node| node.live() == live
-                && node.value().is_some_and(|value| value.contains(words))),
-            "{words}"
+                && node.value().is_some_and(|value| value.contains(expected))),
+            "{expected}"
         );
     }
 }

@@ -11,7 +11,7 @@ use egui_kittest::{Harness, Node};
 use model::{Command, ItemCommand, LocalTime};
 use ui::checkout::Checkout;
 use ui::commands::Action;
-use ui::fit::zoom;
+use ui::fit::zoom_for_size;
 use ui::message::Message;
 use ui::sound::Speaker;
 use ui::state::{Appearance, ColorScheme};
@@ -37,9 +37,9 @@ const SCREENS: [[f32; 2]; 5] = [
 const TOUCH_MIN_PX: f32 = 34.0;
 
 /// Returns a screen's size in points after the window has been scaled to fit it.
-fn points([width, height]: [f32; 2]) -> [f32; 2] {
+fn size_in_points([width, height]: [f32; 2]) -> [f32; 2] {
     let size = vec2(width, height);
-    (size / zoom(size, Appearance::default())).into()
+    (size / zoom_for_size(size, Appearance::default())).into()
 }
 
 struct Screen {
@@ -66,8 +66,8 @@ struct TestWindow {
 
 impl TestWindow {
     fn new(size: [f32; 2], language: Language) -> TestWindow {
-        let (lane, handle) = support::lane();
-        handle.set(|state| state.set_language(language));
+        let (lane, handle) = support::fake_lane();
+        handle.update_state(|state| state.set_language(language));
         let screen = Screen {
             checkout: Checkout::new(lane, Speaker::silent()),
             has_theme: false,
@@ -93,12 +93,12 @@ impl TestWindow {
         window
     }
 
-    /// Replaces the checkout with one in which a scene's steps have been entered. The fonts are reused,
-    /// because loading them takes most of the time.
+    /// Replaces the checkout with a new one and runs a scene's steps on it. The fonts are reused, because
+    /// loading them is the slowest part.
     fn open(&mut self, size: [f32; 2], language: Language, steps: &[&str]) {
         self.screen.set_size(vec2(size[0] + 16.0, size[1] + 16.0));
         let context = self.screen.ctx.clone();
-        let (checkout, handle) = scenes::open(&context, language, steps);
+        let (checkout, handle) = scenes::open_scene(&context, language, steps);
         self.screen.state_mut().checkout = checkout;
         self.handle = handle;
         self.screen.run();
@@ -169,7 +169,7 @@ impl TestWindow {
     }
 
     fn set(&mut self, change: impl FnOnce(&mut support::FakeLaneState)) -> &mut TestWindow {
-        self.handle.set(change);
+        self.handle.update_state(change);
         self.screen.run();
         self
     }
@@ -207,7 +207,7 @@ fn a_touch_right_after_a_form_opens_is_ignored() {
     let context = window.screen.ctx.clone();
     let void = Message::Do(Action::VoidSale);
     let checkout = &mut window.screen.state_mut().checkout;
-    checkout.handle(&context, void);
+    checkout.handle_message(&context, void);
     assert!(!checkout.model().is_intentional_touch(&Message::Pick(0)));
     window.screen.run();
     window.touch("Customer left");
@@ -342,7 +342,7 @@ fn an_idle_window_does_not_repaint() {
 }
 
 /// Returns whether a label belongs to a sale line. In a long sale, such lines may be scrolled out of view.
-fn is_line(window: &TestWindow, label: &str) -> bool {
+fn is_sale_line_label(window: &TestWindow, label: &str) -> bool {
     let lines = window.screen.state().checkout.model().lines();
     lines.iter().any(|line| line.description == label)
 }
@@ -351,17 +351,17 @@ fn is_line(window: &TestWindow, label: &str) -> bool {
 fn buttons_are_large_enough_on_screen_and_do_not_overlap() {
     let mut window = TestWindow::signed_in();
     for screen in SCREENS {
-        let size = points(screen);
+        let size = size_in_points(screen);
         // Exclude the harness's margin.
         let whole = Rect::from_min_size(egui::pos2(8.0, 8.0), size.into()).expand(0.5);
-        let drawn = zoom(screen.into(), Appearance::default());
+        let drawn = zoom_for_size(screen.into(), Appearance::default());
         for (name, steps) in SCENES {
             window.open(size, Language::English, steps);
             let mut places: Vec<(String, Rect)> = Vec::new();
             for button in window.buttons() {
                 let label = button.accesskit_node().label().unwrap_or_default();
                 let rect = button.rect();
-                if is_line(&window, &label) {
+                if is_sale_line_label(&window, &label) {
                     continue;
                 }
                 let place = format!("{name} at {screen:?}: '{label}' at {rect:?}");
@@ -408,10 +408,11 @@ fn no_text_is_truncated_in_any_language() {
     for language in Language::ALL {
         for screen in [SCREENS[0], SCREENS[1], SCREENS[2], SCREENS[4]] {
             for (name, steps) in SCENES {
-                window.open(points(screen), language, steps);
+                window.open(size_in_points(screen), language, steps);
                 for text_shown in window.screen.state().checkout.truncated_texts() {
-                    // Only the window's own texts count, because item names can be longer than any screen.
-                    let own = TEXTS.source(language).lines();
+                    // Check only the window's own UI text for truncation. Item names are exempt, because they
+                    // can be too long for any screen.
+                    let own = TEXTS.fluent_source(language).lines();
                     let mut own = own.filter_map(|row| Some(row.split_once(" = ")?.1));
                     let is_own = own.any(|text| text == text_shown);
                     if is_own {
@@ -482,10 +483,10 @@ fn permanent_buttons_never_move() {
     let mut before = button_bounds(&window);
     before.retain(|(label, _)| PERMANENT_BUTTONS.contains(&label.as_str()));
     assert_eq!(before.len(), PERMANENT_BUTTONS.len(), "{before:?}");
-    let assert_unmoved = |what: &str, window: &TestWindow| {
+    let assert_unmoved = |scene: &str, window: &TestWindow| {
         let now = button_bounds(window);
         let moved: Vec<_> = before.difference(&now).collect();
-        assert!(moved.is_empty(), "{what}: {moved:?} moved or disappeared");
+        assert!(moved.is_empty(), "{scene}: {moved:?} moved or disappeared");
     };
     for (name, steps) in SCENES {
         if *name != "change" {

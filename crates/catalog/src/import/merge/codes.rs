@@ -3,20 +3,21 @@
 use super::{Merger, RowPatch, Store};
 use crate::import::hash;
 use crate::import::reference::is_item_number;
-use crate::scan::isbn_10;
+use crate::scan::parse_isbn_10;
 use crate::{EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode, Record};
 
 impl Merger {
     /// Rewrites a row's barcodes as the codes that a scanner will send.
-    pub(super) fn read_barcodes(&mut self, patch: &mut RowPatch, store: Store<'_>) {
+    pub(super) fn normalize_barcodes(&mut self, patch: &mut RowPatch, store: Store<'_>) {
         let written = Vec::from_iter(patch.get("gtin").split(';').flat_map(barcodes_in));
-        // Lightspeed X uses the barcode as the SKU, and Lightspeed R prints its own id on labels.
+        // An id may double as a barcode. Lightspeed X uses the barcode as the SKU, and Lightspeed R prints
+        // its own id on labels.
         let own = ["item_id", "other_id"]
             .map(|field| patch.get(field))
             .into_iter()
             .filter(|id| patch.is_foreign && id.len() >= 12 && Gtin::parse(id).is_ok());
         let own = own.filter(|_| {
-            patch.has("gtin")
+            patch.has_field("gtin")
                 || store
                     .and_then(|store| store.item(&patch.get("item_id").into()))
                     .is_none()
@@ -26,23 +27,23 @@ impl Merger {
         let sequence_number = system_id
             .parse::<u64>()
             .ok()
-            .filter(|id| id / 1_000_000_000 == 210 && patch.has("gtin"));
+            .filter(|id| id / 1_000_000_000 == 210 && patch.has_field("gtin"));
         let texts = texts.filter(|text| sequence_number.is_none() || *text != system_id);
         let (mut codes, mut is_weighed) = (Vec::new(), false);
         for text in texts {
-            let code = self.barcode(text, patch.row);
+            let code = self.normalize_barcode(text, patch.row);
             codes.push(match parse_scale_label(text, &code, store) {
                 Some((item, embeds)) => {
-                    self.note(patch.row, "The barcode is read as the number on a scale's labels, by the setting embedded_codes");
+                    self.add_note(patch.row, "The barcode is read as the number on a scale's labels, by the setting embedded_codes");
                     is_weighed |= embeds == EmbeddedValueKind::Weight;
                     format!("e:{item}")
                 }
                 None => code,
             });
         }
-        // The Lightspeed R id is a sequence number, to which the label adds a check digit.
+        // The Lightspeed R id is a sequence number. On a label, it is followed by a check digit.
         codes.extend(sequence_number.map(|id| format!("{id}{}", Gtin::check_digit(id))));
-        if !codes.is_empty() || patch.has("gtin") {
+        if !codes.is_empty() || patch.has_field("gtin") {
             patch.set("gtin", codes.join(";"));
         }
         let units = ["sold_by", "weighed", "price_per_kg", "price_per_lb"];
@@ -51,37 +52,39 @@ impl Merger {
         }
     }
 
-    fn barcode(&mut self, text: &str, line: u64) -> String {
+    fn normalize_barcode(&mut self, text: &str, line: u64) -> String {
         let digits = text
             .parse::<u64>()
             .ok()
             .filter(|_| (9..=14).contains(&text.len()));
         let padded = digits.map_or(text.to_owned(), |digits| format!("{digits:013}"));
-        // Add a check digit if there are at most eleven significant digits, either unpadded or padded to
-        // thirteen.
+        // A number with at most eleven significant digits may be a UPC without its check digit, either
+        // unpadded or padded to thirteen digits. Compute the complete UPC.
         let completed = digits
             .filter(|digits| *digits < 100_000_000_000 && text.len() != 12)
             .map(|digits| format!("{digits:012}{}", Gtin::check_digit(digits)));
-        // One in eleven UPCs without their first and last digit looks like an ISBN-10.
-        if let Some((isbn, upc)) = isbn_10(text).zip(completed.as_ref()) {
+        // A code that looks like an ISBN-10 may be a UPC that is missing its first and last digits. One in
+        // eleven such UPCs is a valid ISBN-10 by chance, so keep both interpretations.
+        if let Some((isbn, upc)) = parse_isbn_10(text).zip(completed.as_ref()) {
             return format!("{isbn};{upc};i:{text}");
         }
         match (Gtin::parse(&padded), completed) {
-            // One in ten such codes ends in a valid check digit by chance.
+            // A UPC that is missing its check digit has a one in ten chance of being a valid GTIN anyway, so
+            // keep both interpretations.
             (Ok(_), Some(completed)) if self.lacks_check_digits || text.len() == 11 => {
                 format!("{padded};{completed}")
             }
             (Ok(_), _) => padded,
             (Err(_), Some(completed)) => {
                 self.lacks_check_digits = true;
-                self.note(line, "The barcode is read as a UPC without its check digit");
+                self.add_note(line, "The barcode is read as a UPC without its check digit");
                 format!("{completed};i:{text}")
             }
             (Err(_), None) if ItemCode::parse_plu(text).is_ok() || !is_item_number(text) => {
                 text.to_owned()
             }
             (Err(_), None) if text.len() == 12 && digits.is_some() => {
-                self.note(
+                self.add_note(
                     line,
                     "The barcode is not a valid UPC and is read as an EAN without its check \
                  digit: check it for a typo",
@@ -92,7 +95,7 @@ impl Merger {
                 )
             }
             (Err(_), None) => {
-                self.note(
+                self.add_note(
                     line,
                     "The barcode is not a valid GTIN and scans only exactly as written: check \
                  it for a typo",
@@ -102,14 +105,14 @@ impl Merger {
         }
     }
 
-    pub(super) fn note_overlaps(&mut self, line: u64, record: &Record, store: Store<'_>) {
+    pub(super) fn note_code_conflicts(&mut self, line: u64, record: &Record, store: Store<'_>) {
         match record {
             Record::Item(item) => {
                 let id = item.id.0.as_str();
                 if let Some(other) =
                     self.conflicting_item(&lookup_codes(id)[1..], (id, line), store)
                 {
-                    self.note(line, &format!("Item number {id} is also a code of {other}, and a scan sells item {id}: change one of them"));
+                    self.add_note(line, &format!("Item number {id} is also a code of {other}, and a scan sells item {id}: change one of them"));
                 }
                 for code in item
                     .codes
@@ -126,17 +129,17 @@ impl Merger {
                     if let Some(other) =
                         self.conflicting_item(std::slice::from_ref(code), (id, line), store)
                     {
-                        self.note(
+                        self.add_note(
                             line,
                             &format!("Code {text} moves from {other} to item {id}"),
                         );
                     } else if exact != *code
                         && let Some(other) = self.conflicting_item(&[exact], (id, line), store)
                     {
-                        self.note(line, &format!("Code {text} of item {id} is also the number of {other}, which a scan sells: change one of them"));
+                        self.add_note(line, &format!("Code {text} of item {id} is also the number of {other}, which a scan sells: change one of them"));
                     }
                     if store.is_some_and(|store| store.customer(&text.as_str().into()).is_some()) {
-                        self.note(line, &format!("Code {text} is also a customer's card, and a scan sells item {id}: change one of them"));
+                        self.add_note(line, &format!("Code {text} is also a customer's card, and a scan sells item {id}: change one of them"));
                     }
                 }
             }
@@ -144,14 +147,15 @@ impl Merger {
                 if let Some(other) =
                     self.conflicting_item(&lookup_codes(&customer.id.0), ("", line), store)
                 {
-                    self.note(line, &format!("Card {} is also a code of {other}, which a scan sells: change one of them", customer.id));
+                    self.add_note(line, &format!("Card {} is also a code of {other}, which a scan sells: change one of them", customer.id));
                 }
             }
             _ => {}
         }
     }
 
-    /// Describes another item, in the file or in the store, that has one of these codes.
+    /// Looks for another item in the file or the store that has one of these codes, and returns a description
+    /// of it.
     fn conflicting_item(
         &self,
         codes: &[ItemCode],
@@ -191,7 +195,7 @@ fn barcodes_in(cell: &str) -> Vec<String> {
     }
     let joined = text.replace(['-', ' '], "");
     let is_isbn = joined != text || !is_digits(&text);
-    vec![match isbn_10(&joined) {
+    vec![match parse_isbn_10(&joined) {
         Some(isbn) if is_isbn => format!("{:013}", isbn.0),
         _ if joined.len() >= 12 && Gtin::parse(&joined).is_ok() => joined,
         _ => text.to_owned(),
@@ -199,26 +203,28 @@ fn barcodes_in(cell: &str) -> Vec<String> {
 }
 
 /// If the barcode is a scale label, returns its item number and the kind of embedded value. Other systems
-/// often store a weighed item under its label with a value of zero. `code` is the normalized form of `text`.
+/// often record a weighed item's barcode as a scale label with a price or weight of zero. `code` is the
+/// normalized form of `text`.
 fn parse_scale_label(text: &str, code: &str, store: Store<'_>) -> Option<(u32, EmbeddedValueKind)> {
     let settings = store.filter(|_| (9..14).contains(&text.len()))?.settings();
     text.parse::<u64>().ok()?;
-    // In North America, twelve digits are a complete UPC, even if its check digit is zero.
+    // In North America, a twelve-digit code is a complete UPC, even if its check digit is zero.
     let whole = if text.len() == 12 && matches!(settings.currency.code(), "USD" | "CAD") {
         format!("0{text}")
     } else {
         code.replace("i:", "")
     };
     let twelve = whole
-        .get(..EmbeddedLayout::DIGITS)
+        .get(..EmbeddedLayout::DIGIT_COUNT)
         .filter(|twelve| twelve.ends_with("0000"))?;
     let mut layouts = settings.embedded_codes.iter();
     let (parts, embeds) =
-        layouts.find_map(|layout| Some((layout.split(twelve)?, layout.embeds)))?;
+        layouts.find_map(|layout| Some((layout.split_code(twelve)?, layout.embeds)))?;
     (parts.value == 0).then_some((parts.item, embeds))
 }
 
-/// Returns the codes under which a scan of `text` is looked up: first verbatim, then as a GTIN or PLU.
+/// Returns the codes that a lane looks up when `text` is scanned. The exact text comes first, followed by its
+/// GTIN or PLU form.
 fn lookup_codes(text: &str) -> Vec<ItemCode> {
     let mut codes = vec![ItemCode::Internal(text.to_owned())];
     codes.extend(ItemCode::parse_bare(text));

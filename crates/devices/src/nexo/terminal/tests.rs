@@ -9,7 +9,7 @@ use super::*;
 
 /// Reads one message from the lane.
 fn receive(stream: &mut TcpStream) -> TerminalMessage {
-    frame::read(stream).expect("the lane sends a message")
+    frame::read_message(stream).expect("the lane sends a message")
 }
 
 /// Writes one framed message, as a terminal would.

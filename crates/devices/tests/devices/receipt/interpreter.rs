@@ -1,7 +1,8 @@
 //! An ESC/POS interpreter for tests that turns bytes into printed dots. It was written only from the command
 //! reference and shares no code with the encoder, so the two cannot hide each other's bugs.
 //!
-//! It has the same inconvenient defaults as real printers: it starts in Kanji mode with code page 437.
+//! Like real printers, the interpreter starts in Kanji mode with code page 437, so the encoder must change
+//! both settings.
 
 use encoding_rs::{GB18030, WINDOWS_1252};
 use font8x8::{BASIC_FONTS, LATIN_FONTS, UnicodeFonts as _};
@@ -15,7 +16,7 @@ const ROW_HEIGHT: usize = 32;
 pub enum Part {
     Text(String),
     Barcode(String),
-    /// An image, with its first dot row and its height.
+    /// An image, given as the index of its first row and its height in dots.
     Image(usize, usize),
 }
 
@@ -217,7 +218,6 @@ impl Printer {
 }
 
 impl Printout {
-    /// Encodes the printout as a PNG file.
     pub fn to_png(&self) -> Vec<u8> {
         let side = |dots: usize| u32::try_from(dots).expect("the printout size fits in u32");
         let (width, height) = (side(self.dots[0].len()), side(self.dots.len()));

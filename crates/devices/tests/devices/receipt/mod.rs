@@ -85,7 +85,7 @@ fn line_total(number: u32, sold: &SoldItem, line: &Line) -> LineTotal {
             deposit.times(line.quantity.pieces().unwrap_or(1))
         }),
         tax: if line.tax.included {
-            net.share_included(line.tax.rate, Rounding::HalfUp)
+            net.included_tax(line.tax.rate, Rounding::HalfUp)
         } else {
             net.share(line.tax.rate, Rounding::HalfUp)
         },
@@ -206,11 +206,11 @@ fn style() -> ReceiptStyle {
     }
 }
 
-/// A 16-dot image of two nested squares, as a Base64-encoded PNG file.
+/// A Base64-encoded PNG image of two nested squares, 16 by 16 dots in size.
 const LOGO: &str = "iVBORw0KGgoAAAANSUhEUgAAABAAAAAQAQAAAAA3iMLMAAAAF0lEQVR42mNgYGCo/4dAFXLoCFmWgQEAcXEPbTZYubMAAAAASUVORK5CYII=";
 
 /// Compares bytes with a golden file. If `UPDATE_GOLDEN` is set, writes the file first.
-fn golden(name: &str, got: &[u8]) {
+fn check_golden(name: &str, got: &[u8]) {
     let path: PathBuf = [env!("CARGO_MANIFEST_DIR"), "tests", "golden", name]
         .iter()
         .collect();
@@ -232,9 +232,9 @@ fn check(name: &str, receipt: &Receipt, style: &ReceiptStyle) {
 fn check_document(name: &str, receipt: &Receipt, document: &Document) {
     let text = render_text(document);
     for row in text.lines() {
-        assert!(row.chars().count() <= devices::COLUMNS, "{row}");
+        assert!(row.chars().count() <= devices::RECEIPT_COLUMNS, "{row}");
     }
-    golden(&format!("{name}.txt"), text.as_bytes());
+    check_golden(&format!("{name}.txt"), text.as_bytes());
     let formats = match name {
         "everything" | "pictures" | "signed" => DocumentFormat::ALL.to_vec(),
         // Glyphs outside the code page depend on the system fonts, so compare only the HTML.
@@ -243,7 +243,7 @@ fn check_document(name: &str, receipt: &Receipt, document: &Document) {
     };
     for format in formats.into_iter().filter(|f| *f != DocumentFormat::Text) {
         let bytes = format.render(document, &format!("Receipt {}", receipt.id));
-        golden(&format!("{name}.{}", format.name()), &bytes);
+        check_golden(&format!("{name}.{}", format.name()), &bytes);
     }
 }
 
@@ -257,7 +257,7 @@ fn one_item_paid_exactly() {
 fn everything() -> Receipt {
     let sold = [
         SoldItem {
-            quantity: Quantity::grams(455),
+            quantity: Quantity::from_grams(455),
             ..plain("Bananas", "1.99")
         },
         SoldItem {
@@ -362,7 +362,7 @@ fn terminal_text_is_printed_and_the_card_slip_has_a_signature_line() {
     assert!(devices::requires_signature(&receipt));
     check("card_signed", &receipt, &style());
     let printed = ReceiptAttachment::CardSlip
-        .document(&receipt, &style())
+        .build_document(&receipt, &style())
         .unwrap();
     check_document("card_slip_signed", &receipt, &printed);
 }
@@ -467,7 +467,8 @@ fn saved_cart(sold: Receipt, kind: DocumentKind) -> Cart {
 fn quote_and_order_tickets_itemize_their_price() {
     let check = |name: &str, open: &Cart, language| {
         let at = open.opened_at;
-        let printed = devices::suspend_ticket("S1-7", open, "Harbour Street Market", at, language);
+        let printed =
+            devices::suspend_ticket_document("S1-7", open, "Harbour Street Market", at, language);
         check_document(name, &everything(), &printed);
     };
     let sold = everything();
@@ -485,8 +486,9 @@ fn receipt_attachments_are_laid_out() {
     let mut receipt = everything();
     receipt.lines[1].detail.marks.serial = Some("SN-1".to_owned());
     let style = style();
-    let lay_out =
-        |attachment: ReceiptAttachment, receipt: &Receipt| attachment.document(receipt, &style);
+    let lay_out = |attachment: ReceiptAttachment, receipt: &Receipt| {
+        attachment.build_document(receipt, &style)
+    };
     assert_eq!(lay_out(ReceiptAttachment::CardSlip, &receipt), None);
     assert_eq!(lay_out(ReceiptAttachment::StoreCredit, &receipt), None);
     receipt.tenders = vec![

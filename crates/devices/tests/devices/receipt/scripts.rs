@@ -1,4 +1,4 @@
-//! Tests printed receipts in many writing systems. Set `PAPERS` to a directory to save them as images for
+//! Tests printed receipts in many writing systems. Set `PRINTOUTS` to a directory to save them as images for
 //! inspection.
 
 use std::path::Path;
@@ -142,7 +142,7 @@ impl SampleStore {
 /// Returns the bytes sent to a printer with the given address suffix, such as `,58mm`.
 fn printed_bytes(suffix: &str, document: &Document) -> Vec<u8> {
     let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("papers.bin");
+    let path = dir.path().join("printouts.bin");
     let at = format!("{}{suffix}", path.display()).parse().unwrap();
     let mut printer = Printer::new(at, PrinterTimeouts::default());
     assert_eq!(printer.missing_characters(document), "");
@@ -173,7 +173,7 @@ fn a_receipt_is_readable_in_every_script_on_every_roll() {
         for (roll, width, is_cut) in rolls {
             let printout = print(&printed_bytes(roll, &document), width);
             assert_eq!(printout.is_cut, is_cut);
-            if let Some(dir) = std::env::var_os("PAPERS") {
+            if let Some(dir) = std::env::var_os("PRINTOUTS") {
                 let file = format!("{}-{width}.png", store.language);
                 std::fs::write(Path::new(&dir).join(file), printout.to_png()).unwrap();
             }
@@ -202,7 +202,7 @@ fn a_receipt_is_readable_in_every_script_on_every_roll() {
             }
         }
         let pdf = DocumentFormat::Pdf.render(&document, store.name);
-        if let Some(dir) = std::env::var_os("PAPERS") {
+        if let Some(dir) = std::env::var_os("PRINTOUTS") {
             let file = format!("{}.pdf", store.language);
             std::fs::write(Path::new(&dir).join(file), pdf).unwrap();
         }
@@ -211,7 +211,7 @@ fn a_receipt_is_readable_in_every_script_on_every_roll() {
     }
 }
 
-/// Returns the dots printed for a text used as an item name.
+/// Prints `text` as an item name and returns the resulting dots.
 fn printed_dots(text: &'static str) -> Vec<Vec<bool>> {
     let store = SampleStore {
         name: "Shop",
@@ -227,7 +227,7 @@ fn printed_dots(text: &'static str) -> Vec<Vec<bool>> {
     rows.collect()
 }
 
-/// Counts the connected components.
+/// Counts the groups of connected black dots.
 fn count_components(mut dots: Vec<Vec<bool>>) -> usize {
     let mut count = 0;
     while let Some(y) = dots.iter().position(|row| row.contains(&true)) {
@@ -253,8 +253,8 @@ fn text_is_shaped_and_ordered_according_to_its_script() {
     // Arabic letters are joined within a word.
     assert_eq!(count_components(printed_dots("ححح")), 1);
     assert_eq!(count_components(printed_dots("ح ح ح")), 3);
-    // Hebrew is written right to left, so the first letter, which does not reach the baseline, must be on the
-    // right.
+    // Hebrew is written right to left, so the first letter must be on the right. That letter is easy to
+    // identify because it does not reach the baseline.
     let dots = printed_dots("ישש");
     let is_black = |x: &usize| dots.iter().any(|row| row[*x]);
     let left = (0..300).find(is_black).expect("letters");

@@ -13,7 +13,8 @@ use storage::StateReader;
 use super::CardTerminal;
 use crate::register::RegisterState;
 
-/// The delay before retrying a terminal that failed to show anything. Many terminals have no such display.
+/// The delay before trying again after the terminal failed to show text. Many terminals have no customer
+/// display.
 const RETRY_DELAY: Duration = Duration::from_secs(60);
 
 pub struct CustomerDisplay {
@@ -41,8 +42,8 @@ impl CustomerDisplay {
     }
 
     /// Updates the display if its content has changed. The returned future reports whether that succeeded.
-    pub fn show(&mut self, now: &RegisterState) -> Option<BoxFuture<'static, bool>> {
-        if self.clock.monotonic() < self.retry_at {
+    pub fn update(&mut self, now: &RegisterState) -> Option<BoxFuture<'static, bool>> {
+        if self.clock.monotonic_time() < self.retry_at {
             return None;
         }
         // Between sales, show the store's name if a sale was displayed before.
@@ -53,20 +54,20 @@ impl CustomerDisplay {
         let settings = self.state.read(|tables| StoreView::new(tables).settings());
         let settings = settings.ok()?;
         let rows = match totals {
-            Some(totals) => devices::customer_display(totals, settings.language),
+            Some(totals) => devices::customer_display_rows(totals, settings.language),
             None => vec![settings.store_name.clone()],
         };
         if rows == self.rows {
             return None;
         }
         self.rows.clone_from(&rows);
-        Some(self.terminal.show(rows))
+        Some(self.terminal.show_text(rows))
     }
 
     pub fn on_shown(&mut self, was_shown: bool) {
         if !was_shown {
             self.rows.clear();
-            self.retry_at = self.clock.monotonic() + RETRY_DELAY;
+            self.retry_at = self.clock.monotonic_time() + RETRY_DELAY;
         }
     }
 }

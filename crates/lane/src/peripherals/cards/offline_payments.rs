@@ -1,8 +1,8 @@
 //! Schedules the submission of card payments that were accepted while the acquirer was unreachable.
 //!
-//! Each lane submits its own. If a lane is offline for long, the other lanes tell its terminal to submit
-//! them, starting with the lowest-numbered lane. They need no coordination, because the terminal charges each
-//! payment only once no matter who asks.
+//! Each lane submits its own payments. If a lane stays offline for a long time, the other lanes submit its
+//! payments through that lane's terminal. The lowest-numbered lane tries first. The lanes need no
+//! coordination, because the terminal charges each payment only once no matter who asks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -21,7 +21,7 @@ pub struct OfflinePaymentQueue {
     retry_at: BTreeMap<CardTenderRef, Duration>,
     /// The time at which each offline lane was first seen offline.
     offline_since: BTreeMap<LaneId, Duration>,
-    /// The pending payments of lanes that have been offline for long.
+    /// Pending payments taken over from lanes that have been offline for a long time.
     adopted: Vec<OfflineCardPayment>,
     next_poll: Duration,
 }
@@ -37,19 +37,19 @@ impl OfflinePaymentQueue {
         }
     }
 
-    /// Returns how often an idle lane should call [`Self::next_due`].
+    /// Returns how often an idle lane should call [`Self::next_due_payment`].
     pub fn poll_interval(&self) -> Duration {
         self.core.timeouts.offline_cards_poll
     }
 
-    /// Returns the next payment to submit. Returns `None` while a customer is paying, because they may need
-    /// the terminal.
-    pub fn next_due(&mut self, register: &Register) -> Option<OfflineCardPayment> {
+    /// Returns the next payment to submit. Returns `None` while a customer is paying, because the customer
+    /// may need the terminal.
+    pub fn next_due_payment(&mut self, register: &Register) -> Option<OfflineCardPayment> {
         let cart = register.cart.as_ref();
         if cart.is_some_and(|cart| matches!(cart.phase, CartPhase::Paying { .. })) {
             return None;
         }
-        let now = self.core.clock.monotonic();
+        let now = self.core.clock.monotonic_time();
         if now >= self.next_poll {
             self.next_poll = now + self.poll_interval();
             self.adopted = self.orphaned_payments(now).unwrap_or_else(|error| {
@@ -67,20 +67,21 @@ impl OfflinePaymentQueue {
         waiting.find(is_due).cloned()
     }
 
-    /// Records an attempt, and whether its outcome is final.
-    pub fn record_attempt(&mut self, of: &CardTenderRef, is_final: bool) {
-        let now = self.core.clock.monotonic();
+    /// Records an attempt to submit a payment. `is_final` means that the outcome is known and no retry is
+    /// needed.
+    pub fn record_attempt(&mut self, source: &CardTenderRef, is_final: bool) {
+        let now = self.core.clock.monotonic_time();
         self.retry_at.retain(|_, at| *at > now);
-        self.retry_at.insert(of.clone(), now + RETRY_DELAY);
+        self.retry_at.insert(source.clone(), now + RETRY_DELAY);
         if is_final {
-            self.adopted.retain(|stored| stored.source != *of);
+            self.adopted.retain(|stored| stored.source != *source);
         }
     }
 
-    /// Returns the pending payments of lanes that have been offline for long.
+    /// Returns the pending payments of other lanes that have been offline for a long time.
     fn orphaned_payments(&mut self, now: Duration) -> Result<Vec<OfflineCardPayment>, LaneError> {
         let core = &self.core;
-        let connected = core.network.connected();
+        let connected = core.network.connected_peers();
         let is_away = |record: &LaneRecord| {
             let is_here = connected.iter().any(|peer| peer.0 == record.peer);
             record.lane != core.identity.lane && !is_here

@@ -30,13 +30,13 @@ impl Layout {
         match event {
             Event::Training(TrainingEvent::Training { event }) => self.documents_for(event),
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                let signed =
-                    Signatures::is_due(receipt).then(|| self.signatures.with_signature(receipt));
+                let signed = Signatures::is_pending(receipt)
+                    .then(|| self.signatures.latest_receipt(receipt));
                 let receipt = signed.as_ref().unwrap_or(receipt);
                 let settings = self.settings();
-                // A receipt that voids another is always printed, because it must be signed.
+                // A void receipt is always printed, because it must be signed.
                 let is_printed = !settings.receipts_on_request || receipt.detail.voids.is_some();
-                // These are always printed, because store credit is worth money and the card slip must be
+                // Always print the store credit, which is worth money, and the card slip, which must be
                 // signed.
                 let due = [
                     ReceiptAttachment::StoreCredit
@@ -50,7 +50,8 @@ impl Layout {
                 }
                 let style = receipt_style(settings, PrintKind::Original);
                 let due = due.into_iter();
-                let due = due.filter_map(|beside| attachment_document(beside, receipt, &style));
+                let due =
+                    due.filter_map(|attachment| attachment_document(attachment, receipt, &style));
                 let receipt = is_printed.then(|| {
                     self.reprint_log
                         .record_receipt(&receipt.id, Some(&receipt.id));
@@ -67,7 +68,8 @@ impl Layout {
                     language,
                     ..
                 } = self.settings();
-                let document = devices::suspend_ticket(ticket, open, &store_name, *at, language);
+                let document =
+                    devices::suspend_ticket_document(ticket, open, &store_name, *at, language);
                 vec![(
                     DocumentTitle::SuspendTicket(ticket).localize(language),
                     document,
@@ -76,10 +78,10 @@ impl Layout {
             Event::Drawer(DrawerEvent::ReportedZ {
                 number, report, at, ..
             }) => {
-                let reprint = self.reprint_log.record_z(*number);
+                let reprint = self.reprint_log.record_z_report(*number);
                 let settings = self.settings();
                 let title = DocumentTitle::ReportZ(*number).localize(settings.language);
-                let names = self.names_of(report);
+                let names = self.read_report_names(report);
                 let document = z_report_document(
                     *number,
                     report,
@@ -95,7 +97,7 @@ impl Layout {
         }
     }
 
-    fn names_of(&self, report: &Tally) -> ReportNames {
+    fn read_report_names(&self, report: &Tally) -> ReportNames {
         let read = self
             .state
             .read(|tables| report_names(report, &StoreView::new(tables)));
@@ -135,7 +137,7 @@ pub fn z_report_document(
         reprint,
         names,
     };
-    devices::report(&head, report, settings.currency)
+    devices::report_document(&head, report, settings.currency)
 }
 
 /// Looks up the current names of the cashiers, departments and promotions in a report.
@@ -168,14 +170,15 @@ pub fn receipt_document(receipt: &Receipt, settings: Settings, kind: PrintKind) 
     devices::receipt_document(receipt, &receipt_style(settings, kind))
 }
 
-/// Lays out an attachment of a receipt, with its title. Returns `None` if the receipt has no such document.
+/// Lays out a receipt's attachment and returns it with its title. Returns `None` if the receipt has no such
+/// attachment.
 pub fn attachment_document(
-    beside: ReceiptAttachment,
+    attachment: ReceiptAttachment,
     receipt: &Receipt,
     style: &ReceiptStyle,
 ) -> Option<(String, Document)> {
-    let document = beside.document(receipt, style)?;
-    let title = DocumentTitle::Attachment(beside, &receipt.id).localize(style.language);
+    let document = attachment.build_document(receipt, style)?;
+    let title = DocumentTitle::Attachment(attachment, &receipt.id).localize(style.language);
     Some((title, document))
 }
 
@@ -194,10 +197,10 @@ pub fn receipt_style(settings: Settings, kind: PrintKind) -> ReceiptStyle {
     }
 }
 
-/// Whether printing for this event waits until the signing device has signed it or failed.
+/// Whether printing for this event must wait until the signing device returns a signature or fails.
 pub fn waits_for_signature(event: &Event) -> bool {
     match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => Signatures::is_due(receipt),
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Signatures::is_pending(receipt),
         Event::Training(TrainingEvent::Training { event }) => waits_for_signature(event),
         _ => false,
     }

@@ -14,8 +14,8 @@ const QUEUE_FORMAT: u32 = 1;
 /// The maximum number of queued jobs.
 pub const JOBS_MAX: usize = 200;
 
-/// How many jobs from other lanes are remembered for deduplication. This exceeds the size of a lane's queue,
-/// so no job is accepted twice.
+/// How many jobs from other lanes are remembered for deduplication. This is more than a lane's queue can
+/// hold, so a retried job is always recognized.
 const RECEIVED_MAX: usize = 2 * JOBS_MAX;
 
 /// The queue already holds [`JOBS_MAX`] jobs.
@@ -94,7 +94,7 @@ impl QueueState {
             None => job.document.clone(),
         };
         if job.reprint {
-            document.as_reprint()
+            document.to_reprint()
         } else {
             document
         }
@@ -107,8 +107,8 @@ pub struct PrintQueue {
 }
 
 impl PrintQueue {
-    /// Loads the queue. `printing_from` is the end of the journal if the lane has a printer. If an earlier
-    /// position was saved, printing resumes from there instead.
+    /// Loads the queue. `printing_from` is the last journal entry, or `None` if the lane has no printer.
+    /// Automatic printing resumes from the saved journal position, or from `printing_from` if none was saved.
     pub fn open(disk: SharedDisk, printing_from: Option<Seq>) -> PrintQueue {
         let nothing = QueueState {
             format: QUEUE_FORMAT,
@@ -128,16 +128,17 @@ impl PrintQueue {
         state.through = reached.or(printing_from);
         let queue = PrintQueue { disk, state };
         if before != queue.state.through {
-            queue.write();
+            queue.save();
         }
         queue
     }
 
-    pub fn processed_through(&self) -> Option<Seq> {
+    pub fn last_processed_seq(&self) -> Option<Seq> {
         self.state.through
     }
 
-    /// Records that this entry's documents have been queued. The position is persisted with the next write.
+    /// Records that the documents for journal entry `seq` have been queued. The position is persisted the
+    /// next time the queue is saved.
     pub fn mark_processed(&mut self, seq: Seq) {
         self.state.through = self.state.through.map(|through| through.max(seq));
     }
@@ -175,13 +176,13 @@ impl PrintQueue {
                 reprint: false,
             });
         }
-        self.write();
+        self.save();
         Ok(self.state.last)
     }
 
     /// Queues a job from another lane. Duplicates are ignored, because the sender retries if the response is
     /// lost.
-    pub fn receive(
+    pub fn receive_job(
         &mut self,
         from: JobOrigin,
         title: String,
@@ -197,31 +198,31 @@ impl PrintQueue {
         if self.state.received.len() >= RECEIVED_MAX {
             self.state.received.pop_front();
         }
-        // `push` persists this together with the job.
+        // `push` saves the updated `received` list together with the job.
         self.state.received.push_back(from);
         self.push(vec![(title, document)], now_ms).map(|_| ())
     }
 
-    /// Returns all jobs for redirection to another lane. Until their outcome is known, they count as possibly
-    /// printed.
-    pub fn hand_over(&mut self) -> Vec<(PrintJobInfo, Document)> {
+    /// Returns all jobs so that they can be redirected to another lane. The jobs stay queued and are marked
+    /// as possibly printed until their outcome is known.
+    pub fn begin_redirect(&mut self) -> Vec<(PrintJobInfo, Document)> {
         for job in &mut self.state.jobs {
             job.reprint |= std::mem::replace(&mut job.info.started, true);
         }
-        self.write();
+        self.save();
         let jobs = self.state.jobs.iter();
         jobs.map(|job| (job.info.clone(), self.state.full_document(job)))
             .collect()
     }
 
     /// Marks the oldest job as started and returns it.
-    pub fn start_next(&mut self) -> Option<(u64, Document)> {
+    pub fn start_next_job(&mut self) -> Option<(u64, Document)> {
         let job = self.state.jobs.first_mut()?;
         let is_new = !std::mem::replace(&mut job.info.started, true);
         let number = job.info.number;
         let document = self.state.full_document(self.state.jobs.first()?);
         if is_new {
-            self.write();
+            self.save();
         }
         Some((number, document))
     }
@@ -235,7 +236,7 @@ impl PrintQueue {
         job.info.started = progress == PrintProgress::Partial;
         job.reprint |= progress == PrintProgress::Unknown;
         if (job.info.started, job.reprint) != before {
-            self.write();
+            self.save();
         }
     }
 
@@ -246,17 +247,17 @@ impl PrintQueue {
         jobs.retain(|job| job.info.number != number);
         let was_there = jobs.len() < before;
         if was_there {
-            // Logo indexes must stay stable while any job refers to one.
+            // Clear the logos only when no job uses any of them, because jobs refer to logos by index.
             if jobs.iter().all(|job| job.logo.is_none()) {
                 self.state.logos.clear();
             }
-            self.write();
+            self.save();
         }
         was_there
     }
 
     /// Saves the queue. A failure is only logged, because losing a print job loses no money.
-    pub fn write(&self) {
+    pub fn save(&self) {
         let bytes = serde_json::to_vec(&self.state).expect("plain data always encodes");
         if let Err(error) = self.disk.write(QUEUE_FILE, &bytes) {
             tracing::warn!(%error, "failed to save the print queue; a restart would lose its jobs");

@@ -1,8 +1,8 @@
 //! Redirects print jobs from a failing printer to another lane's printer.
 //!
 //! The other lane adds the jobs to its own queue, so they survive a restart there. Before a job is sent, it
-//! is marked as possibly printed. If it is unknown whether the job arrived, it is printed here as a reprint.
-//! The other lane remembers the jobs it has received and never accepts one twice.
+//! is marked as possibly printed. If this lane cannot tell whether the job arrived, it keeps the job and
+//! prints it as a reprint. The other lane remembers the jobs it has received and never accepts a job twice.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,7 +43,7 @@ impl RedirectedJobs {
     }
 }
 
-/// The reason no job was redirected.
+/// The reason that no print job could be redirected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RedirectError {
     NoJobs,
@@ -54,7 +54,7 @@ pub enum RedirectError {
     Unreadable(String),
 }
 
-/// Redirects print jobs to other lanes. Clones share the spooler.
+/// Redirects print jobs to other lanes. Clones refer to the same spooler.
 #[derive(Clone)]
 pub struct PrintRedirector {
     pub core: Core,
@@ -63,7 +63,7 @@ pub struct PrintRedirector {
 
 impl PrintRedirector {
     /// Redirects the queued jobs to the lane with the given number, or to the first lane that can print them.
-    pub async fn send(&self, to: Option<u32>) -> Result<RedirectedJobs, RedirectError> {
+    pub async fn redirect_jobs(&self, to: Option<u32>) -> Result<RedirectedJobs, RedirectError> {
         if self.print.jobs().is_empty() {
             return Err(RedirectError::NoJobs);
         }
@@ -94,8 +94,8 @@ impl PrintRedirector {
 
     /// Offers the jobs to each lane in turn until one accepts some of them.
     async fn transfer(&self, lanes: &[LaneRecord]) -> Result<RedirectedJobs, RedirectError> {
-        let parting = self.print.hand_over().await;
-        let RedirectBatch { jobs, outcomes } = parting.ok_or(RedirectError::InProgress)?;
+        let batch = self.print.hand_over().await;
+        let RedirectBatch { jobs, outcomes } = batch.ok_or(RedirectError::InProgress)?;
         if jobs.is_empty() {
             // The last job was printed here in the meantime.
             return Err(RedirectError::NoJobs);
@@ -152,21 +152,21 @@ impl PrintRedirector {
         settings.unwrap_or_default()
     }
 
-    /// Sends jobs to a lane until it stops accepting them, and records in `outcomes` which ones it has or may
-    /// have. Returns the reason it stopped, if any.
+    /// Sends jobs to a lane until the lane stops accepting them. Each job that the lane received, or may have
+    /// received, is recorded in `outcomes`. Returns the reason for stopping early, if any.
     async fn send_to_lane(
         &self,
         lane: &LaneRecord,
-        papers: &[ForwardedPrintJob],
+        jobs: &[ForwardedPrintJob],
         outcomes: &mut BTreeMap<u64, Option<RedirectOutcome>>,
     ) -> Option<String> {
         let language = self.settings().language;
         let why = |text: Text| Some(text.localize(language).to_owned());
         let peer = PeerId(lane.peer.clone());
-        if !self.core.network.connected().contains(&peer) {
+        if !self.core.network.connected_peers().contains(&peer) {
             return why(unsent::UNREACHABLE);
         }
-        for job in papers {
+        for job in jobs {
             let request = LaneRequest::Print(job.clone());
             let response = self
                 .core
@@ -196,7 +196,7 @@ impl PrintRedirector {
         let mut since = None;
         loop {
             self.core.clock.sleep(POLL_INTERVAL).await;
-            let now = self.core.clock.monotonic();
+            let now = self.core.clock.monotonic_time();
             if !self.is_stuck() {
                 since = None;
                 continue;
@@ -207,7 +207,7 @@ impl PrintRedirector {
                 continue;
             }
             since = None;
-            match self.send(None).await {
+            match self.redirect_jobs(None).await {
                 Ok(sent) => tracing::info!(?sent, "redirected print jobs to another lane"),
                 Err(why) => tracing::warn!(%why, "failed to redirect print jobs"),
             }

@@ -33,7 +33,7 @@ fn one(title: &str, text: &str) -> Vec<(String, Document)> {
 /// Returns the text of the next job to print.
 fn next(queue: &mut PrintQueue) -> Option<String> {
     queue
-        .start_next()
+        .start_next_job()
         .map(|(_, document)| devices::render_text(&document))
 }
 
@@ -46,7 +46,7 @@ fn jobs_survive_a_restart_and_print_in_order() {
     drop(queue);
     let mut queue = PrintQueue::open(disk(&folder), Some(9));
     assert_eq!(
-        queue.processed_through(),
+        queue.last_processed_seq(),
         Some(7),
         "later entries still need to be printed"
     );
@@ -72,8 +72,8 @@ fn a_logo_is_stored_once_for_all_jobs() {
     let disk = disk(&folder);
     let mut queue = PrintQueue::open(disk.clone(), Some(7));
     let with_logo = text_document("with").with_logo(logo());
-    let papers = vec![("Receipt 1".to_owned(), with_logo.clone()); 3];
-    queue.push(papers, 5).unwrap();
+    let jobs = vec![("Receipt 1".to_owned(), with_logo.clone()); 3];
+    queue.push(jobs, 5).unwrap();
     queue.push(one("Receipt 2", "without"), 5).unwrap();
     let written = || {
         let file = disk.read("print-queue.json").unwrap().unwrap();
@@ -83,7 +83,7 @@ fn a_logo_is_stored_once_for_all_jobs() {
     drop(queue);
     let mut queue = PrintQueue::open(disk.clone(), Some(7));
     for number in 1..=3 {
-        assert_eq!(queue.start_next(), Some((number, with_logo.clone())));
+        assert_eq!(queue.start_next_job(), Some((number, with_logo.clone())));
         assert!(queue.remove(number));
     }
     assert_eq!(next(&mut queue).as_deref(), Some("without\n"));
@@ -93,7 +93,7 @@ fn a_logo_is_stored_once_for_all_jobs() {
     );
 }
 
-/// Returns a queue file that uses every field.
+/// Returns the contents of a queue file that uses every field.
 fn golden() -> String {
     let logo = logo().to_base64();
     let document = r#"{"language":"de","blocks":[{"row":{"align":"center","emphasis":"tall","text":"Laden"}},"rule","blank",{"row":{"align":"left","emphasis":"bold","text":"Brötchen"}},{"barcode":"1-000001"},{"qr":"https://example.com/1-000001"}]}"#;
@@ -116,7 +116,7 @@ fn the_queue_file_round_trips() {
     let mut queue = PrintQueue::open(disk.clone(), Some(7));
     let kept: Vec<_> = queue.jobs().iter().map(|p| (p.number, p.started)).collect();
     assert_eq!(kept, [(1, false), (2, false)]);
-    queue.write();
+    queue.save();
     let written = disk.read("print-queue.json").unwrap().unwrap();
     // A job that may have been partly printed becomes a reprint.
     let reprints = golden()
@@ -163,7 +163,7 @@ fn a_job_possibly_printed_at_another_lane_is_marked_as_a_reprint() {
         let folder = folder();
         let mut queue = PrintQueue::open(disk(&folder), Some(1));
         queue.push(one("Receipt 1", "one"), 5).unwrap();
-        let handed = queue.hand_over();
+        let handed = queue.begin_redirect();
         assert_eq!(devices::render_text(&handed[0].1), "one\n");
         match progress {
             Some(progress) => queue.record_failure(1, progress),
@@ -193,7 +193,7 @@ fn a_job_from_another_lane_is_accepted_only_once() {
     let take = |queue: &mut PrintQueue, origin| {
         let title = "Receipt 2-1".to_owned();
         queue
-            .receive(origin, title, text_document("one"), 5)
+            .receive_job(origin, title, text_document("one"), 5)
             .unwrap();
         queue.jobs().len()
     };
@@ -204,7 +204,7 @@ fn a_job_from_another_lane_is_accepted_only_once() {
     let mut queue = PrintQueue::open(disk(&folder), Some(1));
     assert_eq!(take(&mut queue, origin(1, 5)), 0, "it was already printed");
     assert_eq!(take(&mut queue, origin(2, 5)), 1);
-    // A lane that lost its queue numbers its jobs from 1 again.
+    // A lane that lost its queue restarts its job numbers at 1.
     assert_eq!(take(&mut queue, origin(1, 99)), 2);
 }
 
@@ -215,12 +215,12 @@ fn a_lane_without_a_printer_keeps_old_jobs_but_queues_no_new_ones() {
     queue.push(one("Receipt 1", "one"), 5).unwrap();
     drop(queue);
     let queue = PrintQueue::open(disk(&folder), None);
-    assert_eq!((queue.processed_through(), queue.jobs().len()), (None, 1));
+    assert_eq!((queue.last_processed_seq(), queue.jobs().len()), (None, 1));
     drop(queue);
-    // Sales made without a printer are not printed once it is attached again.
+    // Sales made while there was no printer are not printed when one is attached again.
     let queue = PrintQueue::open(disk(&folder), Some(90));
     assert_eq!(
-        (queue.processed_through(), queue.jobs().len()),
+        (queue.last_processed_seq(), queue.jobs().len()),
         (Some(90), 1)
     );
 }
@@ -230,7 +230,7 @@ fn a_position_past_the_end_of_the_journal_is_discarded() {
     let folder = folder();
     drop(PrintQueue::open(disk(&folder), Some(90)));
     assert_eq!(
-        PrintQueue::open(disk(&folder), Some(3)).processed_through(),
+        PrintQueue::open(disk(&folder), Some(3)).last_processed_seq(),
         Some(3)
     );
 }
@@ -286,11 +286,11 @@ fn the_drawer_opens_for_tenders_that_are_kept_in_it() {
     };
     check(&tendered(&Tender::Cash { amount: money }), true);
     let number = "17".to_owned();
-    let cheque = Tender::Check {
+    let by_check = Tender::Check {
         number: number.clone(),
         amount: money,
     };
-    check(&tendered(&cheque), true);
+    check(&tendered(&by_check), true);
     let credit = Tender::StoreCredit {
         number: number.into(),
         amount: money,

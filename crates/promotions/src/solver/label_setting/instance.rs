@@ -23,18 +23,19 @@ pub(super) const SCALE: i128 = 1 << 16;
 /// The maximum number of units in an instance. Any more are ignored, and the result is then not proven
 /// optimal.
 const UNITS_MAX: usize = 2_000;
-/// The maximum number of open distinct-item sets. It is lowered if needed to keep open sets × units within
-/// `OPEN_UNITS_MAX`.
+/// The maximum number of unfinished distinct-item sets. The limit is lowered if needed, so that (sets ×
+/// units) stays within `OPEN_UNITS_MAX`.
 const OPEN_MAX: usize = 32;
 const OPEN_UNITS_MAX: i64 = 4_096;
-/// The number of state words for an open distinct-item set.
+/// The number of `i64` words that one unfinished distinct-item set occupies in a state.
 const OPEN_WORDS: usize = 4;
 const TITLES_WORD: usize = 0;
 const VALUE_WORD: usize = 1;
-/// The word that holds the last title added, plus one. It is reset to 0 when the search moves on to another
-/// title.
+/// The offset of the word that identifies the last item added to the set. It holds the item's id plus one,
+/// and is reset to 0 when the search moves on to another item.
 const LAST_TITLE_WORD: usize = 2;
-/// The word that holds a bit mask of the set's titles that occur in several kinds.
+/// The offset of the word that holds a bit mask of the items in the set. Only items that occur in several
+/// `UnitKind`s have a bit.
 const TITLE_MASK_WORD: usize = 3;
 
 /// The decision for one unit.
@@ -55,7 +56,7 @@ pub(super) enum Choice {
 pub(super) struct Digest {
     /// Equal states have equal hashes.
     pub hash: u64,
-    /// An upper bound on the further gain from open sets with parts, scaled by `SCALE`.
+    /// An upper bound on the further gain from unfinished bundles, scaled by `SCALE`.
     open_set_bound: i128,
     /// The number of offers with an incomplete set, excluding distinct-item offers.
     incomplete: u32,
@@ -63,24 +64,27 @@ pub(super) struct Digest {
 
 pub(super) struct Instance {
     offers: Vec<OfferModel>,
-    /// The offers whose open-set bound changes at every step, which is all except those with parts.
+    /// The offers for which the bound on unfinished sets changes at every step. These are all offers except
+    /// `OfferKind::Parts`.
     step_dependent: Vec<usize>,
     /// The distinct-item offers, a subset of `step_dependent`.
     different: Vec<usize>,
     kinds: Vec<Unit>,
-    /// The caller's kinds and their unit counts, grouped by the instance's kinds.
+    /// The (`UnitKind` index, unit count) pairs that were merged into each entry of `kinds`. See
+    /// `members_of`.
     members: Vec<(usize, u32)>,
-    /// The maximum discount of each kind in each of its placements, scaled by `SCALE` and grouped by kind.
+    /// For each entry in `kinds`, the maximum discount in each of its placements, scaled by `SCALE`. Each
+    /// entry's discounts are contiguous.
     discounts: Vec<i128>,
-    /// The kinds that are eligible for each offer, in ascending order.
+    /// For each offer, the indexes in `kinds` of the units that it can use, in ascending order.
     eligible: Vec<Vec<usize>>,
-    /// The kind of the unit that each step assigns.
+    /// For each step, the index in `kinds` of the unit that the step assigns.
     steps: Vec<usize>,
     /// For each step, an upper bound on the gain of all units from that step on, scaled by `SCALE`.
     remaining_bound: Vec<i128>,
-    /// For each step, the number of distinct titles from that step on.
+    /// For each step, the number of different items among the remaining units.
     remaining_titles: Vec<usize>,
-    /// For each step, the work of extending one label from that step to the end.
+    /// For each step, the work needed to extend one label from that step to the end.
     work_from: Vec<u64>,
     state_size: usize,
     is_complete: bool,
@@ -90,21 +94,22 @@ struct OfferModel {
     /// The offer's index in the caller's list.
     index: usize,
     kind: OfferKind,
-    /// The start of the offer's words in a state. `end` is one past the last.
+    /// The offer's data occupies `state[at..end]`.
     at: usize,
     end: usize,
-    /// If the number of sets is limited, the state word that counts them and the limit.
+    /// If the number of sets is limited: (index of the set counter in the state, limit).
     sets: Option<(usize, i64)>,
-    /// If the discount is capped, the state word that accumulates it and the cap.
+    /// If the discount is capped: (index of the accumulated discount in the state, cap).
     cap: Option<(usize, i64)>,
     /// The dual prices that bound the rest of the search, scaled by `SCALE`.
     ///
     /// An offer with parts has one price per part. The prices of a set's positions sum to at most the set's
     /// cost plus `limit_price`.
     ///
-    /// A cheapest-free offer has one price per kind, and the prices never increase. A paid unit earns its
-    /// price for each free unit, and a free unit pays its price for each paid unit. No free unit precedes a
-    /// paid one in a set, so these transfers never sum to a negative amount.
+    /// A "cheapest unit free" offer has one price per entry in `Instance::kinds`, in non-increasing order. A
+    /// paid unit is credited its dual price once for each free unit in its set. A free unit is charged its
+    /// dual price once for each paid unit. Paid units come first, so their dual prices are higher. A set's
+    /// charges therefore never exceed its credits.
     prices: Vec<i128>,
     /// The dual price of the limit on the number of sets, scaled by `SCALE`.
     limit_price: i128,
@@ -115,7 +120,8 @@ enum OfferKind {
         /// The number of units and the reward of each part.
         parts: Vec<(i64, Reward)>,
         whole: Reward,
-        /// The fixed cost of a set: its price, or a negative value for an amount off.
+        /// The fixed cost of a set. This is the set's price, or the negated discount if the set gets a fixed
+        /// amount off.
         cost: i64,
         /// The maximum number of sets that the available units allow.
         sets_max: i64,
@@ -128,17 +134,20 @@ enum OfferKind {
     Different {
         tiers: Vec<(u32, Reward)>,
         open: usize,
-        /// The number of titles at which a set is complete and is removed from the state. It is 0 if the
-        /// number of sets is limited, because the sets must then stay in the state to be counted.
+        /// The number of different items that completes a set. A complete set is removed from the state.
+        ///
+        /// This is 0 if the number of sets is limited, because complete sets must then stay in the state to
+        /// be counted.
         all: usize,
-        /// The maximum number of titles in a set.
+        /// The maximum number of different items in a set.
         titles_max: i64,
     },
 }
 
 impl Instance {
-    /// Builds the instance for a component's offers, with `counts` units of each kind. Kinds must be sorted
-    /// most expensive first. `among` must be sorted and include every kind that is eligible for the offers.
+    /// Builds the instance for the offers in `component`. There are `counts[i]` units of `kinds[i]`, and
+    /// `kinds` must be sorted most expensive first. `among` lists indexes into `kinds` in ascending order,
+    /// and must include all units that the offers can use.
     pub fn new(
         kinds: &[UnitKind],
         counts: &[u32],
@@ -172,7 +181,7 @@ impl Instance {
         };
         for &index in component {
             let place = instance.offers.len();
-            let rules = instance.rules(index, &offers[index], place);
+            let rules = instance.build_offer_model(index, &offers[index], place);
             instance.offers.push(rules);
         }
         let turns = instance.offers.iter().enumerate();
@@ -200,14 +209,18 @@ impl Instance {
                 .extend(std::iter::repeat_n(at, room.min(count as usize)));
         }
         instance.compute_remaining_bound();
-        instance.work_from = vec![0; instance.steps.len() + 1];
-        let each = instance.label_work();
-        for (step, kind) in instance.steps.iter().enumerate().rev() {
-            let choices = instance.kinds[*kind].placements.len() as u64 + 1;
-            instance.work_from[step] = instance.work_from[step + 1] + choices * each;
-        }
+        instance.compute_work_from();
         instance.compute_remaining_titles();
         instance
+    }
+
+    fn compute_work_from(&mut self) {
+        self.work_from = vec![0; self.steps.len() + 1];
+        let each = self.label_work();
+        for (step, kind) in self.steps.iter().enumerate().rev() {
+            let choices = self.kinds[*kind].placements.len() as u64 + 1;
+            self.work_from[step] = self.work_from[step + 1] + choices * each;
+        }
     }
 
     fn compute_remaining_titles(&mut self) {
@@ -222,7 +235,7 @@ impl Instance {
         }
     }
 
-    /// Returns the caller's kinds that were merged into `unit`, with their unit counts.
+    /// Returns the (`UnitKind` index, unit count) pairs that were merged into `unit`.
     fn members_of(&self, unit: &Unit) -> &[(usize, u32)] {
         &self.members[unit.members.clone()]
     }
@@ -235,20 +248,22 @@ impl Instance {
         self.state_size
     }
 
-    /// Returns the work of generating one label: copying its words, which is cheap, and recomputing the
-    /// step-dependent bounds.
+    /// Returns the work needed to generate one label. This covers copying its state, which is cheap, and
+    /// recomputing the step-dependent bounds.
     pub fn label_work(&self) -> u64 {
         let step_dependent = self.step_dependent.iter().map(|place| &self.offers[*place]);
         let step_dependent: usize = step_dependent.map(|rules| rules.end - rules.at).sum();
         (8 + self.state_size / 8 + step_dependent / 2) as u64
     }
 
-    /// Returns the work of extending one label from `step` to the end, keeping one successor at each step.
+    /// Returns the work needed to extend one label from `step` to the end, keeping one successor at each
+    /// step.
     pub fn work_from(&self, step: usize) -> u64 {
         self.work_from[step]
     }
 
-    /// Whether the instance models the whole problem, without any size limit having cut it down.
+    /// Whether the instance models the whole problem. This is `false` if a size limit caused units or sets to
+    /// be left out.
     pub fn is_complete(&self) -> bool {
         self.is_complete
     }
@@ -260,8 +275,8 @@ impl Instance {
         at
     }
 
-    fn rules(&mut self, index: usize, offer: &SetOffer, place: usize) -> OfferModel {
-        let turn = match &*offer.shape {
+    fn build_offer_model(&mut self, index: usize, offer: &SetOffer, place: usize) -> OfferModel {
+        let offer_kind = match &*offer.shape {
             Shape::Parts { parts, whole } => self.parts(place, parts, *whole),
             Shape::Cheapest { of, units, reward } => OfferKind::Cheapest {
                 of: i64::from(*of),
@@ -301,21 +316,21 @@ impl Instance {
                 }
             }
         };
-        let prices = self.initial_prices(place, &turn);
-        let words = match &turn {
+        let prices = self.initial_prices(place, &offer_kind);
+        let words = match &offer_kind {
             OfferKind::Parts { parts, .. } => parts.len(),
             OfferKind::Cheapest { .. } => 1,
             OfferKind::Different { open, .. } => open * OPEN_WORDS,
         };
         let at = self.allocate_words(words);
-        let counted = !matches!(turn, OfferKind::Different { .. });
+        let counted = !matches!(offer_kind, OfferKind::Different { .. });
         let sets = offer.sets_max.filter(|_| counted);
         let sets = sets.map(|max| (self.allocate_words(1), i64::from(max)));
         let cap = offer.cap.filter(|_| counted);
         let cap = cap.map(|cap| (self.allocate_words(1), cap));
         OfferModel {
             index,
-            kind: turn,
+            kind: offer_kind,
             at,
             end: self.state_size,
             sets,
@@ -358,7 +373,7 @@ impl Instance {
     }
 
     /// Collects the possible decisions for a step's unit. `begin_step` must have been called on the state.
-    pub fn choices(&self, step: usize, state: &[i64], choices: &mut Vec<Choice>) {
+    pub fn collect_choices(&self, step: usize, state: &[i64], choices: &mut Vec<Choice>) {
         choices.push(Choice::Skip);
         let kind = &self.kinds[self.steps[step]];
         for (number, place) in kind.placements.iter().enumerate() {
@@ -390,7 +405,7 @@ impl Instance {
     }
 
     /// Returns the initial state and its digest.
-    pub fn start(&self) -> (Vec<i64>, Digest) {
+    pub fn initial_state(&self) -> (Vec<i64>, Digest) {
         let state = vec![0; self.state_size];
         let parts = self.offers.iter().filter(|rules| rules.has_parts());
         let digest = Digest {
@@ -483,8 +498,10 @@ impl Instance {
         }
     }
 
-    /// Prepares a state for a step by forgetting each open set's last title once no more units of it remain.
-    /// This may reorder the open sets, so it must run before `choices`, which refers to them by position.
+    /// Prepares a state for a step. Each unfinished set records the last item added to it, and this record is
+    /// cleared once the search has moved past that item.
+    ///
+    /// This may reorder the sets, so it must run before `collect_choices`, which refers to them by position.
     pub fn begin_step(&self, step: usize, state: &mut [i64], digest: &mut Digest) {
         let kind = &self.kinds[self.steps[step]];
         for place in &self.different {
@@ -544,8 +561,8 @@ impl Instance {
         Some(more)
     }
 
-    /// Reconstructs the chosen sets, in terms of the caller's offers and kinds.
-    pub fn sets(&self, choices: &[Choice]) -> Vec<ChosenSet> {
+    /// Reconstructs the chosen sets, using the offer and `UnitKind` indexes that were passed to `new`.
+    pub fn reconstruct_sets(&self, choices: &[Choice]) -> Vec<ChosenSet> {
         let mut builders: Vec<SetBuilder> = self.offers.iter().map(SetBuilder::new).collect();
         let mut left = self.members.clone();
         for (step, choice) in choices.iter().enumerate() {
@@ -615,8 +632,10 @@ impl OfferModel {
         matches!(self.kind, OfferKind::Parts { .. })
     }
 
-    /// The fast path for adding a unit to a part of a set that stays open, which changes only one word.
-    /// Returns the immediate gain, or `None` without changing anything if the fast path does not apply.
+    /// Tries the fast path for adding a unit. It applies if the unit does not complete its set, so that only
+    /// one word of the state changes.
+    ///
+    /// Returns the immediate gain. If the fast path does not apply, changes nothing and returns `None`.
     fn try_add_fast(
         &self,
         kind: &Unit,
@@ -645,7 +664,7 @@ impl OfferModel {
         Some(part_discount(kind.value, parts[part].1, *whole) - kind.standalone)
     }
 
-    /// Returns the digest of only this offer's words.
+    /// Returns the digest of this offer's part of the state.
     fn digest(&self, state: &[i64]) -> Digest {
         let words = &state[self.at..self.end];
         let (sets, open_set_bound) = match &self.kind {
@@ -664,8 +683,9 @@ impl OfferModel {
         }
     }
 
-    /// Returns an upper bound on the further gain from this offer's open sets, scaled by `SCALE`. The
-    /// remaining units start at the kind `next` and have `titles` distinct titles.
+    /// Returns an upper bound on the further gain from this offer's unfinished sets, scaled by `SCALE`.
+    /// `next` is the next unit's index in `Instance::kinds`, and `titles` is the number of different items
+    /// that remain.
     fn open_set_bound(&self, next: Option<usize>, titles: usize, state: &[i64]) -> i128 {
         match &self.kind {
             OfferKind::Parts { parts, .. } => {
@@ -731,9 +751,9 @@ fn percent_upper_bound(value: i64, rate: Rate) -> i128 {
     div_ceil(share, i128::from(WHOLE)) + SCALE / 2
 }
 
-/// Returns an upper bound on how much `units` units with a total price of `worth` add to the discount of a
-/// distinct-item set that reaches one of these tiers, scaled by `SCALE`. A fixed set price is divided evenly
-/// among the units.
+/// Returns an upper bound on the discount that `units` units contribute to a distinct-item set, scaled by
+/// `SCALE`. The bound holds for every tier in `tiers`. `worth` is the total price of those units. A fixed set
+/// price is divided evenly among the set's units.
 fn distinct_set_bound(tiers: impl Iterator<Item = (u32, Reward)>, units: i64, worth: i64) -> i128 {
     let (mut rate, mut left) = (Rate::ZERO, None);
     for (titles, reward) in tiers {
@@ -765,7 +785,8 @@ fn sort_open(sets: &mut [i64]) {
     }
 }
 
-/// Adds a choice for each distinct open set that lacks the unit's title, and one for opening a new set.
+/// Adds a choice for each unfinished set that does not yet contain the unit's item, and a choice for starting
+/// a new set. Identical sets yield only one choice.
 fn different_choices(
     kind: &Unit,
     place: u16,

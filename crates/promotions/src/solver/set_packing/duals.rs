@@ -2,7 +2,7 @@
 
 use super::{PRICED_PER_STEP, Search};
 
-/// Rounds without a better bound after which the step is halved.
+/// The step size is halved after this many iterations without a better bound.
 const PATIENCE: u32 = 3;
 /// The fixed-point value of a full step.
 const FULL_STEP: i64 = 64;
@@ -37,8 +37,8 @@ impl<const W: usize> Search<W> {
         self.prices = best.1;
     }
 
-    /// Returns the Lagrangian bound, which is valid even if some sets gain more than the price of their
-    /// units, and writes the subgradient to `direction`.
+    /// Returns the Lagrangian bound and writes the subgradient to `direction`. The bound is valid even if
+    /// some sets gain more than the dual price of their units.
     fn evaluate_dual(&mut self, direction: &mut [i64]) -> i64 {
         direction.copy_from_slice(&self.left);
         let worth = self.prices.iter().zip(&self.left);

@@ -3,16 +3,16 @@
 use super::UNUSED;
 use crate::solver::{ChosenSet, UnitKind};
 
-/// The candidate sets of a packing problem.
 pub(in crate::solver) struct CandidateSets {
-    /// The capacity of each resource: first the unit kinds, then offer limits and clique constraints.
+    /// The capacity of each resource. The resources are the `UnitKind`s, followed by offer limits and clique
+    /// constraints.
     pub(super) counts: Vec<u32>,
     kinds: usize,
     pub(super) gains: Vec<i64>,
     /// The offer of each set, in ascending order.
     offers: Vec<usize>,
-    /// The (resource, part) entries of all sets, concatenated. Each set lists its units in ascending order
-    /// and then its other resources, which have no part.
+    /// The (resource, set part) entries for all sets, concatenated. Each set lists its units in ascending
+    /// order, followed by its other resources. The set part is meaningful only for units.
     uses: Vec<(usize, usize)>,
     /// The offset in `uses` at which each set starts, followed by the total length.
     from: Vec<usize>,
@@ -40,7 +40,8 @@ impl CandidateSets {
         self.counts.len() - 1
     }
 
-    /// Adds a set whose units are given as (kind, part). Sets must be added in order of offer.
+    /// Adds a set whose units are given as (`UnitKind` index, set part). Sets must be added in ascending
+    /// order of offer.
     pub fn add(
         &mut self,
         (offer, limit): (usize, Option<usize>),
@@ -60,15 +61,17 @@ impl CandidateSets {
         &self.uses[self.from[set]..self.from[set + 1]]
     }
 
-    /// Returns the kind of each unit in a set.
+    /// Returns the `UnitKind` index of each unit in a set.
     fn units(&self, set: usize) -> impl Iterator<Item = usize> {
         let kinds = self.kinds;
         let used = self.uses(set).iter().map(|(kind, _)| *kind);
         used.filter(move |kind| *kind < kinds)
     }
 
-    /// Adds clique constraints, which tighten the dual bound. If an offer has too few units for two of its
-    /// sets, then at most one set can be selected that takes that many of those units.
+    /// Adds clique constraints, which tighten the dual bound.
+    ///
+    /// Suppose that an offer's sets need `n` units, and fewer than `2n` units are eligible. Then at most one
+    /// set, across all offers, can take `n` of those units.
     pub fn add_cliques(&mut self) {
         let mut cliques: Vec<(Vec<usize>, usize)> = Vec::new();
         let mut end = 0;
@@ -89,7 +92,7 @@ impl CandidateSets {
         if cliques.is_empty() {
             return;
         }
-        // The cliques that each kind belongs to.
+        // The cliques that each `UnitKind` belongs to.
         let mut places: Vec<Vec<usize>> = vec![Vec::new(); self.kinds];
         for (place, (among, _)) in cliques.iter().enumerate() {
             among.iter().for_each(|kind| places[*kind].push(place));
@@ -112,8 +115,8 @@ impl CandidateSets {
         self.counts.resize(first + cliques.len(), 1);
     }
 
-    /// Renumbers the resources that sets use from zero, keeping their order. Returns the mapping and the
-    /// count.
+    /// Assigns consecutive numbers, starting at zero, to the resources that are in use. Their order is
+    /// preserved. Returns the mapping and the count.
     pub(super) fn renumber(&self) -> (Vec<usize>, usize) {
         let (mut numbers, mut used) = (vec![UNUSED; self.counts.len()], 0);
         self.uses.iter().for_each(|(kind, _)| numbers[*kind] = 0);
@@ -124,7 +127,7 @@ impl CandidateSets {
         (numbers, used)
     }
 
-    pub(super) fn chosen(&self, set: usize) -> ChosenSet {
+    pub(super) fn to_chosen_set(&self, set: usize) -> ChosenSet {
         let units = self.uses(set).iter().filter(|(kind, _)| *kind < self.kinds);
         ChosenSet {
             offer: self.offers[set],

@@ -1,16 +1,18 @@
 //! Tightens the upper bound with dual prices on set positions (LP duality).
 //!
-//! For any prices that satisfy the constraints on `OfferModel::prices`, no solution gains more than the sum
-//! of each unit's largest gain above a position's price. So all such prices are valid, and better ones only
-//! end the search sooner. They are optimized by the subgradient method with Polyak's step size (Polyak 1969).
-//! All arithmetic is on integers, so the result is the same on every machine.
+//! A unit's net gain is the most that it can gain in any position, after paying that position's price. If the
+//! prices satisfy the constraints on `OfferModel::prices`, no solution gains more than the sum of the net
+//! gains. Any such prices therefore give a correct result, and better prices only end the search sooner.
+//!
+//! The prices are optimized by the subgradient method with Polyak's step size (Polyak 1969). All arithmetic
+//! is on integers, so the result is the same on every machine.
 
 use super::{Instance, OfferKind, OfferModel, SCALE, distinct_set_bound, div_ceil};
 use crate::solver::{Placement, Reward, UnitKind, part_discount};
 
 /// The maximum number of subgradient iterations.
 const ITERATIONS_MAX: u64 = 120;
-/// Rounds without a better bound after which the step is halved.
+/// The step size is halved after this many iterations without a better bound.
 const PATIENCE: u32 = 6;
 /// The fixed-point value of a full step. The optimization stops when halving reduces the step to zero.
 const FULL_STEP: i128 = 256;
@@ -18,7 +20,7 @@ const FULL_STEP: i128 = 256;
 const GRADIENT_SCALE: i128 = 256;
 
 impl Instance {
-    /// Computes each kind's discount in each of its placements.
+    /// Fills `discounts` with each unit's discount in each set part that the unit can fill.
     pub(super) fn compute_discounts(&mut self) {
         let places = self.kinds.iter().map(|unit| unit.placements.len());
         self.discounts.reserve(places.sum());
@@ -40,8 +42,8 @@ impl Instance {
         }
     }
 
-    /// Returns a unit's maximum gain net of dual prices in the placement at index `number`, and how many
-    /// times it pays the dual price there.
+    /// Returns a unit's maximum gain after subtracting dual prices, for the placement at index `number`. Also
+    /// returns how many times the unit pays the dual price in that placement.
     pub(super) fn net_gain(&self, kind: usize, number: usize) -> (i128, i64) {
         let unit = &self.kinds[kind];
         let (place, off) = (
@@ -66,8 +68,8 @@ impl Instance {
         }
     }
 
-    /// Returns a unit's maximum gain net of dual prices as either a free or a paid unit of a cheapest-free
-    /// set.
+    /// Like `net_gain`, but for a "cheapest unit free" set. `free` specifies whether the unit is free or
+    /// paid.
     pub(super) fn net_gain_in_role(&self, kind: usize, number: usize, free: bool) -> i128 {
         let unit = &self.kinds[kind];
         let rules = &self.offers[unit.placements[number].offer];
@@ -82,7 +84,7 @@ impl Instance {
         }
     }
 
-    /// Returns a unit's maximum gain net of dual prices over all of its placements.
+    /// Returns a unit's maximum gain in any of its placements, after subtracting dual prices.
     pub(super) fn max_net_gain(&self, kind: usize) -> i128 {
         let places = 0..self.kinds[kind].placements.len();
         let most = places.map(|number| self.net_gain(kind, number).0).max();
@@ -101,7 +103,7 @@ impl Instance {
     }
 
     /// Returns an upper bound on the total gain, scaled by `SCALE`.
-    pub fn bound(&self) -> i128 {
+    pub fn total_gain_bound(&self) -> i128 {
         self.remaining_bound[0] + self.offers.iter().map(OfferModel::limit_term).sum::<i128>()
     }
 
@@ -137,8 +139,8 @@ impl Instance {
         gains.max().unwrap_or(0)
     }
 
-    /// Optimizes the dual prices until the bound proves that nothing beats `incumbent`, the bound stops
-    /// improving, or `most` work is done. Returns the work done, counted in placements and prices visited.
+    /// Optimizes the dual prices and returns the work done. Stops when the bound proves that nothing beats
+    /// `incumbent`, when the bound stops improving, or after `most` work.
     pub fn optimize_duals(&mut self, incumbent: i128, most: u64) -> u64 {
         let places: usize = self
             .kinds
@@ -180,8 +182,8 @@ impl Instance {
         counts
     }
 
-    /// Takes one subgradient step to lower the bound. Offers that no unit uses are skipped, which is most of
-    /// them when many offers compete.
+    /// Takes one subgradient step to lower the bound. Skips offers that no unit uses. When many offers
+    /// compete, most of them are unused.
     fn subgradient_step(
         &mut self,
         paid: &PriceUsage,
@@ -239,10 +241,10 @@ impl Instance {
         bound
     }
 
-    /// Removes from `kinds` the placements that no solution better than `incumbent` can use (reduced-cost
-    /// fixing). Returns whether any were removed.
+    /// Removes a placement from `kinds` if it cannot be part of a solution that beats `incumbent`
+    /// (reduced-cost fixing). Returns whether any were removed.
     pub fn fix_by_reduced_cost(&self, incumbent: i128, kinds: &mut [UnitKind]) -> bool {
-        let bound = self.bound();
+        let bound = self.total_gain_bound();
         let mut any = false;
         for (kind, unit) in self.kinds.iter().enumerate() {
             let adds = self.max_net_gain(kind);
@@ -377,8 +379,8 @@ fn scaled_share(off: i64, of: i64) -> i128 {
     }
 }
 
-/// Computes initial prices for a set with parts. Each position is priced at its best unit's gain, except that
-/// the scarcest part absorbs the whole surplus of the best set.
+/// Computes initial dual prices for a set with parts. Each position is priced at the gain of its best unit.
+/// The best set's net gain is then subtracted from the part with the fewest available units.
 fn initial_part_prices(
     parts: &[(i64, Reward)],
     best: &[i64],
@@ -401,14 +403,14 @@ fn initial_part_prices(
 }
 
 impl OfferModel {
-    /// Returns the contribution of the offer's set limit to the bound.
+    /// Returns the amount that the offer's limit on the number of sets adds to the bound.
     fn limit_term(&self) -> i128 {
         self.sets
             .map_or(0, |(_, max)| i128::from(max) * self.limit_price)
     }
 
-    /// Appends the subgradient for each price to `directions`, scaled by `GRADIENT_SCALE`. It is positive
-    /// where more units want a position than there are sets for.
+    /// Appends the subgradient for each price to `directions`, scaled by `GRADIENT_SCALE`. A subgradient is
+    /// positive if more units prefer that position than the sets can hold.
     fn subgradient(&self, paid: &[i128], directions: &mut Vec<i128>) {
         match (&self.kind, self.sets) {
             (OfferKind::Parts { parts, .. }, Some((_, max))) => {

@@ -1,45 +1,48 @@
 //! Selects whole sets instead of single units. When many offers compete for few units, most per-unit choices
 //! only start sets that are never completed.
 //!
-//! The dual prices give an upper bound on the value of every unit. The loss (reduced cost) of a set is the
-//! value of its units minus its gain, and the loss of an unused unit is its price. Neither is negative, and
-//! the losses of a solution sum to exactly its distance from the bound. So a solution that beats the
-//! incumbent contains no set whose loss exceeds the optimality gap, and a search can stop once its losses
-//! exceed that gap.
+//! The dual prices give an upper bound on the value of every unit. The *loss* (reduced cost) of a set is the
+//! dual price of its units minus its gain. The loss of an unused unit is its dual price. Losses are never
+//! negative, and a solution's gain equals the upper bound minus the sum of its losses.
 //!
-//! The remaining sets are enumerated and then selected kind by kind. Of two partial solutions that leave the
-//! same units, the one with the smaller loss is kept.
+//! A solution therefore beats the incumbent only if its total loss is less than the gap between the bound and
+//! the incumbent. Sets with a larger loss are discarded, and a partial solution is abandoned once its loss
+//! exceeds the gap.
+//!
+//! The remaining sets are enumerated. The search then chooses among them, handling one group of identical
+//! units at a time. If two partial solutions leave the same units, the one with the smaller loss is kept.
 
 use super::{Instance, OfferKind, SCALE};
 use crate::solver::{ChosenSet, SetOffer, WorkBudget, has_title, has_unit_left};
 
-/// The maximum number of sets to enumerate.
 const SETS_MAX: usize = 3_000;
 /// The maximum number of steps in one enumeration.
 const ENUMERATION_STEPS_MAX: u64 = 30_000;
-/// The work of checking whether a set can be selected.
+/// The work charged for checking whether a set can be selected.
 const TRY_WORK: u64 = 2;
-/// A search is considered intractable if candidate sets × units exceeds this and the optimality gap is large.
+/// A search is considered intractable if (candidate sets × units) exceeds this and the best known gain is far
+/// below the upper bound.
 const INTRACTABLE_SIZE: usize = 3_000;
-/// The optimality gap is large if it exceeds `1 / LARGE_GAP_DIVISOR` of the bound.
+/// The gap between the upper bound and the best known gain counts as large if it exceeds `1 /
+/// LARGE_GAP_DIVISOR` of the bound.
 const LARGE_GAP_DIVISOR: i128 = 20;
-/// The work of evaluating a complete set, in steps.
+/// The number of steps charged for evaluating a complete set.
 const EVALUATE_SET_WORK: u64 = 16;
 /// The maximum number of enumeration attempts. If there are too many sets, the next attempt uses a smaller
 /// loss limit.
 const ENUMERATION_ATTEMPTS_MAX: u32 = 6;
-/// The number of partial solutions kept per kind in the first search.
+/// The number of partial solutions kept at each step of the first search.
 const INITIAL_BEAM_WIDTH: usize = 8;
-/// The number of partial solutions kept per kind in the second search.
+/// The number of partial solutions kept at each step of the second search.
 const FINAL_BEAM_WIDTH: usize = 8_192;
 
-/// The kinds that can fill a position in a set, each with its loss there.
+/// The units that can fill a position in a set, as (index in `Instance::kinds`, reduced cost) pairs.
 type Slot = Vec<(usize, i64)>;
 
 /// A set that the search may select.
 struct CandidateSet {
     offer: usize,
-    /// The kind and part of each unit, sorted by kind.
+    /// The units in the set, as sorted (index in `Instance::kinds`, set part) pairs.
     units: Vec<(usize, usize)>,
     loss: i64,
 }
@@ -53,7 +56,6 @@ struct PartialSolution {
     chosen: u32,
 }
 
-/// The result of a set packing search.
 pub(in crate::solver::label_setting) struct PackingResult {
     /// The gain and sets of a solution that beats the incumbent, if one was found.
     pub better: Option<(i64, Vec<ChosenSet>)>,
@@ -64,8 +66,8 @@ pub(in crate::solver::label_setting) struct PackingResult {
 }
 
 impl Instance {
-    /// Searches for sets that gain more than `incumbent`, spending from `work`.
-    pub fn pack(
+    /// Searches for sets that gain more than `incumbent`, within the `work` budget.
+    pub fn pack_sets(
         &self,
         offers: &[SetOffer],
         incumbent: i64,
@@ -76,7 +78,7 @@ impl Instance {
             proven: false,
             intractable: false,
         };
-        let bound = self.bound();
+        let bound = self.total_gain_bound();
         let capped = self
             .offers
             .iter()
@@ -114,15 +116,17 @@ impl Instance {
 struct Search<'g> {
     instance: &'g Instance,
     bound: i128,
-    /// The dual price of each resource: first the unit kinds, then the limits of limited offers.
+    /// The dual price of each resource. The resources are the entries of `Instance::kinds`, followed by the
+    /// limit of each limited offer.
     dual_prices: Vec<i64>,
     /// The capacity of each resource.
     counts: Vec<u16>,
     /// The resource index of each offer's limit, if it has one.
     limit: Vec<Option<usize>>,
-    /// The candidate sets, sorted by their first kind and then by loss.
+    /// The candidate sets, sorted by their first unit and then by reduced cost.
     sets: Vec<CandidateSet>,
-    /// The offset in `sets` at which each kind starts, followed by the total length.
+    /// For each entry in `Instance::kinds`, the offset in `sets` of the first set that starts with that
+    /// entry. The last element is the length of `sets`.
     from: Vec<usize>,
     /// Linked list nodes, as (selected set, previous node). Node 0 ends a list.
     chosen: Vec<(u32, u32)>,
@@ -173,15 +177,15 @@ impl<'g> Search<'g> {
         i64::try_from(allowed).unwrap_or(-1)
     }
 
-    /// Whether the optimality gap is large and very many sets fall within it.
+    /// Whether the best known gain is far below the upper bound, and too many sets could still improve on it.
     fn is_intractable(&self, allowed: i64) -> bool {
         let sets = self.sets.iter().filter(|set| set.loss <= allowed).count();
         let is_gap_large = i128::from(allowed) * LARGE_GAP_DIVISOR > self.bound;
         is_gap_large && sets * self.instance.steps.len() > INTRACTABLE_SIZE
     }
 
-    /// Enumerates the sets whose loss is at most `allowed`. Returns the loss up to which the enumeration is
-    /// complete.
+    /// Enumerates the sets whose reduced cost is at most `allowed`. If there are too many, retries with a
+    /// lower limit. Returns the limit used by the enumeration that finished, or -1 if none did.
     fn enumerate(&mut self, offers: &[SetOffer], allowed: i64, work: &mut WorkBudget) -> i64 {
         let mut most = allowed;
         for round in 0..ENUMERATION_ATTEMPTS_MAX {
@@ -192,13 +196,13 @@ impl<'g> Search<'g> {
                 priced: Vec::new(),
                 sets: Vec::new(),
                 steps: 0,
-                steps_max: ENUMERATION_STEPS_MAX.min(work.left()),
+                steps_max: ENUMERATION_STEPS_MAX.min(work.remaining()),
             };
-            let whole =
-                (0..offer_count(enumerator.search)).all(|place| enumerator.offer(offers, place));
+            let whole = (0..offer_count(enumerator.search))
+                .all(|place| enumerator.enumerate_offer(offers, place));
             work.spend(enumerator.steps);
             let sets = enumerator.sets;
-            if whole || round + 1 == ENUMERATION_ATTEMPTS_MAX || work.left() == 0 {
+            if whole || round + 1 == ENUMERATION_ATTEMPTS_MAX || work.remaining() == 0 {
                 self.sort(sets);
                 return if whole { most } else { -1 };
             }
@@ -207,7 +211,8 @@ impl<'g> Search<'g> {
         -1
     }
 
-    /// Sorts and stores the sets. Of sets with the same units, only the one with the smallest loss is kept.
+    /// Sorts and stores the sets. If several sets have the same units, only the one with the smallest loss is
+    /// kept.
     fn sort(&mut self, mut sets: Vec<CandidateSet>) {
         sets.sort_by(|a, b| {
             (self.resources(a).cmp(self.resources(b)))
@@ -223,13 +228,15 @@ impl<'g> Search<'g> {
         self.sets = sets;
     }
 
-    /// Returns the resources that a set consumes: its units, and one use of its offer if that is limited.
+    /// Returns the resources that a set consumes: its units and, if its offer has a limit, one use of that
+    /// offer.
     fn resources(&self, set: &CandidateSet) -> impl Iterator<Item = usize> {
         let units = set.units.iter().map(|(kind, _)| *kind);
         units.chain(self.limit[set.offer])
     }
 
-    /// Selects sets kind by kind, keeping at most `width` partial solutions for each.
+    /// Runs a beam search. Each step selects the sets for one entry in `Instance::kinds`, and keeps at most
+    /// `width` partial solutions.
     fn choose(&mut self, allowed: i64, width: usize, work: &mut WorkBudget) -> Chosen {
         let size = self.counts.len();
         let each = size as u64 / 4 + 8;
@@ -242,8 +249,8 @@ impl<'g> Search<'g> {
         for kind in 0..self.instance.kinds.len() {
             next_left.clear();
             next_partials.clear();
-            // Divide the budget evenly among the remaining kinds.
-            let share = work.left() / TRY_WORK / (self.instance.kinds.len() - kind) as u64;
+            // Divide the budget evenly among the remaining steps.
+            let share = work.remaining() / TRY_WORK / (self.instance.kinds.len() - kind) as u64;
             let most = usize::try_from(share / each).unwrap_or(usize::MAX).max(1);
             let mut next = Frontier {
                 left: &mut next_left,
@@ -292,8 +299,10 @@ impl<'g> Search<'g> {
         Chosen { best, truncated }
     }
 
-    /// Generates every extension of a partial solution for the remaining units of a kind: select sets that
-    /// start with that kind, from index `from` on, and leave the rest unused.
+    /// Generates every way to extend a partial solution with the remaining units in `Instance::kinds[kind]`.
+    ///
+    /// Each extension selects some of the sets that start with one of these units, and leaves the other units
+    /// unused. Only sets at index `from` or later are considered.
     fn extend(
         &mut self,
         kind: usize,
@@ -371,7 +380,8 @@ impl<'g> Search<'g> {
         Some(hash)
     }
 
-    /// Converts a list of selected sets to the caller's offers and kinds.
+    /// Converts a linked list of selected sets to `ChosenSet`s, which use the original offer and `UnitKind`
+    /// indexes.
     fn sets_of(&self, mut chosen: u32) -> Vec<ChosenSet> {
         let mut left = self.instance.members.clone();
         let mut sets = Vec::new();
@@ -395,7 +405,7 @@ impl<'g> Search<'g> {
     }
 }
 
-/// Collects the partial solutions for the next kind.
+/// Collects the partial solutions for the next step of the beam search.
 struct Frontier<'n> {
     left: &'n mut Vec<u16>,
     partials: &'n mut Vec<PartialSolution>,
@@ -435,9 +445,9 @@ fn best_partials(left: &[u16], partials: &[PartialSolution], size: usize) -> Vec
 struct Enumerator<'s, 'g> {
     search: &'s Search<'g>,
     most: i64,
-    /// The kind and part of each unit in the set being built.
+    /// The units in the set being built, as (index in `Instance::kinds`, set part) pairs.
     units: Vec<(usize, usize)>,
-    /// The price and part of each of those units, used to evaluate the complete set.
+    /// The (price, set part) of each entry of `units`, used to evaluate the complete set.
     priced: Vec<(i64, usize)>,
     sets: Vec<CandidateSet>,
     steps: u64,
@@ -446,7 +456,7 @@ struct Enumerator<'s, 'g> {
 
 impl Enumerator<'_, '_> {
     /// Enumerates an offer's sets and returns whether the enumeration is complete.
-    fn offer(&mut self, offers: &[SetOffer], place: usize) -> bool {
+    fn enumerate_offer(&mut self, offers: &[SetOffer], place: usize) -> bool {
         let instance = self.search.instance;
         let offer = &offers[instance.offers[place].index];
         let slots: Vec<Slot> = match &instance.offers[place].kind {
@@ -455,7 +465,7 @@ impl Enumerator<'_, '_> {
                     std::iter::repeat_n(part, usize::try_from(*units).unwrap_or(0))
                 });
                 let parts: Vec<usize> = slots.collect();
-                return self.parts(offer, place, &parts);
+                return self.enumerate_bundles(offer, place, &parts);
             }
             OfferKind::Cheapest { of, units, .. } => {
                 let roles = (0..*of).map(|at| at >= of - units);
@@ -463,12 +473,12 @@ impl Enumerator<'_, '_> {
                     .map(|free| self.slacks(place, 0, Some(free)))
                     .collect()
             }
-            OfferKind::Different { .. } => return self.different(offer, place),
+            OfferKind::Different { .. } => return self.enumerate_distinct(offer, place),
         };
-        self.slots(offer, place, &slots, 0)
+        self.fill_slots(offer, place, &slots, 0)
     }
 
-    fn parts(&mut self, offer: &SetOffer, place: usize, parts: &[usize]) -> bool {
+    fn enumerate_bundles(&mut self, offer: &SetOffer, place: usize, parts: &[usize]) -> bool {
         let mut slots: Vec<Slot> = Vec::with_capacity(parts.len());
         for (at, &part) in parts.iter().enumerate() {
             match at.checked_sub(1).filter(|before| parts[*before] == part) {
@@ -477,11 +487,11 @@ impl Enumerator<'_, '_> {
             }
         }
         self.units.clear();
-        self.part_slots(offer, place, parts, &slots, 0)
+        self.fill_part_slots(offer, place, parts, &slots, 0)
     }
 
-    /// Returns the kinds that can fill a part, each with its loss there. For a cheapest-free set, `free`
-    /// selects the free or the paid role.
+    /// Returns the units that can fill a part, with their reduced costs. For a "cheapest unit free" set,
+    /// `free` specifies whether the position is free or paid.
     fn slacks(&self, place: usize, part: usize, free: Option<bool>) -> Slot {
         let instance = self.search.instance;
         let mut slacks = Vec::new();
@@ -505,8 +515,9 @@ impl Enumerator<'_, '_> {
         slacks
     }
 
-    /// Fills the slots of a set with parts recursively. Within a part, kinds are in ascending order.
-    fn part_slots(
+    /// Fills the slots of a bundle recursively. Units are added to a part in ascending index order, so that
+    /// each set is generated only once.
+    fn fill_part_slots(
         &mut self,
         offer: &SetOffer,
         place: usize,
@@ -530,7 +541,7 @@ impl Enumerator<'_, '_> {
                 return false;
             }
             self.units.push((kind, parts[at]));
-            let whole = self.part_slots(offer, place, parts, slots, lost + slack);
+            let whole = self.fill_part_slots(offer, place, parts, slots, lost + slack);
             self.units.pop();
             if !whole {
                 return false;
@@ -539,8 +550,8 @@ impl Enumerator<'_, '_> {
         true
     }
 
-    /// Fills slots that all accept the same kinds, most expensive first.
-    fn slots(&mut self, offer: &SetOffer, place: usize, slots: &[Slot], lost: i64) -> bool {
+    /// Fills slots that all accept the same units, most expensive first.
+    fn fill_slots(&mut self, offer: &SetOffer, place: usize, slots: &[Slot], lost: i64) -> bool {
         let at = self.units.len();
         let Some(slot) = slots.get(at) else {
             return self.record_set(offer, place);
@@ -554,7 +565,7 @@ impl Enumerator<'_, '_> {
                 return false;
             }
             self.units.push((kind, 0));
-            let whole = self.slots(offer, place, slots, lost + slack);
+            let whole = self.fill_slots(offer, place, slots, lost + slack);
             self.units.pop();
             if !whole {
                 return false;
@@ -563,15 +574,14 @@ impl Enumerator<'_, '_> {
         true
     }
 
-    fn different(&mut self, offer: &SetOffer, place: usize) -> bool {
+    fn enumerate_distinct(&mut self, offer: &SetOffer, place: usize) -> bool {
         let slacks = self.slacks(place, 0, None);
         self.units.clear();
-        self.titles(offer, place, &slacks, 0)
+        self.extend_distinct_set(offer, place, &slacks, 0)
     }
 
-    /// Extends a distinct-item set with further titles in ascending order of kind, recording each
-    /// intermediate set.
-    fn titles(
+    /// Recursively extends a distinct-item set with further items, and records each intermediate set.
+    fn extend_distinct_set(
         &mut self,
         offer: &SetOffer,
         place: usize,
@@ -590,7 +600,7 @@ impl Enumerator<'_, '_> {
                 return false;
             }
             self.units.push((kind, 0));
-            let whole = self.titles(offer, place, &slacks[at + 1..], lost + slack);
+            let whole = self.extend_distinct_set(offer, place, &slacks[at + 1..], lost + slack);
             self.units.pop();
             if !whole {
                 return false;
@@ -599,7 +609,7 @@ impl Enumerator<'_, '_> {
         true
     }
 
-    /// Whether a unit of this kind remains that the set has not used.
+    /// Whether `Instance::kinds[kind]` has a unit that is not yet in the set being built.
     fn has_spare_unit(&self, kind: usize) -> bool {
         has_unit_left(&self.units, kind, usize::from(self.search.counts[kind]))
     }

@@ -8,10 +8,10 @@ use super::{
 };
 use crate::solver::ChosenSet;
 
-/// The state words of an open distinct-item set, and its units.
+/// An unfinished distinct-item set, as (its encoding in the search state, its units).
 type OpenSet = ([i64; OPEN_WORDS], Vec<(usize, usize)>);
 
-/// Rebuilds the sets of one offer from the choices.
+/// Rebuilds the sets of one offer by replaying the choices that the search made.
 pub(super) struct SetBuilder<'g> {
     rules: &'g OfferModel,
     /// The units of the open set, by part. A part may already hold units for a later set.

@@ -1,4 +1,4 @@
-//! Merges units that no offer of an instance can tell apart.
+//! Merges units that are interchangeable for all offers of an instance.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -6,23 +6,24 @@ use std::rc::Rc;
 
 use crate::solver::{Placement, Placements, SetOffer, Shape, UnitKind};
 
-/// A kind of unit, as seen by this instance's offers.
+/// A group of units that are interchangeable for this instance's offers.
 pub(super) struct Unit {
     pub value: i64,
     pub standalone: i64,
     pub title: i64,
-    /// The title's mask bit if the title occurs in several kinds, and 0 otherwise.
+    /// The item's bit in a set's item mask. This is 0 unless the item occurs in several `Unit`s, for example
+    /// at different prices.
     pub bit: i64,
-    /// Shared between kinds that have the same placements.
+    /// The set parts that these units can fill. Equal lists share one allocation.
     pub placements: Placements,
-    /// The offset of this kind's entries in `Instance::discounts`.
+    /// The offset of this group's entries in `Instance::discounts`.
     pub discounts_offset: usize,
-    /// The range of this kind's entries in `Instance::members`.
+    /// The range of this group's entries in `Instance::members`.
     pub members: Range<usize>,
 }
 
 impl Unit {
-    /// Returns the key that identifies a kind and defines the assignment order, most expensive first.
+    /// Returns the key for merging equal groups and for sorting them, most expensive first.
     fn key(&self) -> (i64, i64, &[Placement], i64) {
         (-self.value, self.standalone, &self.placements, self.title)
     }
@@ -32,8 +33,8 @@ impl Unit {
     }
 }
 
-/// Returns the kinds that are eligible for the component's offers, merging those that the offers cannot tell
-/// apart. Also returns the caller's kinds that each was merged from, with their unit counts.
+/// Returns the units that the component's offers can use, with interchangeable units merged. Also returns the
+/// (`UnitKind` index, unit count) pairs that `Unit::members` refers to.
 pub(super) fn instance_units(
     kinds: &[UnitKind],
     counts: &[u32],
@@ -82,7 +83,7 @@ pub(super) fn instance_units(
     (units, members)
 }
 
-/// Sorts the kinds into assignment order and merges equal ones.
+/// Sorts the units, most expensive first, and merges the interchangeable ones.
 fn merged(mut units: Vec<Unit>, counts: &[u32]) -> (Vec<Unit>, Vec<(usize, u32)>) {
     units.sort_by(|a, b| a.key().cmp(&b.key()));
     let mut members: Vec<(usize, u32)> = Vec::with_capacity(units.len());
@@ -101,15 +102,15 @@ fn merged(mut units: Vec<Unit>, counts: &[u32]) -> (Vec<Unit>, Vec<(usize, u32)>
     (merged, members)
 }
 
-/// Assigns a mask bit to each title that occurs in several kinds.
+/// Assigns a mask bit to each item that occurs in several `Unit`s.
 fn assign_title_bits(units: &mut [Unit]) {
     let mut kinds_of: BTreeMap<i64, u32> = BTreeMap::new();
     for unit in units.iter() {
         *kinds_of.entry(unit.title).or_default() += 1;
     }
     let several = kinds_of.into_iter().filter(|(_, kinds)| *kinds > 1);
-    // If there are more titles than bits, the rest share the last bit. This keeps them apart more than
-    // necessary.
+    // If there are more items than bits, the extra items share the last bit. They are then treated as the
+    // same item, which rules out some valid sets.
     let bits: BTreeMap<i64, i64> = several
         .zip(0..)
         .map(|((title, _), bit): ((i64, u32), u32)| (title, 1 << bit.min(62)))
