@@ -256,8 +256,13 @@ fn window(args: &DemoArgs) -> Result<(), &'static str> {
     if args.headless {
         return Err("You chose --headless");
     }
-    if needs_display && !set("DISPLAY") && !set("WAYLAND_DISPLAY") {
-        return Err("No display was found");
+    if needs_display && !set("DISPLAY") {
+        if !set("WAYLAND_DISPLAY") {
+            return Err("No display was found");
+        }
+        if !cfg!(feature = "wayland") {
+            return Err("This build lacks `--features wayland`");
+        }
     }
     Ok(())
 }
