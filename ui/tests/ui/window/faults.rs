@@ -63,8 +63,8 @@ plays! {
         +On hold, F9, [Drawer], +Close drawer, Escape, [Day and reports], +Z report";
     f04_a_comma_works_as_the_decimal_separator: "4131, Enter, 1,35, Enter, +1.350 kg, 5,00, F12, +Change due";
     f05_a_refused_scan_stays_on_screen: "777, Enter, 778, Enter, {10001}, +Item not found: 777, +Item not found: 778";
-    f06_a_key_has_the_same_meaning_during_payment: "{10001}, {10002}, F12, F4, +Voided: Milk, -Change due";
-    f07_escape_does_not_void_a_tender: "{10001}, F12, 0.50, Enter, 77, Escape, +$2.35, -Refund";
+    f06_a_key_has_the_same_meaning_during_payment: "{10001}, {10002}, F12, F4, +Voided: Milk, -Change due, -Refund";
+    f07_escape_does_not_void_a_tender: "{10001}, F12, 0.50, Enter, 77, Escape, +$2.35, -Refund, -Change due";
     f08_unlikely_numbers_are_confirmed: "4225, Enter, 4011, F3, +Quantity 4011?, 3000, F12, +$3000.00 for";
     f09_an_approval_request_survives_a_scan: "{10001}, 2.00, F6, Enter, {10002}, [Approve], +2.00 instead of 2.79";
     f12_percent_by_touch: "{10001}, [Discount], [% off this line], [1], [0], [%], +10%";
