@@ -20,7 +20,7 @@ pub struct LaneView {
     pub address: Vec<String>,
     /// The text at the end of a receipt. May be empty.
     pub receipt_footer: String,
-    /// The template for a receipt's QR code. `{receipt}` is replaced with the receipt number. If the template
+    /// The template for a receipt's QR code. `{receipt}` is replaced with its barcode value. If the template
     /// is empty, no QR code is printed.
     pub receipt_qr: String,
     /// The language of printed documents.
