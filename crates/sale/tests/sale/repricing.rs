@@ -104,7 +104,7 @@ fn reprices_at_payment_if_the_total_drops() {
         let mut lane = lane_with(given, price, promotions);
         let events = lane.submit(when).unwrap();
         let repriced: Vec<String> = events.iter().map(format_event).collect();
-        let repriced = repriced.iter().find(|event| event.starts_with("quoted"));
+        let repriced = repriced.iter().find(|event| event.starts_with("repriced"));
         assert_eq!(
             repriced.map_or("", String::as_str),
             expected,
