@@ -6,7 +6,7 @@ use money::{Money, Rate, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Attributes, BookVersion, ItemCode};
+use crate::{Attributes, ItemCode};
 
 macro_rules! text_id {
     ($(#[$doc:meta])* $name:ident) => {
@@ -64,6 +64,16 @@ pub struct TaxCategory {
     pub parts: Vec<TaxPart>,
 }
 
+impl TaxCategory {
+    /// The maximum number of authorities per tax.
+    pub const PARTS_MAX: usize = 10;
+}
+
+impl TaxPart {
+    /// The maximum number of holidays per authority.
+    pub const HOLIDAYS_MAX: usize = 20;
+}
+
 /// The tax levied by one authority, such as a state, county or city.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TaxPart {
@@ -97,13 +107,6 @@ pub struct TaxHoliday {
     pub price_max: Option<Money>,
 }
 
-/// A price and the price book version at which it took effect.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct PriceSince {
-    pub since: BookVersion,
-    pub price: Money,
-}
-
 /// An item that a lane can sell.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Item {
@@ -116,15 +119,6 @@ pub struct Item {
     pub sold_by: Unit,
     /// The regular price per piece, kilogram or pound.
     pub price: Money,
-    /// Earlier prices, newest first. At most `Item::EARLIER_PRICES_MAX` are kept. They let an open cart keep
-    /// the prices that were in effect when it was opened.
-    ///
-    /// The ledger fills in this list when a price changes, so it is empty in imported records.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub earlier_prices: Vec<PriceSince>,
-    /// The price book version at which `price` took effect. Set by the ledger.
-    #[serde(default)]
-    pub price_since: BookVersion,
     pub tax: TaxId,
     /// The buyer's minimum age in years, for age-restricted items.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -216,19 +210,13 @@ impl KitChoice {
 }
 
 impl Item {
-    /// The number of earlier prices that are kept for open carts.
-    pub const EARLIER_PRICES_MAX: usize = 8;
-
-    /// Returns the price in effect at a price book version. For a version older than the price history,
-    /// returns the oldest known price.
-    pub fn price_at(&self, version: BookVersion) -> Money {
-        if self.price_since <= version {
-            return self.price;
-        }
-        self.earlier_prices
-            .iter()
-            .find(|p| p.since <= version)
-            .or(self.earlier_prices.last())
-            .map_or(self.price, |p| p.price)
+    /// Returns the currency of the first of the item's amounts that is not in `currency`, if any.
+    pub fn currency_other_than(&self, currency: money::Currency) -> Option<money::Currency> {
+        let amounts = [Some(self.price), self.deposit, self.selling.floor];
+        let mut used = amounts
+            .into_iter()
+            .flatten()
+            .map(|amount| amount.currency());
+        used.find(|used| *used != currency)
     }
 }

@@ -11,6 +11,7 @@ mod conflicts;
 mod coupon;
 mod customer;
 mod dates;
+mod fields;
 mod gs1;
 mod import;
 mod item;
@@ -23,6 +24,7 @@ mod scan;
 mod scanner;
 mod settings;
 mod tender_rule;
+mod validation;
 
 pub use attributes::Attributes;
 pub use card_data::{code_contains_card_data, contains_card_data, value_contains_card_data};
@@ -32,14 +34,15 @@ pub use coupon::{MinimumPurchase, Purchase, PurchaseRule, Purchases};
 pub use customer::{
     Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, is_email,
 };
+pub use fields::RecordField;
 pub use i18n::Language;
 pub use import::{
     ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, Merger, PinHasher,
     RowPatch, merge_settings,
 };
 pub use item::{
-    Department, DepartmentId, Item, ItemId, KitChoice, KitPart, PriceSince, SellingOptions,
-    TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold,
+    Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,
+    TaxHoliday, TaxId, TaxPart, TaxThreshold,
 };
 pub use mail::{MailSecurity, MailServer};
 pub use offline_policy::{OfflinePolicy, OfflineRule, ResourceKind};

@@ -11,8 +11,9 @@ use crate::{
     Settings, TaxCategory, TaxId,
 };
 
-/// The version of the price book, which counts the committed changes to reference data. A cart keeps using
-/// the version that was current at its first scan.
+/// The version of the price book. It identifies the changes to reference data that are in effect: the last six
+/// digits are their checksum, and the other digits are their number. A cart keeps using the version that was
+/// current at its first scan.
 #[derive(
     Clone,
     Copy,
@@ -38,6 +39,7 @@ impl fmt::Display for BookVersion {
 
 /// One new or replaced piece of reference data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[allow(clippy::large_enum_variant, reason = "records are short-lived")]
 pub enum Record {
     Item(Item),
     Department(Department),
@@ -53,7 +55,7 @@ pub enum Record {
         item: ItemId,
         milli: i64,
     },
-    /// A row published by head office. Each store merges it with its own data and then proposes the result.
+    /// A row published by head office. Each store merges it with its own data and then journals the result.
     Row(Box<crate::RowPatch>),
     /// A partial settings file in TOML, published by head office. Each store merges it like a `Row`.
     SettingsPatch(String),
@@ -100,6 +102,11 @@ pub trait Reference {
     fn customer(&self, id: &CustomerId) -> Option<Customer>;
     /// Returns the settings. They are shared through an `Arc` because every command needs them.
     fn settings(&self) -> Arc<Settings>;
+
+    /// Returns an item's price at a price book version. The default is for data that never changes.
+    fn price_at(&self, item: &Item, _version: BookVersion) -> money::Money {
+        item.price
+    }
 
     /// Returns the employee to whom the badge with this code was issued.
     fn badge_holder(&self, _code: &str) -> Option<Employee> {

@@ -23,6 +23,7 @@ mod register;
 mod reservation;
 mod returns;
 mod signing;
+mod status_change;
 mod stock;
 mod stored_value;
 mod suspend;
@@ -32,6 +33,7 @@ mod text;
 mod time;
 mod topics;
 mod totals;
+mod validation;
 mod void;
 
 pub use approval::{ApprovalRequest, Approver};
@@ -77,6 +79,7 @@ pub use returns::{
     unreceipted_refund,
 };
 pub use signing::{Signature, SignatureChain, SignatureLink, SigningEvent, SigningInput};
+pub use status_change::{LaneCondition, ModeKind, PeerLink, StatusChange};
 pub use stock::{StockMove, StockOperation};
 pub use stored_value::{gift_card_key, parse_gift_card_key, parse_voucher_key, voucher_key};
 pub use suspend::{

@@ -39,6 +39,22 @@ pub struct Receipt {
     pub detail: ReceiptDetail,
 }
 
+impl Receipt {
+    /// Returns a line's price after discounts, excluding added tax and deposit.
+    pub fn line_price(&self, number: u32) -> Option<Money> {
+        let total = self
+            .totals
+            .lines
+            .iter()
+            .find(|total| total.line == number)?;
+        let minor = total
+            .extended
+            .minor()
+            .saturating_sub(total.discount.minor());
+        Some(Money::from_minor(minor, total.extended.currency()))
+    }
+}
+
 /// Optional receipt data that most receipts do not have.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]

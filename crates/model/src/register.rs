@@ -125,7 +125,7 @@ impl Cart {
     pub fn amount_paid(&self) -> Option<Money> {
         let mut tenders = self.tenders.iter().map(Tender::amount);
         let first = tenders.next()?;
-        Some(tenders.fold(first, |sum, amount| sum + amount))
+        Some(tenders.fold(first, Money::saturating_add))
     }
 }
 

@@ -77,7 +77,9 @@ impl SignatureChain {
     }
 
     pub fn next_link_number(&self) -> u64 {
-        self.last.as_ref().map_or(1, |last| last.number + 1)
+        self.last
+            .as_ref()
+            .map_or(1, |last| last.number.saturating_add(1))
     }
 
     /// Returns the signing status for a new receipt.

@@ -71,4 +71,18 @@ impl Receipt {
             .filter_map(PresentedCoupon::single_use_id)
             .chain(vouchers)
     }
+
+    /// Returns the amount for which this receipt redeemed a single-use coupon or voucher. `id` is one of
+    /// [`Receipt::single_use_ids`].
+    pub fn single_use_value(&self, id: &str) -> Option<money::Money> {
+        let mut coupons = self.detail.coupons_used.iter();
+        if let Some(coupon) = coupons.find(|coupon| coupon.single_use_id().as_deref() == Some(id)) {
+            let currency = self.change.currency();
+            return Some(money::Money::from_minor(coupon.discount_minor, currency));
+        }
+        self.tenders.iter().find_map(|tender| match tender {
+            Tender::Voucher { number, amount, .. } if voucher_key(number) == id => Some(*amount),
+            _ => None,
+        })
+    }
 }

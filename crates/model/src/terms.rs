@@ -99,6 +99,7 @@ impl PrintedCoupon {
             code: self.code.clone(),
             serial: Some(self.serial.clone()),
             requirements: None,
+            discount_minor: 0,
         }
     }
 }
@@ -245,6 +246,10 @@ pub struct PresentedCoupon {
     /// The purchase requirements encoded in the coupon's barcode.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requirements: Option<Box<Purchases>>,
+    /// The discount that the coupon gave, in minor units. It is zero until the coupon is redeemed on a
+    /// receipt.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub discount_minor: i64,
 }
 
 impl PresentedCoupon {

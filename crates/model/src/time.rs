@@ -33,7 +33,8 @@ impl LocalTime {
             .ok()
             .and_then(|ms| Timestamp::from_millisecond(ms).ok())
             .unwrap_or(Timestamp::MAX);
-        let offset = Offset::from_seconds(self.offset_minutes * 60).unwrap_or(Offset::UTC);
+        let offset =
+            Offset::from_seconds(self.offset_minutes.saturating_mul(60)).unwrap_or(Offset::UTC);
         offset.to_datetime(timestamp)
     }
 

@@ -13,7 +13,7 @@ use crate::{Currency, Quantity};
 
 /// The largest amount accepted as input, in minor units: 10^15. The sum of thousands of such amounts still
 /// fits in an `i64`.
-const MINOR_INPUT_MAX: i64 = 1_000_000_000_000_000;
+pub const MINOR_INPUT_MAX: i64 = 1_000_000_000_000_000;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MoneyError {
@@ -48,7 +48,7 @@ pub enum Rounding {
 
 /// An exact amount of money: minor units (cents) and a currency.
 // Mixing currencies or overflowing an `i64` is a bug in the caller and panics. `parse` limits input so that
-// sums cannot overflow.
+// sums cannot overflow, and decoded amounts are checked with a `ValueSurvey`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct Money {
     minor: i64,
@@ -134,6 +134,13 @@ impl Money {
     /// Returns the tax contained in this amount, given that the amount already includes tax at `rate`.
     pub fn included_tax(self, rate: Rate, rounding: Rounding) -> Money {
         self.mul_ratio(rate.0, Rate::SCALE + rate.0, rounding)
+    }
+
+    /// Adds amounts that were validated separately, so their currencies may differ and their sum may overflow.
+    /// The result saturates and is in this amount's currency.
+    pub fn saturating_add(self, other: Money) -> Money {
+        let minor = self.minor.saturating_add(other.minor);
+        Money { minor, ..self }
     }
 
     fn with_checked_result(self, other: Money, minor: Option<i64>) -> Money {

@@ -8,8 +8,10 @@ mod amount;
 mod apportion;
 mod currency;
 mod quantity;
+mod survey;
 
-pub use amount::{Money, MoneyError, Rate, Rounding};
+pub use amount::{MINOR_INPUT_MAX, Money, MoneyError, Rate, Rounding};
 pub use apportion::apportion;
 pub use currency::Currency;
 pub use quantity::{MILLI_MAX, Quantity, QuantityError, Unit};
+pub use survey::{FieldName, InvalidData, ValueSurvey};

@@ -11,9 +11,10 @@ pub trait Clock: Send + Sync + 'static {
     /// Returns the lane's wall-clock time in milliseconds since the Unix epoch. It may jump forward or
     /// backward.
     fn wall_ms(&self) -> u64;
-    /// Returns the time since an arbitrary fixed instant. It never decreases.
+    /// Returns the time since an arbitrary fixed instant. It never decreases, and it includes time during
+    /// which the system was suspended if the platform can measure that.
     fn monotonic_time(&self) -> Duration;
-    /// Completes once `duration` of monotonic time has elapsed.
+    /// Completes once `duration` of monotonic time has elapsed. A system suspend may delay it further.
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()>;
 }
 

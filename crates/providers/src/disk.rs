@@ -38,6 +38,10 @@ pub trait Disk: Send + Sync + 'static {
     /// Preallocates `file` to a size of `bytes` if that speeds up later syncs. Existing contents are
     /// preserved. This is a best-effort optimization.
     fn preallocate(&self, _file: &str, _bytes: u64) {}
+    /// Calls `retry` while the disk's reserved space is available, or does nothing if there is none. Use this
+    /// to repeat a small write that failed and without which the lane cannot start.
+    fn retry_with_reserve(&self, _retry: &mut dyn FnMut()) {}
+
     /// Spawns a worker that may block on the disk. It gets its own thread in production and is an ordinary
     /// task in the simulator. Workers may wait on channels, [`Disk::flushed`] and the clock, but never on a
     /// socket.

@@ -47,6 +47,11 @@ pub struct RowPatch {
 }
 
 impl RowPatch {
+    /// Returns the names of the columns that the row has.
+    pub fn columns(&self) -> impl Iterator<Item = &str> {
+        self.cells.keys().map(|name| &**name)
+    }
+
     /// Returns a field's value, or an empty string if the row lacks the field.
     pub(super) fn get(&self, field: &str) -> &str {
         // A row has few fields and most names differ in length, so a linear scan is faster than a tree

@@ -8,8 +8,8 @@ use super::units::parse_unit;
 use super::words::{display_name, format_package_size, slugify};
 use super::{ImportProblem, Problems, SeenKeys, both};
 use crate::{
-    BookVersion, CodeError, Department, DepartmentId, Item, ItemCode, ItemId, Recall, Record,
-    SellingOptions, TaxCategory, TaxId,
+    CodeError, Department, DepartmentId, Item, ItemCode, ItemId, Recall, Record, SellingOptions,
+    TaxCategory, TaxId,
 };
 
 /// The tax category for items that do not specify one.
@@ -59,8 +59,6 @@ pub(super) fn item(
         brand: Some(brand.to_owned()).filter(|brand| !brand.is_empty()),
         sold_by,
         price,
-        earlier_prices: Vec::new(),
-        price_since: BookVersion::default(),
         tax,
         age_min,
         deposit,

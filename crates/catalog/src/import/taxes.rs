@@ -17,9 +17,8 @@ use super::{ImportProblem, Problems, SeenKeys, both};
 use crate::dates::is_date;
 use crate::{Record, TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold};
 
-/// The maximum number of authorities per tax. `HOLIDAYS_MAX` limits the holidays per authority.
-const PARTS_MAX: usize = 10;
-const HOLIDAYS_MAX: usize = 20;
+const PARTS_MAX: usize = TaxCategory::PARTS_MAX;
+const HOLIDAYS_MAX: usize = TaxPart::HOLIDAYS_MAX;
 
 pub(super) fn tax(
     cells: &RowPatch,

@@ -65,6 +65,8 @@ worded! {
         ChargedLater,
         /// `number` is a gift card or store credit number.
         AlreadySpent { number: String, left: Money },
+        /// The sale would break a limit of [`crate::Event::validate`].
+        InvalidSale(reason: String),
         /// Preformatted text received from a lane.
         Verbatim(words: String),
     }
