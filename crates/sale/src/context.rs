@@ -59,6 +59,8 @@ pub(crate) type Decision = Result<Vec<Event>, Refusal>;
 pub struct Reservations<'a> {
     pub(crate) shares: Option<&'a [Share]>,
     pub(crate) is_offline: bool,
+    /// See [`Reservations::at_accepted_risk`].
+    pub(crate) is_risk_accepted: bool,
     /// The employee who accepts the risk for this command.
     pub(crate) risked_by: Option<&'a OverrideReason>,
     /// The amount the lane has risked today, in minor units.

@@ -11,7 +11,7 @@ use model::{
 use crate::cart::open::{open_cart, refuse_if_paying, with_cart};
 use crate::cart::{items, lines, scan, suspend, takeover};
 use crate::context::{Decision, finish_decision};
-use crate::input::reject_card_data;
+use crate::input::{reject_card_data, reject_invalid_events};
 use crate::office::{counting, customers, drawer, stock};
 use crate::payment::{accounts, card, methods, tender};
 use crate::pricing::{limits, reprice, terms};
@@ -114,11 +114,8 @@ pub(crate) fn decide_on_register(
     let events = dispatch(register, operator, command, ctx)?;
     crate::session::date::check_date_certain(&events, ctx)?;
     let events = crate::cart::free_gifts::append_gift_events(register, events, ctx);
-    gate::reserve_resources(
-        register,
-        limits::append_limits_update(register, events, ctx),
-        ctx,
-    )
+    let events = limits::append_limits_update(register, events, ctx);
+    reject_invalid_events(gate::reserve_resources(register, events, ctx)?)
 }
 
 fn dispatch(

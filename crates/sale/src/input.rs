@@ -1,11 +1,7 @@
 //! Parses and validates the text that a cashier enters.
 
-use model::{BearerCode, Reason, Refusal};
-use money::{Money, Quantity, Unit};
-
-/// The maximum price of a line, in minor units. The same limit applies separately to the line's deposit. This
-/// keeps cart totals from overflowing.
-const LINE_MINOR_MAX: i128 = 1_000_000_000_000;
+use model::{BearerCode, Event, Line, Reason, Refusal};
+use money::{InvalidData, Money, Quantity, Unit};
 
 /// Refuses input that contains card data. All free text passes through here. If `decision` is already a
 /// refusal, it is returned unchanged unless the refusal itself contains card data.
@@ -22,6 +18,16 @@ pub(crate) fn reject_card_data<T>(
     }
 }
 
+/// Refuses events that the store would quarantine, so that a lane never journals any.
+pub(crate) fn reject_invalid_events(events: Vec<Event>) -> Result<Vec<Event>, Refusal> {
+    let validated = events.iter().try_for_each(Event::validate);
+    validated.map(|()| events).map_err(invalid_sale)
+}
+
+pub(crate) fn invalid_sale(InvalidData(reason): InvalidData) -> Refusal {
+    Refusal::bad_amount(Reason::InvalidSale(reason))
+}
+
 pub(crate) fn parse_quantity(text: &str, unit: Unit) -> Result<Quantity, Refusal> {
     Quantity::parse_with_unit(text, unit).map_err(Refusal::bad_quantity)
 }
@@ -32,9 +38,7 @@ pub(crate) fn check_line_cost(
     unit_price: Money,
     deposit: Option<Money>,
 ) -> Result<(), Reason> {
-    let deposit = deposit.map_or(0, Money::minor);
-    let larger = i128::from(unit_price.minor().abs().max(deposit.abs()));
-    if larger * i128::from(quantity.milli()) / 1000 > LINE_MINOR_MAX {
+    if !Line::is_cost_in_range(quantity, unit_price, deposit) {
         return Err(Reason::LineTooExpensive {
             quantity,
             price: unit_price,

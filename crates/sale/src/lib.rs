@@ -31,7 +31,7 @@ pub use pricing::price::{
 };
 pub use pricing::price_check::{price_check, savings_for_customer};
 pub use pricing::reprice::repriced_total;
-pub use register::evolve;
+pub use register::{evolve, skip_quarantined};
 pub use returns::duplicates::void_duplicate;
 pub use returns::history::{add_to_history, deduct_returns};
 pub use session::approvals::{OpenApprovalRequest, approve_remotely};

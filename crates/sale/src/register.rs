@@ -46,6 +46,19 @@ pub fn evolve(register: &mut Register, event: &Event) {
     }
 }
 
+/// Accounts for a journal entry that cannot be used. `event` is `None` if it cannot even be decoded. If the
+/// entry may be a receipt, its number is skipped so that it is never issued twice.
+pub fn skip_quarantined(register: &mut Register, event: Option<&Event>) {
+    match event {
+        Some(Event::Sale(SaleEvent::Completed { cart, .. })) => {
+            close_cart(register, *cart);
+            register.receipts += 1;
+        }
+        Some(_) => {}
+        None => register.receipts += 1,
+    }
+}
+
 fn evolve_session(register: &mut Register, event: &SessionEvent) {
     match event {
         SessionEvent::SignedIn {
@@ -416,7 +429,7 @@ pub(crate) fn ebt_by_line<'a>(tenders: impl IntoIterator<Item = &'a Tender>) -> 
         if let Tender::Ebt { lines, .. } = tender {
             for (line, part) in lines {
                 sums.entry(*line)
-                    .and_modify(|sum| *sum += *part)
+                    .and_modify(|sum| *sum = sum.saturating_add(*part))
                     .or_insert(*part);
             }
         }

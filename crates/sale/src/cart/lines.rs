@@ -126,7 +126,7 @@ fn override_price(
 fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> Money {
     let item = ctx.reference.item(&line.item);
     let regular = item.filter(|_| line.price_override.is_some());
-    let regular = regular.map(|item| item.price_at(cart.book));
+    let regular = regular.map(|item| ctx.reference.price_at(&item, cart.book));
     // An open-price item has no regular price, so use the line's current price.
     regular.map_or(line.unit_price, |regular| {
         if regular.is_zero() {

@@ -169,7 +169,7 @@ pub(crate) fn build_line(
     } = found;
     let cart = cart.filter(|_| !failpoints::is("price-not-pinned"));
     let pinned = cart.map_or(ctx.reference.version(), |cart| cart.book);
-    let regular_price = item.price_at(pinned);
+    let regular_price = ctx.reference.price_at(&item, pinned);
     let fixed = fixed.and_then(|fixed| fixed.convert_to(item.sold_by));
     // An item with a price label is sold as one piece at that price, regardless of its unit and quantity.
     let (unit, unit_price, package_quantity) = match (price, typed_price) {

@@ -15,6 +15,7 @@ use model::{
 
 use crate::cart::open::refuse_if_paying;
 use crate::context::Decision;
+use crate::input::invalid_sale;
 use crate::office::drawer;
 use crate::payment::offline;
 use crate::pricing::reprice;
@@ -123,6 +124,8 @@ pub(crate) fn resume(
     if let Some(secret) = secret {
         check_secret(secret, open.ticket_secret.as_deref())?;
     }
+    let currency = ctx.reference.settings().currency;
+    open.validate(currency).map_err(invalid_sale)?;
     let document = open.document.take();
     let today = drawer::day(register, ctx);
     let is_expired = |document: &SavedDocument| {

@@ -13,6 +13,7 @@ use model::{
 
 use crate::Context;
 use crate::context::Decision;
+use crate::input::invalid_sale;
 use crate::office::drawer;
 use crate::session::employees::Operator;
 
@@ -32,13 +33,16 @@ pub(crate) fn take_over(
         .queries
         .open_sale(lane)
         .filter(|open| is_current && wanted.is_none_or(|id| id == open.cart.id));
+    let open = open.ok_or(Refusal::NoSaleAtLane { lane })?;
+    let currency = ctx.reference.settings().currency;
+    open.validate(currency).map_err(invalid_sale)?;
     let OpenSale {
         from,
         mut cart,
         card,
-    } = open.ok_or(Refusal::NoSaleAtLane { lane })?;
+    } = open;
     let takeover_id = cart.takeover_id();
-    cart.takeovers += 1;
+    cart.takeovers = cart.takeovers.saturating_add(1);
     // Drop offline card payments, which are only charged once they are on a receipt. The customer has to
     // present the card again.
     cart.tenders.retain(|tender| !tender.is_charged_later());

@@ -171,7 +171,7 @@ fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<Mo
     let item = reference.item(&line.item)?;
     let has_regular_price = !item.selling.open_price
         && line.quantity.unit() == item.sold_by
-        && line.unit_price == item.price_at(cart.book);
+        && line.unit_price == reference.price_at(&item, cart.book);
     let changed = has_regular_price && item.price != line.unit_price;
     let bounded = check_line_cost(line.quantity, item.price, line.deposit).is_ok();
     (changed && bounded).then_some(item.price)

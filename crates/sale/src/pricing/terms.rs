@@ -42,6 +42,7 @@ pub(crate) fn find_coupon(book: &CompiledBook, text: &str) -> Option<PresentedCo
         code: book.find_coupon(code)?.to_owned(),
         serial: serial.map(|serial| serial.trim().to_ascii_uppercase()),
         requirements: None,
+        discount_minor: 0,
     })
 }
 
@@ -55,6 +56,7 @@ pub(crate) fn add_standard_coupon(
         code: coupon.name(),
         serial: coupon.serial.clone(),
         requirements: coupon.requirements.clone().map(Box::new),
+        discount_minor: 0,
     };
     if !ctx.book.accepts_coupon(&presented.code) {
         return Err(Refusal::CouponUnknown {
@@ -333,5 +335,20 @@ pub(crate) fn used_coupons(
         let needed = needed.get(coupon.code.as_str()).copied().unwrap_or(0);
         *taken <= basket.valid_coupon_count(&coupon.code).min(needed)
     });
-    coupons.cloned().collect()
+    let mut coupons: Vec<PresentedCoupon> = coupons.cloned().collect();
+    for promotion in &totals.promotions {
+        let code = book.required_coupon(&PromotionId::from(promotion.promotion.as_str()));
+        let redeemed = coupons
+            .iter_mut()
+            .filter(|coupon| Some(coupon.code.as_str()) == code);
+        let redeemed = Vec::from_iter(redeemed);
+        // Coupons with the same code share the discount equally, and the last ones get the remainder.
+        let mut left_minor = promotion.amount.minor();
+        for (count, coupon) in (1..=redeemed.len() as i64).rev().zip(redeemed) {
+            let part_minor = left_minor / count;
+            coupon.discount_minor += part_minor;
+            left_minor -= part_minor;
+        }
+    }
+    coupons
 }

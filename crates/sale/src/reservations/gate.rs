@@ -23,6 +23,7 @@ impl<'a> Reservations<'a> {
     pub const UNCONTENDED: Reservations<'static> = Reservations {
         shares: None,
         is_offline: false,
+        is_risk_accepted: false,
         risked_by: None,
         risked_minor: 0,
     };
@@ -32,6 +33,16 @@ impl<'a> Reservations<'a> {
             shares: Some(shares),
             is_offline,
             ..Reservations::UNCONTENDED
+        }
+    }
+
+    /// Sets whether a register that cannot be reached may be spending the same resources, and the store has
+    /// accepted that risk. If so, no approval is needed, but everything that the lane spends counts toward
+    /// its daily risk limit, even if it comes from a share.
+    pub fn at_accepted_risk(self, is_risk_accepted: bool) -> Reservations<'a> {
+        Reservations {
+            is_risk_accepted,
+            ..self
         }
     }
 
@@ -110,17 +121,20 @@ impl Allocation {
             units: more,
         });
         self.drawn.extend(drawn);
+        let part = |count: i64| {
+            let worth = i128::from(demand.worth_minor.max(0)) * i128::from(count);
+            let worth = i64::try_from(worth / i128::from(*units)).unwrap_or(i64::MAX);
+            Demand::new(resource.clone(), count, worth)
+        };
         if missing <= 0 {
-            return self
-                .risk_unconfirmed_coupon(demand, ctx)
-                .map_err(|refusal| (more, refusal));
+            let risked = if ctx.reservations.is_risk_accepted {
+                self.risk_granted(part(more), ctx)
+            } else {
+                self.risk_unconfirmed_coupon(demand, ctx)
+            };
+            return risked.map_err(|refusal| (more, refusal));
         }
-        let part = i128::from(demand.worth_minor.max(0)) * i128::from(missing) / i128::from(*units);
-        let rest = Demand::new(
-            resource.clone(),
-            missing,
-            i64::try_from(part).unwrap_or(i64::MAX),
-        );
+        let rest = part(missing);
         self.check_risk(&rest, ctx)
             .map_err(|refusal| (missing, refusal))?;
         self.risked.push(rest);
@@ -139,6 +153,22 @@ impl Allocation {
             .risk_limit_minor(settings.currency)
             .saturating_sub(risked)
             .max(0)
+    }
+
+    /// Counts a resource toward the lane's risk although the store has granted it.
+    fn risk_granted(&mut self, demand: Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
+        let left = self.risk_left(ctx);
+        if demand.worth_minor > left {
+            let settings = ctx.reference.settings();
+            let what = demand.reservation.resource.display_name();
+            return Err(Refusal::RiskLimit {
+                what: what.localize(settings.language),
+                left: Money::from_minor(left, settings.currency),
+            });
+        }
+        self.risked
+            .extend((demand.worth_minor > 0).then_some(demand));
+        Ok(())
     }
 
     /// Counts a coupon toward the lane's risk if head office has not confirmed it. Even if this store has
@@ -204,8 +234,10 @@ impl Allocation {
         };
         let money = |minor| Money::from_minor(minor, settings.currency);
         let left = self.risk_left(ctx);
-        let is_allowed = rule == OfflineRule::Accept
-            || (rule == OfflineRule::Manager && reservations.risked_by.is_some());
+        let is_approved = reservations.risked_by.is_some()
+            || (reservations.is_risk_accepted && reservations.is_offline);
+        let is_allowed =
+            rule == OfflineRule::Accept || (rule == OfflineRule::Manager && is_approved);
         match rule {
             _ if is_allowed && demand.worth_minor <= left => Ok(()),
             _ if !reservations.is_offline => Err(Refusal::NotConfirmed {

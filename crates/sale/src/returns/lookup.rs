@@ -51,8 +51,11 @@ pub(crate) fn check_secret(presented: &str, issued: Option<&str>) -> Result<(), 
 }
 
 fn find_by_local_id(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
+    let currency = ctx.reference.settings().currency;
+    let found = ctx.queries.receipt(&name);
+    let found = found.filter(|sold| sold.receipt.change.currency() == currency);
     if !ReceiptCode::is_from_other_store(&name) {
-        return match ctx.queries.receipt(&name) {
+        return match found {
             Some(sold) => Ok((name, sold)),
             None => Err(Refusal::UnknownReceipt {
                 receipt: name.chars().take(40).collect(),
@@ -62,9 +65,7 @@ fn find_by_local_id(name: String, ctx: &Context<'_>) -> Result<(String, SoldRece
     if ctx.queries.is_unanswered(&name) {
         return Err(Refusal::HeadOfficeUnreachable { receipt: name });
     }
-    let currency = ctx.reference.settings().currency;
-    let found = ctx.queries.receipt(&name);
-    match found.filter(|sold| sold.receipt.change.currency() == currency) {
+    match found {
         Some(sold) => Ok((name, sold)),
         None => Err(Refusal::OtherStore { receipt: name }),
     }

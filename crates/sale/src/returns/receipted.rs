@@ -377,7 +377,8 @@ fn per_unit_refund(total: &LineTotal, line: u32, (from, to): (i64, i64), whole: 
     let refund = refund_before_tax(total, line, (from, to), whole, &net);
     let all = taxable(whole).minor().max(1);
     add_tax_share(refund, total, &|amount| {
-        let up_to = |milli| amount.mul_ratio(taxable(milli).minor(), all, Rounding::Down);
+        let up_to =
+            |milli| amount.mul_ratio(taxable(milli).minor().clamp(0, all), all, Rounding::Down);
         up_to(from) - up_to(to)
     })
 }

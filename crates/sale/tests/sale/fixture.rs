@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use catalog::{
     Attributes, BookVersion, Customer, CustomerDetail, CustomerId, Department, DepartmentId,
-    Employee, EmployeeId, Import, Item, ItemCode, ItemId, KitChoice, KitPart, PriceSince, Recall,
-    Record, Reference, Role, SellingOptions, Settings, TaxCategory, TaxHoliday, TaxId, TaxPart,
+    Employee, EmployeeId, Import, Item, ItemCode, ItemId, KitChoice, KitPart, Recall, Record,
+    Reference, Role, SellingOptions, Settings, TaxCategory, TaxHoliday, TaxId, TaxPart,
     TaxThreshold, Tier,
 };
 use model::{
@@ -54,6 +54,8 @@ pub fn at(second: u64) -> LocalTime {
 
 /// The store's reference data.
 pub struct TestCatalog {
+    /// The price of bread before each of these versions, in ascending order.
+    pub bread_before: Vec<(BookVersion, Money)>,
     pub version: BookVersion,
     pub items: Vec<Item>,
     pub settings: Settings,
@@ -69,8 +71,6 @@ fn item(id: &str, code: &str, unit: Unit, minor: i64, tax: &str) -> Item {
         brand: None,
         sold_by: unit,
         price: usd(minor),
-        earlier_prices: Vec::new(),
-        price_since: BookVersion(1),
         tax: TaxId::from(tax),
         age_min: None,
         deposit: None,
@@ -106,14 +106,10 @@ impl TestCatalog {
         wine.department = DepartmentId::from("wine");
         let mut cola = item("cola", "036000291452", Each, 150, "standard");
         cola.deposit = Some(usd(25));
-        let mut bread = item("bread", "i:bread", Each, 300, "food");
-        bread.price_since = BookVersion(5);
-        bread.earlier_prices = vec![PriceSince {
-            since: BookVersion(1),
-            price: usd(280),
-        }];
+        let bread = item("bread", "i:bread", Each, 300, "food");
         TestCatalog {
             version: BookVersion(5),
+            bread_before: vec![(BookVersion(5), usd(280))],
             settings: Settings {
                 store_name: "Corner shop".to_owned(),
                 ..Settings::default()
@@ -243,6 +239,13 @@ fn multi_part_tax(id: &TaxId) -> Option<TaxCategory> {
 impl Reference for TestCatalog {
     fn version(&self) -> BookVersion {
         self.version
+    }
+
+    fn price_at(&self, item: &Item, version: BookVersion) -> Money {
+        let mut earlier = self.bread_before.iter().filter(|_| item.id.0 == "bread");
+        earlier
+            .find(|(until, _)| version < *until)
+            .map_or(item.price, |(_, price)| *price)
     }
 
     fn item(&self, id: &ItemId) -> Option<Item> {
@@ -642,6 +645,8 @@ pub struct Lane {
     pub newest: Option<CompiledBook>,
     /// Whether the lane is disconnected from the store.
     pub is_offline: bool,
+    /// Whether the store has accepted that an absent lane may be spending the same resources.
+    pub is_risk_accepted: bool,
     /// The shares granted to the lane before it went offline.
     pub shares: Vec<model::Share>,
     pub register: Register,
@@ -674,6 +679,7 @@ impl Lane {
             promotions: CompiledBook::compile(&file, Currency::USD).unwrap(),
             newest: None,
             is_offline: false,
+            is_risk_accepted: false,
             shares: Vec::new(),
             register: Register::default(),
             journal: Vec::new(),
@@ -789,11 +795,12 @@ impl Lane {
             lane_name: "Lane 3",
             queries: &self.shared,
             lookups: None,
-            reservations: if self.is_offline {
-                Reservations::from_shares(&self.shares, true)
+            reservations: if self.is_offline || self.is_risk_accepted {
+                Reservations::from_shares(&self.shares, self.is_offline)
             } else {
                 Reservations::UNCONTENDED
-            },
+            }
+            .at_accepted_risk(self.is_risk_accepted),
             terminal: self.terminal,
             // Scenarios hard-code store credit numbers, so hash to zero for everything except coupons. Coupon
             // secrets only need to be distinct.
@@ -844,14 +851,11 @@ fn import_files_match_the_fixture() {
             match record.unwrap() {
                 Record::Item(mut item) => {
                     let known = catalog_data.item(&item.id).unwrap();
-                    // The import files do not list an item's own id among its codes, and they have no price
-                    // history. Copy both from the fixture.
+                    // The import files do not list an item's own id among its codes, so copy it from the fixture.
                     let own = ItemCode::Internal(item.id.0.clone());
                     if known.codes.contains(&own) {
                         item.codes.push(own);
                     }
-                    item.price_since = known.price_since;
-                    item.earlier_prices.clone_from(&known.earlier_prices);
                     assert_eq!(item, known);
                     found.insert(item.id);
                 }

@@ -21,8 +21,8 @@ fn store(promotions: &[&str]) -> Lane {
     let mut lane = Lane::after("in 102 1111");
     lane.promotions =
         CompiledBook::compile(&PromotionFile::parse(&text).unwrap(), Currency::USD).unwrap();
+    lane.reference.bread_before.clear();
     for item in &mut lane.reference.items {
-        item.earlier_prices.clear();
         item.price = usd(if item.id.0 == "milk" { 500 } else { 1000 });
     }
     lane
@@ -62,7 +62,9 @@ fn one_coupon_applies_to_one_unit() {
     let lane = &mut store(&["amount_off = 0.75; items = ['book']; coupon = 'C'"]);
     pays(lane, "scan book x 20 / scan C", 19_925);
     pays(lane, "scan book x 2 / scan C:1 / scan C:2 / scan C:3", 1850);
-    assert_eq!(receipt(lane).detail.coupons_used.len(), 2);
+    let coupons = receipt(lane).detail.coupons_used.iter();
+    let discounts = Vec::from_iter(coupons.map(|coupon| coupon.discount_minor));
+    assert_eq!(discounts, [75, 75]);
 }
 
 #[test]

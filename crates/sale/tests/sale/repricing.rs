@@ -1,6 +1,6 @@
 //! Tests of prices and promotions that change while a sale is open.
 
-use catalog::{BookVersion, PriceSince};
+use catalog::BookVersion;
 use model::Refusal;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
@@ -17,9 +17,9 @@ fn lane_with(commands: &str, bread: i64, promotions: Option<&str>) -> Lane {
     lane.run(commands);
     let items = lane.reference.items.iter_mut();
     for item in items.filter(|item| item.id.0 == "bread") {
-        let (since, price) = (item.price_since, item.price);
-        item.earlier_prices.insert(0, PriceSince { since, price });
-        item.price_since = BookVersion(6);
+        lane.reference
+            .bread_before
+            .push((BookVersion(6), item.price));
         item.price = usd(bread);
     }
     lane.reference.version = BookVersion(6);

@@ -1,6 +1,6 @@
 //! Tests of each tender type, split payments, overpayment and cash rounding.
 
-use catalog::{ForeignRate, PointsValue};
+use catalog::{ForeignRate, OfflineRule, PointsValue, ResourceKind};
 use model::{CartEvent, Event, Refusal, Tender};
 use testkit::syntax::format_event;
 use testkit::totals::assert_receipt_balances;
@@ -237,4 +237,61 @@ fn offline_lane_refuses_points() {
     ));
     lane.is_offline = false;
     lane.run("with points");
+}
+
+/// Pays for three sales of 2.00 from one gift card, with a daily risk limit of 5.00.
+#[test]
+fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
+    use OfflineRule::{Manager, Refuse};
+    // Columns: offline, risk accepted, offline rule, results, amount recorded as risked.
+    for (is_offline, is_risk_accepted, rule, expected, risked_minor) in [
+        (false, false, Manager, "paid paid paid", 0),
+        (false, true, Manager, "paid paid limit", 400),
+        (false, true, Refuse, "paid paid limit", 400),
+        (true, false, Manager, "approval approval approval", 0),
+        (true, true, Manager, "paid paid limit", 400),
+        (true, true, Refuse, "offline offline offline", 0),
+    ] {
+        let mut lane = Lane::after("in 101 1111 / sell card-25 no G-1 / cash");
+        let policy = &mut lane.reference.settings.offline;
+        policy.risk_max_minor = Some(500);
+        policy.rules.insert(ResourceKind::StoredValue, rule);
+        (lane.is_offline, lane.is_risk_accepted) = (is_offline, is_risk_accepted);
+        lane.shares.extend((!is_offline).then(|| model::Share {
+            id: model::ShareId {
+                started: 1,
+                number: 1,
+            },
+            reservation: model::Reservation {
+                resource: model::LimitedResource::GiftCard("G-1".into()),
+                units: 2500,
+            },
+        }));
+        let results = [(); 3].map(|()| {
+            lane.run("scan yogurt x 2");
+            let result = match lane.submit("with gift-card G-1") {
+                Ok(_) => return "paid",
+                Err(Refusal::RiskLimit { .. }) => "limit",
+                Err(Refusal::RiskNeeded { .. }) => "approval",
+                Err(Refusal::Offline { .. }) => "offline",
+                Err(other) => panic!("{other}"),
+            };
+            lane.run("cash");
+            result
+        });
+        let risks = lane.journal.iter().filter_map(|event| match event {
+            Event::Cart(CartEvent::ReservationsHeld { risk, .. }) => risk.as_ref(),
+            _ => None,
+        });
+        let risked: i64 = risks
+            .flat_map(|risk| &risk.taken)
+            .map(|one| one.worth_minor)
+            .sum();
+        let case = (is_offline, is_risk_accepted, rule);
+        assert_eq!(
+            (results.join(" ").as_str(), risked),
+            (expected, risked_minor),
+            "{case:?}"
+        );
+    }
 }
