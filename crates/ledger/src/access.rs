@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{BookVersion, EmployeeId};
+use catalog::EmployeeId;
 use i18n::exception;
 use model::{BusinessDay, LocalTime, WrongPins};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
-use crate::store::{BOOK_VERSION_KEY, row};
-use crate::{Entry, ExceptionKind, Outcome, StoreView, Table, TableError};
+use crate::store::row;
+use crate::{ChangeSet, Entry, ExceptionKind, Revision, StoreView, Table, TableError};
 
 const CREDENTIALS_KEY: &[u8] = b"credentials";
 /// An exception is raised when an employee's count of wrong PINs reaches one of these values. Wrong PINs are
@@ -56,9 +56,19 @@ impl Credential {
     }
 }
 
+/// The latest write to each holder's credential. `None` is a revocation.
+type CredentialRevisions = BTreeMap<CredentialHolder, (Revision, Option<Credential>)>;
+
 impl StoreView<'_> {
+    pub(crate) fn credential_revisions(&self) -> Result<CredentialRevisions, TableError> {
+        Ok(row(self.tables, Table::Book, CREDENTIALS_KEY)?.unwrap_or_default())
+    }
+
     pub fn credentials(&self) -> Result<BTreeMap<CredentialHolder, Credential>, TableError> {
-        Ok(row(self.tables, Table::Meta, CREDENTIALS_KEY)?.unwrap_or_default())
+        let all = self.credential_revisions()?.into_iter();
+        Ok(all
+            .filter_map(|(holder, (_, credential))| Some((holder, credential?)))
+            .collect())
     }
 
     /// Returns the holder of the badge or token with this secret.
@@ -70,19 +80,15 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn set_credential(
-        &mut self,
-        holder: &CredentialHolder,
-        credential: Option<&Credential>,
-    ) -> Result<Outcome, TableError> {
-        let mut all = StoreView::new(self.tables).credentials()?;
-        match credential {
-            Some(credential) => all.insert(holder.clone(), credential.clone()),
-            None => all.remove(holder),
-        };
-        self.put_row(Table::Meta, CREDENTIALS_KEY, &all)?;
-        let version = BookVersion(self.increment_counter(BOOK_VERSION_KEY)?);
-        Ok(Outcome::Changed { version })
+    pub(crate) fn merge_credentials(&mut self, set: &ChangeSet) -> Result<(), TableError> {
+        for (holder, revision, credential) in &set.credentials {
+            let mut all = StoreView::new(self.tables).credential_revisions()?;
+            if all.get(holder).is_none_or(|(known, _)| known < revision) {
+                all.insert(holder.clone(), (*revision, credential.clone()));
+                self.put_row(Table::Book, CREDENTIALS_KEY, &all)?;
+            }
+        }
+        Ok(())
     }
 
     pub(crate) fn record_wrong_pin(

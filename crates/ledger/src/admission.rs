@@ -1,13 +1,14 @@
-//! Membership rules: admitting and retiring lanes, recovering the store, and fencing cloned lanes.
+//! Membership rules: admitting and retiring lanes, and fencing cloned lanes.
 
 use i18n::exception;
 use model::LaneId;
 
 use crate::apply::{FOUNDER_NODE, Rules, refused};
-use crate::store::{LANE_COUNT_KEY, STORE_KEY, row};
+use crate::store::{LANE_COUNT_KEY, STORE_KEY, counter, row};
 use crate::{
-    Departure, DepartureReason, Epoch, ExceptionKind, FENCED_INCARNATIONS_KEPT, Head, Incarnation,
-    InvitationId, InvitationRecord, LaneRecord, Outcome, StoreRecord, StoreView, Table, TableError,
+    Decision, Departure, DepartureReason, ExceptionKind, FENCED_INCARNATIONS_KEPT, Head,
+    Incarnation, InvitationId, InvitationRecord, LaneRecord, Outcome, StoreRecord, StoreView,
+    Table, TableError,
 };
 
 /// The rule name recorded when a machine rejoins and replaces its previous lane.
@@ -61,9 +62,13 @@ impl Rules<'_, '_> {
             ..record
         };
         self.put_row(Table::Invitation, &key, &used)?;
-        self.retire_previous_lanes(peer, lane, now_ms)?;
         let node = failpoints::instead("node-id-reused", FOUNDER_NODE, self.index);
-        self.admit(lane, lane_name, peer, node, now_ms)
+        let outcome = self.admit(lane, lane_name, peer, node, now_ms)?;
+        if let Some(record) = StoreView::new(self.tables).lane(lane)? {
+            self.record_decision(Decision::Admitted(Box::new(record)))?;
+        }
+        self.retire_previous_lanes(peer, lane, now_ms)?;
+        Ok(outcome)
     }
 
     /// Retires any lane previously admitted for this machine, even one that never started. A machine runs
@@ -75,7 +80,7 @@ impl Rules<'_, '_> {
         at_ms: u64,
     ) -> Result<(), TableError> {
         let lanes = StoreView::new(self.tables).lanes()?.into_iter();
-        for lane in lanes.filter(|lane| lane.peer == peer && lane.is_member()) {
+        for lane in lanes.filter(|lane| lane.peer == peer && lane.lane != by && lane.is_member()) {
             let departure = Departure {
                 reason: DepartureReason::Replaced { by },
                 by: REJOINED.to_owned(),
@@ -119,6 +124,10 @@ impl Rules<'_, '_> {
         mut lane: LaneRecord,
         departure: Departure,
     ) -> Result<(), TableError> {
+        self.record_decision(Decision::Departed {
+            lane: lane.lane,
+            departure: departure.clone(),
+        })?;
         lane.departure = Some(departure);
         self.put_row(Table::Lane, &lane.lane.0, &lane)
     }
@@ -155,55 +164,37 @@ impl Rules<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    pub(crate) fn recover(
+    /// Restores a lane that was admitted in an earlier epoch.
+    pub(crate) fn restore_lane(&mut self, record: &LaneRecord) -> Result<(), TableError> {
+        if StoreView::new(self.tables).lane(record.lane)?.is_some() {
+            return Ok(());
+        }
+        let count = counter(self.tables, LANE_COUNT_KEY)?.max(record.number.into());
+        self.put_row(Table::Meta, LANE_COUNT_KEY, &count)?;
+        let record = LaneRecord {
+            head: Head::default(),
+            ..record.clone()
+        };
+        self.put_row(Table::Lane, &record.lane.0, &record)
+    }
+
+    /// Restores a departure from an earlier epoch, unless the store would be left without a lane.
+    pub(crate) fn restore_departure(
         &mut self,
-        epoch: Epoch,
-        survivor: LaneId,
-        by: &str,
-        at_ms: u64,
-    ) -> Result<Outcome, TableError> {
-        let Some(store) = self.store()? else {
-            return refused("The store has not been created yet.");
-        };
-        if store.epoch() == epoch {
-            return Ok(Outcome::Done);
+        lane: LaneId,
+        departure: &Departure,
+    ) -> Result<(), TableError> {
+        let mut members = StoreView::new(self.tables).lanes()?;
+        members.retain(LaneRecord::is_member);
+        match members.iter().find(|member| member.lane == lane) {
+            Some(record) if members.len() > 1 => {
+                let mut record = record.clone();
+                record.departure = Some(departure.clone());
+                self.put_row(Table::Lane, &lane.0, &record)?;
+                self.raise_cluster_version()
+            }
+            _ => Ok(()),
         }
-        if Some(epoch.number) != store.epoch.checked_add(1) {
-            return refused(format!(
-                "The store is in epoch {} and cannot be recovered into epoch {epoch}.",
-                store.epoch()
-            ));
-        }
-        let record = StoreRecord {
-            epoch: epoch.number,
-            epoch_mark: epoch.mark,
-            ..store
-        };
-        self.put_row(Table::Meta, STORE_KEY, &record)?;
-        let lanes = StoreView::new(self.tables).lanes()?.into_iter();
-        for lane in lanes.filter(|lane| lane.is_member() && lane.lane != survivor) {
-            let missing = exception::LaneMissing {
-                number: lane.number,
-                name: &lane.name,
-                entry: lane.head.next_seq - 1,
-            };
-            self.raise_exception(
-                ExceptionKind::LaneMissing,
-                Some(lane.lane),
-                None,
-                missing.note(),
-            )?;
-            let departure = Departure {
-                reason: DepartureReason::Missing {
-                    epoch: epoch.number,
-                },
-                by: by.to_owned(),
-                at_ms,
-            };
-            self.record_departure(lane, departure)?;
-        }
-        self.raise_cluster_version()?;
-        Ok(Outcome::Done)
     }
 
     /// Raises the cluster version to the highest version that all members support.
@@ -252,6 +243,11 @@ impl Rules<'_, '_> {
         let copied = copied.note();
         self.put_row(Table::Lane, &lane.0, &record)?;
         self.raise_exception(ExceptionKind::LaneCloned, Some(lane), None, copied)?;
+        self.record_decision(Decision::Fenced {
+            lane,
+            active,
+            fenced,
+        })?;
         Ok(Outcome::Done)
     }
 }

@@ -2,24 +2,15 @@
 
 use std::collections::{BTreeMap, btree_map};
 
-use catalog::{
-    BookVersion, Employee, Item, ItemCode, ItemId, PriceSince, Recall, Record, Settings,
-};
 use i18n::exception;
 use model::{Event, FiscalEvent, LaneId, Receipt, SaleEvent, SessionEvent, StockEvent};
 
-use crate::store::{
-    BOOK_VERSION_KEY, ENTRY_COUNT_KEY, HQ_CURSOR_KEY, ITEM_COUNT_KEY, SETTINGS_KEY, STORE_KEY,
-    counter, day_key, encode, row, salvaged_key,
-};
+use crate::book::RecordScope;
+use crate::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, day_key, encode, row, salvaged_key};
 use crate::{
-    DayTotal, Entry, EntryError, Epoch, ExceptionKind, Fact, HashedTables, InvitationRecord,
-    LaneRecord, Outcome, Proposal, StoreRecord, StoreView, Table, TableError, Tables,
+    DayTotal, Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord,
+    Outcome, Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError, Tables,
 };
-
-/// The number of promotion files to keep, so that an open cart can still be priced with the version it
-/// started with.
-const PROMOTIONS_KEPT: usize = 16;
 
 /// The Raft node id of the lane that created the store. Every later lane uses the log index of its admission
 /// as its node id, which is always larger.
@@ -32,18 +23,28 @@ pub fn apply(
     command: &Proposal,
 ) -> Result<Outcome, TableError> {
     let mut hashed = HashedTables::new(tables)?;
-    let outcome = Rules {
-        tables: &mut hashed,
-        index,
-    }
-    .apply(command)?;
+    let outcome = Rules::new(&mut hashed, index).isolate(|rules| rules.apply(command))?;
     hashed.save_hash(index)?;
-    Ok(outcome)
+    outcome.map_or_else(
+        || refused(format!("Nothing was changed: {RULE_FAILED}.")),
+        Ok,
+    )
 }
 
 pub(crate) struct Rules<'a, 'b> {
     pub tables: &'a mut (dyn Tables + 'b),
     pub index: u64,
+    pub scope: RecordScope,
+}
+
+impl<'a, 'b> Rules<'a, 'b> {
+    pub(crate) fn new(tables: &'a mut (dyn Tables + 'b), index: u64) -> Self {
+        Rules {
+            tables,
+            index,
+            scope: RecordScope::All,
+        }
+    }
 }
 
 pub(crate) fn refused(reason: impl Into<String>) -> Result<Outcome, TableError> {
@@ -69,20 +70,16 @@ impl Rules<'_, '_> {
                 self.create_store(*store, name, *supports)?;
                 self.admit(*lane, lane_name, peer, FOUNDER_NODE, 0)
             }
+            Proposal::Ingest { .. } if self.is_replaying()? => Ok(Outcome::Ingested {
+                next: BTreeMap::new(),
+            }),
+            Proposal::Claim { .. } | Proposal::Transfer { .. } | Proposal::Admit { .. }
+                if self.is_replaying()? =>
+            {
+                refused("The store is still catching up. Try again in a moment.")
+            }
             Proposal::Ingest { entries } => self.ingest(entries),
-            Proposal::Reference {
-                author,
-                at_ms,
-                records,
-            } => self.apply_reference((author, *at_ms), records),
-            Proposal::Publish {
-                number,
-                after,
-                records,
-                skipped,
-                at_ms,
-                ..
-            } => self.publish((*number, *after), *at_ms, records, skipped),
+            Proposal::Replay { entries } => self.replay(entries),
             Proposal::Invite {
                 invitation,
                 code_hash,
@@ -96,22 +93,14 @@ impl Rules<'_, '_> {
                 peer,
                 now_ms,
             } => self.admit_invited(*invitation, *lane, lane_name, peer, *now_ms),
-            Proposal::Credential {
-                holder, credential, ..
-            } => self.set_credential(holder, credential.as_ref()),
-            Proposal::HqCursor { cursor } => self.move_hq_cursor(*cursor),
             Proposal::Retire {
                 lane,
                 reason,
                 by,
                 now_ms,
             } => self.retire(*lane, reason, by, *now_ms),
-            Proposal::Recover {
-                epoch,
-                survivor,
-                by,
-                now_ms,
-            } => self.recover(*epoch, *survivor, by, *now_ms),
+            Proposal::BeginEpoch(cause) => self.begin_epoch(cause),
+            Proposal::EndReplay => self.end_replay(),
             Proposal::Claim {
                 lane,
                 entries,
@@ -125,11 +114,7 @@ impl Rules<'_, '_> {
                 next_seq,
                 leases_expired,
             } => self.report_unreachable(*lane, *next_seq, *leases_expired),
-            Proposal::Settle {
-                number,
-                settlement,
-                accept_published,
-            } => self.settle(*number, settlement, *accept_published),
+            Proposal::Settle { number, settlement } => self.settle_and_record(*number, settlement),
             Proposal::Fence {
                 lane,
                 active,
@@ -147,8 +132,6 @@ impl Rules<'_, '_> {
         let record = StoreRecord {
             store,
             name: name.to_owned(),
-            epoch: Epoch::FIRST.number,
-            epoch_mark: Epoch::FIRST.mark,
             cluster_version,
         };
         self.put_row(Table::Meta, STORE_KEY, &record)
@@ -166,20 +149,6 @@ impl Rules<'_, '_> {
             used_by: None,
         };
         self.put_row(Table::Invitation, &invitation.to_be_bytes(), &record)?;
-        Ok(Outcome::Done)
-    }
-
-    fn move_hq_cursor(&mut self, cursor: u64) -> Result<Outcome, TableError> {
-        let known = counter(self.tables, ENTRY_COUNT_KEY)?;
-        let before = counter(self.tables, HQ_CURSOR_KEY)?;
-        if cursor > known {
-            return refused(
-                "The head office cursor refers to an entry that this store does not have.",
-            );
-        }
-        if cursor > before {
-            self.put_row(Table::Meta, HQ_CURSOR_KEY, &cursor)?;
-        }
         Ok(Outcome::Done)
     }
 
@@ -228,8 +197,7 @@ impl Rules<'_, '_> {
             match entry.check_follows(store.store, &lane.head) {
                 Ok(head) => {
                     lane.head = head;
-                    self.settle_stranded(entry.lane, entry)?;
-                    self.apply_entry(entry, lane)?;
+                    self.apply_in_isolation(entry, lane)?;
                 }
                 Err(error) => self.refuse_entry(entry, &error)?,
             }
@@ -241,7 +209,8 @@ impl Rules<'_, '_> {
                 self.put_row(Table::Lane, &id.0, &lane)?;
             }
         }
-        self.review_suspected_overspends()?;
+        // If the review fails, it is repeated after the next batch. It must not hold up this one.
+        self.isolate(|rules| rules.review_suspected_overspends())?;
         Ok(Outcome::Ingested { next })
     }
 
@@ -263,7 +232,11 @@ impl Rules<'_, '_> {
         self.raise_for_entry(ExceptionKind::BrokenChain, Some(entry), broken.note())
     }
 
-    fn apply_entry(&mut self, entry: &Entry, lane: &mut LaneRecord) -> Result<(), TableError> {
+    pub(crate) fn apply_entry(
+        &mut self,
+        entry: &Entry,
+        lane: &mut LaneRecord,
+    ) -> Result<(), TableError> {
         let global = self.increment_counter(ENTRY_COUNT_KEY)?;
         self.put_row(Table::Entry, &global.to_be_bytes(), entry)?;
         let cluster_version = StoreView::new(self.tables).cluster_version()?;
@@ -272,10 +245,14 @@ impl Rules<'_, '_> {
                 "it has version {}, but the cluster version is {cluster_version}",
                 body.v
             )),
+            Err(EntryError::Invalid { reason, .. }) => return self.quarantine(entry, &reason),
             read => read.map_err(|error| error.to_string()),
         };
         match read {
             Ok(body) => {
+                if let Some(reason) = self.foreign_receipt_reason(&body.fact)? {
+                    return self.quarantine(entry, &reason);
+                }
                 match body.fact {
                     Fact::LaneStarted { supports, .. } => {
                         lane.closed = false;
@@ -284,11 +261,17 @@ impl Rules<'_, '_> {
                         self.raise_cluster_version()?;
                     }
                     Fact::LaneClosed => lane.closed = true,
+                    Fact::Decided(ref decision) => self.apply_decision(lane, decision)?,
                     Fact::Register { .. }
+                    | Fact::StatusChanged { .. }
                     | Fact::ClockCorrected { .. }
                     | Fact::SharesReturned { .. }
                     | Fact::Audit { .. }
+                    | Fact::ChangePart(_)
+                    | Fact::ChangeSet(_)
+                    | Fact::ChangeSetDue { .. }
                     | Fact::SellingResumed { .. }
+                    | Fact::Rejoined { .. }
                     | Fact::Salvaged { .. } => {}
                 }
                 self.apply_fact(entry, global, &body.fact)
@@ -308,9 +291,15 @@ impl Rules<'_, '_> {
             Fact::ClockCorrected { machine_ms, now_ms } => {
                 self.report_wrong_clock(entry, *machine_ms, *now_ms)
             }
+            Fact::Rejoined { epoch } => self.record_rejoin(entry, *epoch),
             Fact::SharesReturned { shares } => self.return_shares(entry.lane, shares),
-            Fact::LaneStarted { .. }
-            | Fact::LaneClosed
+            Fact::ChangePart(_)
+            | Fact::ChangeSet(_)
+            | Fact::ChangeSetDue { .. }
+            | Fact::LaneStarted { .. } => self.apply_change_fact(entry, fact),
+            Fact::LaneClosed => self.return_shares_at_close(entry.lane, entry.seq),
+            Fact::Decided(_)
+            | Fact::StatusChanged { .. }
             | Fact::Audit { .. }
             | Fact::SellingResumed { .. } => Ok(()),
         }
@@ -353,12 +342,12 @@ impl Rules<'_, '_> {
             return Ok(());
         }
         self.put_row(Table::Meta, &key, &entry.lane)?;
-        let receipt = match original.body().map(|body| body.fact) {
-            Ok(Fact::Register {
-                event: Event::Sale(SaleEvent::Completed { receipt, .. }),
-                ..
-            }) => receipt,
-            _ => return Ok(()),
+        let Some(event) = original.event() else {
+            return Ok(());
+        };
+        self.track_salvaged_cards(entry, original, &event)?;
+        let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
+            return Ok(());
         };
         let lane = StoreView::new(self.tables).lane(original.lane)?;
         let lane = lane.map_or_else(
@@ -394,212 +383,5 @@ impl Rules<'_, '_> {
             self.deduct_sold_stock(entry, receipt, line)?;
         }
         Ok(())
-    }
-
-    fn apply_reference(
-        &mut self,
-        by: (&str, u64),
-        records: &[Record],
-    ) -> Result<Outcome, TableError> {
-        if let Some(reason) = self.refusal_reason(records)? {
-            return refused(reason);
-        }
-        let version = BookVersion(self.increment_counter(BOOK_VERSION_KEY)?);
-        self.record_local_version(version, by, records)?;
-        // Update the item count once at the end, because an import adds hundreds of items in one change.
-        let mut new_items = 0;
-        for record in records {
-            match record {
-                Record::Item(item) => new_items += self.upsert_item(item, version)?,
-                other => self.apply_record(other, version)?,
-            }
-        }
-        self.count_items(new_items)?;
-        Ok(Outcome::Changed { version })
-    }
-
-    pub(crate) fn apply_record(
-        &mut self,
-        record: &Record,
-        version: BookVersion,
-    ) -> Result<(), TableError> {
-        match record {
-            Record::Item(item) => self
-                .upsert_item(item, version)
-                .and_then(|new| self.count_items(new)),
-            Record::Department(d) => self.put_row(Table::Department, d.id.0.as_bytes(), d),
-            Record::Tax(tax) => self.put_row(Table::Tax, tax.id.0.as_bytes(), tax),
-            Record::Employee(e) => self.put_row(Table::Employee, e.id.0.as_bytes(), e),
-            Record::Customer(customer) => self.import_customer(customer),
-            Record::Promotions(text) => self.set_promotions(text, version),
-            Record::Stock { item, milli } => self.import_stock(item, *milli),
-            // These variants never reach the log. Parsing them depends on the release, so the proposing lane
-            // converts them to full records first.
-            Record::Row(_) | Record::SettingsPatch(_) => Ok(()),
-            Record::Recall(recall) => self.apply_recall(recall),
-            Record::Settings(settings) => self.put_row(Table::Settings, SETTINGS_KEY, settings),
-        }
-    }
-
-    /// Returns the reason these records cannot be applied together, if there is one.
-    pub(crate) fn refusal_reason(&self, records: &[Record]) -> Result<Option<String>, TableError> {
-        Ok(self
-            .mixed_currency_refusal(records)?
-            .or(StoreView::new(self.tables).last_manager_refusal(records)?))
-    }
-
-    /// Rejects records that would give the store two currencies, because a lane cannot add amounts in
-    /// different currencies.
-    fn mixed_currency_refusal(&self, records: &[Record]) -> Result<Option<String>, TableError> {
-        let settings: Option<Settings> = row(self.tables, Table::Settings, SETTINGS_KEY)?;
-        let mut currency = settings.unwrap_or_default().currency;
-        // Promotions also tie the store to its currency, because they contain amounts.
-        let mut priced = counter(self.tables, ITEM_COUNT_KEY)? > 0
-            || !self.tables.scan(Table::Promotions, &[], 1)?.is_empty();
-        for record in records {
-            match record {
-                Record::Settings(settings) if priced && settings.currency != currency => {
-                    return Ok(Some(format!(
-                        "The store's prices are in {currency}. Its currency can be changed only \
-                         before the first item or promotion is imported."
-                    )));
-                }
-                Record::Settings(settings) => currency = settings.currency,
-                Record::Item(item) => {
-                    let amounts = [Some(item.price), item.deposit, item.selling.floor];
-                    let other = amounts
-                        .into_iter()
-                        .flatten()
-                        .find(|amount| amount.currency() != currency);
-                    if let Some(other) = other {
-                        return Ok(Some(format!(
-                            "Item {} is priced in {}, and the store's currency is {currency}. \
-                             Import its prices in {currency}.",
-                            item.id,
-                            other.currency()
-                        )));
-                    }
-                    priced = true;
-                }
-                Record::Promotions(_) => priced = true,
-                _ => {}
-            }
-        }
-        Ok(None)
-    }
-
-    fn apply_recall(&mut self, recall: &Recall) -> Result<(), TableError> {
-        let key = recall.item.0.as_bytes();
-        if recall.all_lots || !recall.lots.is_empty() {
-            self.put_row(Table::Recall, key, recall)
-        } else {
-            self.tables.set(Table::Recall, key, None)
-        }
-    }
-
-    fn count_items(&mut self, new: u64) -> Result<(), TableError> {
-        match new {
-            0 => Ok(()),
-            new => self.put_row(
-                Table::Meta,
-                ITEM_COUNT_KEY,
-                &(counter(self.tables, ITEM_COUNT_KEY)? + new),
-            ),
-        }
-    }
-
-    /// Inserts or updates an item. Returns 1 if the item is new, otherwise 0.
-    fn upsert_item(&mut self, new: &Item, version: BookVersion) -> Result<u64, TableError> {
-        let key = new.id.0.as_bytes();
-        let old: Option<Item> = row(self.tables, Table::Item, key)?;
-        let mut item = new.clone();
-        item.earlier_prices.clear();
-        item.price_since = version;
-        item.price_since.0 += failpoints::noise("unordered-map-in-apply");
-        if let Some(old) = &old {
-            item.price_since = old.price_since;
-            item.earlier_prices = old.earlier_prices.clone();
-            if old.price != new.price {
-                item.price_since = version;
-                let replaced = PriceSince {
-                    since: old.price_since,
-                    price: old.price,
-                };
-                item.earlier_prices.insert(0, replaced);
-                item.earlier_prices.truncate(Item::EARLIER_PRICES_MAX);
-            }
-            for code in old.codes.iter().filter(|code| !new.codes.contains(code)) {
-                self.free_code(code, &old.id)?;
-            }
-        }
-        for code in &new.codes {
-            self.claim_code(code, &new.id)?;
-        }
-        self.put_row(Table::Item, key, &item)?;
-        Ok(old.is_none().into())
-    }
-
-    fn free_code(&mut self, code: &ItemCode, item: &ItemId) -> Result<(), TableError> {
-        let key = code.key();
-        let holder: Option<ItemId> = row(self.tables, Table::Code, key.as_bytes())?;
-        if holder.as_ref() == Some(item) {
-            self.tables.set(Table::Code, key.as_bytes(), None)?;
-        }
-        Ok(())
-    }
-
-    fn claim_code(&mut self, code: &ItemCode, item: &ItemId) -> Result<(), TableError> {
-        let key = code.key();
-        let holder: Option<ItemId> = row(self.tables, Table::Code, key.as_bytes())?;
-        match holder {
-            Some(holder) if holder == *item => return Ok(()),
-            Some(before) => {
-                // Remove the code from the item that had it before. Otherwise, the next update to that item
-                // would claim the code again.
-                if let Some(mut old) = row::<Item>(self.tables, Table::Item, before.0.as_bytes())? {
-                    old.codes.retain(|own| own != code);
-                    self.put_row(Table::Item, before.0.as_bytes(), &old)?;
-                }
-                let code = &key;
-                let moved = exception::CodeMoved { code, before, item }.note();
-                self.raise_for_entry(ExceptionKind::CodeMoved, None, moved)?;
-            }
-            None => {}
-        }
-        self.put_row(Table::Code, key.as_bytes(), item)
-    }
-
-    fn set_promotions(&mut self, text: &str, version: BookVersion) -> Result<(), TableError> {
-        self.put_row(Table::Promotions, &version.0.to_be_bytes(), &text)?;
-        let rows = self
-            .tables
-            .scan(Table::Promotions, &[], 2 * PROMOTIONS_KEPT)?;
-        let surplus = rows.len().saturating_sub(PROMOTIONS_KEPT);
-        for (key, _) in rows.into_iter().take(surplus) {
-            self.tables.set(Table::Promotions, &key, None)?;
-        }
-        Ok(())
-    }
-}
-
-impl StoreView<'_> {
-    /// Returns a refusal reason if these records would remove the last manager. In a store without a manager,
-    /// anyone can make changes.
-    pub fn last_manager_refusal(&self, records: &[Record]) -> Result<Option<String>, TableError> {
-        let changed = BTreeMap::from_iter(records.iter().filter_map(|record| match record {
-            Record::Employee(one) => Some((&one.id, one.is_active_manager())),
-            _ => None,
-        }));
-        if changed.is_empty() || changed.values().any(|manages| *manages) {
-            return Ok(None);
-        }
-        let mut managers = self.employees()?;
-        managers.retain(Employee::is_active_manager);
-        let is_last =
-            !managers.is_empty() && managers.iter().all(|one| changed.contains_key(&one.id));
-        Ok(is_last.then(|| {
-            "This would remove the store's last manager. Make someone else a manager first."
-                .to_owned()
-        }))
     }
 }

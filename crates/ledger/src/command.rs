@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{BookVersion, Record};
 use model::{LaneId, StoreId};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Credential, CredentialHolder, DepartureReason, Entry, Epoch, Grant, Incarnation, InvitationId,
-    Seq, Settlement, ShareRequest, Transfer,
+    DepartureReason, Entry, EpochCause, Grant, Incarnation, InvitationId, Seq, Settlement,
+    ShareRequest, Transfer,
 };
 
 /// The version of the command encoding that this release writes. It is the first byte of every command.
@@ -31,20 +30,6 @@ pub enum Proposal {
     /// Applies journal entries from one or more lanes. Any lane that holds an entry may offer it. Only the
     /// next expected entry from each lane is applied, so this command is idempotent.
     Ingest { entries: Vec<Entry> },
-    /// New or changed reference data. It takes effect as a single price book version.
-    Reference {
-        author: String,
-        /// When the author made the change, by their lane's clock.
-        at_ms: u64,
-        records: Vec<Record>,
-    },
-    /// Issues a badge or a token, replacing the holder's previous one. If `credential` is `None`, the
-    /// previous one is revoked.
-    Credential {
-        author: String,
-        holder: CredentialHolder,
-        credential: Option<Credential>,
-    },
     /// Registers a one-time invitation code that a member lane has displayed.
     Invite {
         invitation: InvitationId,
@@ -64,8 +49,6 @@ pub enum Proposal {
         /// invitation has expired.
         now_ms: u64,
     },
-    /// Records that head office has every entry up to this global sequence number.
-    HqCursor { cursor: u64 },
     /// Permanently removes a lane from the store.
     Retire {
         lane: LaneId,
@@ -73,32 +56,13 @@ pub enum Proposal {
         by: String,
         now_ms: u64,
     },
-    /// Resumes the store on a single lane after the store has permanently lost its quorum. All other lanes
-    /// are marked as missing until they rejoin.
-    Recover {
-        epoch: Epoch,
-        survivor: LaneId,
-        by: String,
-        now_ms: u64,
-    },
-    /// Applies a head office publication as a single price book version.
-    ///
-    /// The command is refused unless `after` is the last publication that the store applied, so it is safe to
-    /// propose more than once. If a manager has also changed a published record, [`catalog::ConflictRule`]
-    /// decides which version is used.
-    Publish {
-        /// The publication number assigned by head office, starting at 1. A store receives only the
-        /// publications addressed to it, so it may see gaps.
-        number: u64,
-        after: u64,
-        author: String,
-        /// When it was published, by head office's clock.
-        at_ms: u64,
-        records: Vec<Record>,
-        /// Human-readable reasons why the proposing lane had to skip some of the publication's records.
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        skipped: Vec<String>,
-    },
+    /// The first command of every epoch but the first. Until [`Proposal::EndReplay`], entries are applied
+    /// only through [`Proposal::Replay`], and nothing is granted or transferred.
+    BeginEpoch(EpochCause),
+    /// Applies entries from earlier epochs, in causal order.
+    Replay { entries: Vec<Entry> },
+    /// Ends the replay. This is refused while entries that the closing record names are missing.
+    EndReplay,
     /// Fences the second of two processes that claimed the same lane at the same time.
     Fence {
         lane: LaneId,
@@ -106,12 +70,7 @@ pub enum Proposal {
         fenced: Incarnation,
     },
     /// Records a manager's decision on an exception.
-    Settle {
-        number: u64,
-        settlement: Settlement,
-        /// Whether to apply the head office records that were held back pending this decision.
-        accept_published: bool,
-    },
+    Settle { number: u64, settlement: Settlement },
     /// Requests shares of limited resources for a lane. `entries` are applied first, because they may add to
     /// a requested resource, for example by loading a gift card.
     Claim {
@@ -141,9 +100,6 @@ pub enum Outcome {
     /// The next expected sequence number for each lane whose entries were offered.
     Ingested {
         next: BTreeMap<LaneId, Seq>,
-    },
-    Changed {
-        version: BookVersion,
     },
     /// The lane is now a member, with this node id and lane number.
     Admitted {

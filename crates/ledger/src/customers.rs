@@ -2,8 +2,7 @@
 //!
 //! - For each field, the last write wins. Writes are ordered by timestamp ([`Hlc`]) and then by lane id. If
 //!   two lanes changed a field from the same value to different values, an exception is raised.
-//! - An import or a head office publication replaces the whole customer record. Changes that reach the store
-//!   after it are applied on top.
+//! - An import or a head office publication writes fields in the same way, ordered by [`Revision`].
 //! - If two lanes created different customers with the same number, the fields are merged as above and an
 //!   exception is raised.
 //! - Merging one customer into another permanently makes the first number an alias of the second. The alias
@@ -18,7 +17,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Customer, CustomerField, CustomerId};
+use catalog::{Customer, CustomerField, CustomerId, Record};
 use i18n::{Note, exception};
 use model::{
     CustomerEvent, Event, LaneId, PurchaseHistory, Receipt, account_balance_key, points_key,
@@ -30,13 +29,29 @@ use crate::apply::Rules;
 use crate::limits::redemption_key;
 use crate::purchases::customer_prefix;
 use crate::store::{decode, encode, row};
-use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, StoreView, Table, TableError, Tables};
+use crate::{
+    Entry, ExceptionKind, Hlc, RedemptionRecord, Revision, Revisions, StoreView, Table, TableError,
+    Tables,
+};
 
 /// The timestamp and lane of a write. Together, they determine the order of concurrent writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct WriteVersion {
     at: Hlc,
     lane: LaneId,
+}
+
+impl WriteVersion {
+    /// Returns the revision that orders this write among those of change sets.
+    fn revision(self) -> Revision {
+        Revision {
+            ms: self.at.wall_ms,
+            step: self.at.counter,
+            lane: u32::MAX,
+            publication: 0,
+            is_local: true,
+        }
+    }
 }
 
 /// Replication metadata for a customer.
@@ -106,6 +121,16 @@ impl Customers<'_> {
         row(self.0, Table::Customer, id.0.as_bytes())
     }
 
+    fn revisions(&self, id: &CustomerId) -> Result<Revisions, TableError> {
+        let record = Record::Customer(Customer::new(id.clone()));
+        Ok(StoreView::new(self.0).record_history(&record)?.revisions)
+    }
+
+    fn put_revisions(&mut self, id: &CustomerId, revisions: Revisions) -> Result<(), TableError> {
+        let record = Record::Customer(Customer::new(id.clone()));
+        Rules::new(self.0, 0).put_history(&record, &revisions.into())
+    }
+
     /// Applies a customer event. Other events are ignored.
     fn apply(&mut self, event: &Event, version: WriteVersion) -> Result<Conflict, TableError> {
         match event {
@@ -148,6 +173,7 @@ impl Customers<'_> {
         let twice = || exception::CustomerTwice { customer: &id }.note();
         let mut conflict = (created && known.is_some()).then(twice);
         let mut known = known.unwrap_or_else(|| Customer::new(id.clone()));
+        let mut written = self.revisions(&id)?;
         for (field, text) in fields {
             if let Some(other) = notes
                 .last_write
@@ -174,9 +200,11 @@ impl Customers<'_> {
             let is_newest = notes
                 .last_write
                 .get(field)
-                .is_none_or(|before| *before < version);
+                .is_none_or(|before| *before < version)
+                && written.of(field.name()) <= version.revision();
             // Skip a value that this release cannot parse. A newer release may have written it.
             if is_newest && known.set_field(*field, text).is_ok() {
+                written.raise(field.name(), version.revision());
                 notes.last_write.insert(*field, version);
                 notes.base.remove(field);
                 notes
@@ -186,6 +214,7 @@ impl Customers<'_> {
         }
         self.put(Table::Customer, id.0.as_bytes(), &known)?;
         self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
+        self.put_revisions(&id, written)?;
         Ok(conflict)
     }
 
@@ -239,7 +268,8 @@ impl Customers<'_> {
         };
         self.put(Table::CustomerMetadata, id.0.as_bytes(), &erased)?;
         self.take_history(&id)?;
-        Ok(())
+        // If the number is reused, an older import must not bring the erased details back.
+        self.put_revisions(&id, Revisions::of_all_fields(version.revision()))
     }
 
     /// Removes and returns a balance from the credit table.
@@ -363,13 +393,8 @@ impl Rules<'_, '_> {
             lane: entry.lane,
         };
         let conflict = Customers(self.tables).apply(event, version)?;
-        if let Event::Customer(CustomerEvent::CustomerSaved { customer, by, .. }) = event
-            && let Some(changed) = StoreView::new(self.tables).resolve_customer(customer)?
-        {
-            self.record_local_change(
-                &catalog::Record::Customer(changed),
-                (&by.0, version.at.wall_ms),
-            )?;
+        if let Event::Customer(CustomerEvent::CustomerSaved { by, .. }) = event {
+            self.record_author(version.revision(), &by.0)?;
         }
         if let Event::Customer(CustomerEvent::CustomersMerged { .. }) = event {
             self.merge_escrows()?;
@@ -392,17 +417,10 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// Stores a customer record from an import or from head office.
-    pub(crate) fn import_customer(&mut self, customer: &Customer) -> Result<(), TableError> {
-        let key = customer.id.0.as_bytes();
-        let notes = notes(self.tables, &customer.id)?;
-        if notes.merged_into.is_some() || notes.erased.is_some() {
-            return Ok(());
-        }
-        if notes != CustomerMetadata::default() {
-            self.tables.set(Table::CustomerMetadata, key, None)?;
-        }
-        self.put_row(Table::Customer, key, customer)
+    /// Returns whether imports and publications must ignore this customer number.
+    pub(crate) fn is_merged_or_erased(&self, id: &CustomerId) -> Result<bool, TableError> {
+        let notes = notes(self.tables, id)?;
+        Ok(notes.merged_into.is_some() || notes.erased.is_some())
     }
 }
 

@@ -10,6 +10,7 @@ use model::{
 };
 
 use crate::apply::Rules;
+use crate::exceptions::with_amount_at_stake;
 use crate::store::{day_key, row};
 use crate::{
     Entry, ExceptionKind, Holder, LaneDayRecord, StoreDayRecord, StoreView, SuspendedRecord, Table,
@@ -36,8 +37,11 @@ impl Rules<'_, '_> {
                 self.suspend_sale(ticket, open)
             }
             Event::Sale(SaleEvent::Resumed {
-                ticket, from: None, ..
-            }) => self.resume_sale(entry, ticket),
+                ticket,
+                open,
+                from: None,
+                ..
+            }) => self.resume_sale(entry, ticket, open),
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.record_late_receipt(entry, receipt)
             }
@@ -150,7 +154,7 @@ impl Rules<'_, '_> {
         self.put_row(Table::Suspended, ticket.as_bytes(), &record)
     }
 
-    fn resume_sale(&mut self, entry: &Entry, ticket: &str) -> Result<(), TableError> {
+    fn resume_sale(&mut self, entry: &Entry, ticket: &str, cart: &Cart) -> Result<(), TableError> {
         let known: SuspendedRecord =
             row(self.tables, Table::Suspended, ticket.as_bytes())?.unwrap_or_default();
         if let Some(first) = known.resumed_on {
@@ -159,7 +163,9 @@ impl Rules<'_, '_> {
                 first: self.lane_number(first)?,
                 second: self.lane_number(entry.lane)?,
             };
-            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), twice.note());
+            // Both sales count the payments that were made before the sale was suspended.
+            let message = with_amount_at_stake(twice.note(), cart.amount_paid());
+            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), message);
         }
         if let Some(open) = known.open {
             self.replace_holds(&Holder::Ticket(ticket.to_owned()), &open.reservations, &[])?;

@@ -125,6 +125,12 @@ pub enum EntryError {
         seq: Seq,
         reason: String,
     },
+    #[error("entry {lane:?}/{seq} is invalid: {reason}")]
+    Invalid {
+        lane: LaneId,
+        seq: Seq,
+        reason: String,
+    },
     #[error("entry {lane:?}/{seq} has version {found}, which requires a later release")]
     UnsupportedVersion { lane: LaneId, seq: Seq, found: u16 },
     #[error("entry {lane:?}/{seq} breaks the hash chain: {reason}")]
@@ -170,13 +176,27 @@ impl Entry {
         EntryError::Unreadable {
             lane: self.lane,
             seq: self.seq,
-            reason: error.to_string(),
+            // A decoding error may quote any part of the entry.
+            reason: model::truncate_text(&error.to_string()),
         }
     }
 
-    /// Decodes the entry. Fails if the entry was written by a later release, although its hash chain can
-    /// still be verified.
+    /// Decodes and validates the entry. Fails if the entry is invalid or was written by a later release,
+    /// although its hash chain can still be verified.
     pub fn body(&self) -> Result<EntryBody, EntryError> {
+        let body = self.decode()?;
+        match body.fact.validate() {
+            Ok(()) => Ok(body),
+            Err(invalid) => Err(EntryError::Invalid {
+                lane: self.lane,
+                seq: self.seq,
+                reason: invalid.0,
+            }),
+        }
+    }
+
+    /// Like [`Entry::body`], but without validation. Never compute with the amounts in the result.
+    pub fn decode(&self) -> Result<EntryBody, EntryError> {
         let read: Result<EntryBody, _> = cbor4ii::serde::from_slice(&self.bytes);
         let found = match &read {
             Ok(body) => body.v,

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::apply::{Rules, refused};
 use crate::customers::resolve_merged;
 use crate::store::{encode, row};
-use crate::{Outcome, StoreView, Table, TableError};
+use crate::{LaneRecord, Outcome, Seq, StoreView, Table, TableError};
 
 const TOTALS_KEY: &[u8] = b"reservation-totals";
 
@@ -275,6 +275,12 @@ impl StoreView<'_> {
     }
 }
 
+/// Whether the process that requested a share has closed. Nothing would return such a share until its lane
+/// opens again.
+fn is_orphaned(share: ShareId, lane: &LaneRecord) -> bool {
+    lane.closed && share.started < lane.head.next_seq
+}
+
 type Column = fn(&mut ReservationTotals) -> &mut i64;
 
 impl Rules<'_, '_> {
@@ -287,11 +293,15 @@ impl Rules<'_, '_> {
         lane: LaneId,
         requests: &[ShareRequest],
     ) -> Result<Outcome, TableError> {
-        if !StoreView::new(self.tables)
-            .lane(lane)?
-            .is_some_and(|lane| lane.is_member())
-        {
+        let record = StoreView::new(self.tables).lane(lane)?;
+        let Some(record) = record.filter(LaneRecord::is_member) else {
             return refused("This lane does not belong to the store.");
+        };
+        if requests
+            .iter()
+            .any(|one| is_orphaned(one.share.id, &record))
+        {
+            return refused("This lane has closed since it made the request.");
         }
         let grants = requests
             .iter()
@@ -348,6 +358,22 @@ impl Rules<'_, '_> {
         Ok(Grant { units, shortage })
     }
 
+    /// Restores a share that was granted in an earlier epoch. Its lane returns it if it is no longer needed.
+    pub(crate) fn restore_share(&mut self, lane: LaneId, share: &Share) -> Result<(), TableError> {
+        let Reservation { resource, units } = &share.reservation;
+        let store = StoreView::new(self.tables);
+        let (mut record, holder) = (store.escrow(resource)?, Holder::Share(lane, share.id));
+        let is_ended = store
+            .lane(lane)?
+            .is_some_and(|lane| is_orphaned(share.id, &lane));
+        if *units <= 0 || is_ended || record.holdings.contains_key(&holder) {
+            return Ok(());
+        }
+        self.add_to_totals(resource, *units, |sum| &mut sum.granted)?;
+        record.holdings.insert(holder, *units);
+        self.put_escrow(record)
+    }
+
     /// After a customer merge, transfers the old customer number's holdings to the surviving number.
     pub(crate) fn merge_escrows(&mut self) -> Result<(), TableError> {
         for old in StoreView::new(self.tables).escrows()? {
@@ -356,7 +382,8 @@ impl Rules<'_, '_> {
                 self.tables
                     .set(Table::Escrow, &resource_key(&old.resource), None)?;
                 for (holder, units) in old.holdings {
-                    *new.holdings.entry(holder).or_default() += units;
+                    let held = new.holdings.entry(holder).or_default();
+                    *held = held.saturating_add(units);
                 }
                 self.put_escrow(new)?;
             }
@@ -443,6 +470,15 @@ impl Rules<'_, '_> {
         ids: &[ShareId],
     ) -> Result<(), TableError> {
         self.end_shares(lane, |id| ids.contains(id), |sum| &mut sum.returned)
+    }
+
+    /// Returns the shares of the process that closed with the entry `seq`, and those of earlier processes.
+    pub(crate) fn return_shares_at_close(
+        &mut self,
+        lane: LaneId,
+        seq: Seq,
+    ) -> Result<(), TableError> {
+        self.end_shares(lane, |id| id.started <= seq, |sum| &mut sum.returned)
     }
 
     /// Releases all shares and reservations of a lane. This accepts the risk that the lane has already spent

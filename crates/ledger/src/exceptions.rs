@@ -2,6 +2,7 @@
 
 use i18n::{Note, Text, headline};
 use model::{LaneId, LocalTime};
+use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -27,10 +28,19 @@ impl Settlement {
     pub const BY_RULE: &str = model::SYSTEM_EMPLOYEE_ID;
 }
 
+/// Appends the amount at stake to an exception's message, unless there is none.
+pub(crate) fn with_amount_at_stake(message: Note, amount: Option<Money>) -> Note {
+    match amount.filter(|amount| !amount.is_zero()) {
+        Some(amount) => message.followed_by(i18n::exception::AtStake { amount }.note()),
+        None => message,
+    }
+}
+
 impl ExceptionKind {
     pub fn headline(self) -> Text {
         match self {
             Self::UnreadableFact => headline::UNREADABLE_FACT,
+            Self::Quarantined => headline::QUARANTINED,
             Self::BrokenChain => headline::BROKEN_CHAIN,
             Self::CodeMoved => headline::CODE_MOVED,
             Self::NotCounted => headline::NOT_COUNTED,
@@ -67,7 +77,7 @@ impl ExceptionKind {
 }
 
 impl StoreView<'_> {
-    pub(crate) fn is_exception_open(&self, number: u64) -> Result<bool, TableError> {
+    pub fn is_exception_open(&self, number: u64) -> Result<bool, TableError> {
         let record: Option<ExceptionRecord> =
             row(self.tables, Table::Exception, &number.to_be_bytes())?;
         Ok(record.is_some_and(|record| record.settled.is_none()))
@@ -156,24 +166,8 @@ impl Rules<'_, '_> {
         &mut self,
         number: u64,
         settlement: &Settlement,
-        accept_published: bool,
     ) -> Result<Outcome, TableError> {
-        let store = StoreView::new(self.tables);
-        let accepted = if accept_published {
-            store.held_back_records(number)?
-        } else {
-            Vec::new()
-        };
-        if accept_published && accepted.is_empty() && store.is_exception_open(number)? {
-            return refused(format!(
-                "Exception {number} has no head office changes to accept, or the records \
-                 have changed since. Nothing was settled."
-            ));
-        }
-        if let Some(reason) = self.refusal_reason(&accepted)? {
-            return refused(format!("{reason} Nothing was settled."));
-        }
-        self.release_held_back(number, &accepted)?;
+        self.discard_held_back(number)?;
         if let Some(ExceptionRecord {
             kind: ExceptionKind::ReservationsStranded,
             lane: Some(lane),

@@ -1,10 +1,11 @@
 //! The facts that a lane records in its journal.
 
 use catalog::CustomerId;
-use model::{Event, ShareId};
+use model::{Event, ShareId, StatusChange};
+use money::InvalidData;
 use serde::{Deserialize, Serialize};
 
-use crate::{Entry, Seq};
+use crate::{ChangeSet, Entry, Revision, Seq};
 
 /// The content of a journal entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +23,8 @@ pub enum Fact {
     /// The lane resumed selling after a period in which it could not write to its journal. `reason` is the
     /// cause of the failure, and `since_ms` is the wall-clock time when it began.
     SellingResumed { reason: String, since_ms: u64 },
+    /// The lane's mode, leader, voter set or links changed. This is only a record: no rule depends on it.
+    StatusChanged { changes: Vec<StatusChange> },
     /// A register event. `request` is the caller's idempotency key. It is stored on every event of a command,
     /// so that a command sent twice is executed once.
     Register {
@@ -32,9 +35,20 @@ pub enum Fact {
     /// An action performed outside the register. `by` identifies who performed it: an employee (by number), a
     /// program, or head office.
     Audit { by: String, action: AuditAction },
+    /// A piece of the encoded changes of a large change set. It has no effect until a [`Fact::ChangeSet`]
+    /// lists it.
+    ChangePart(#[serde(with = "serde_bytes")] Vec<u8>),
+    /// Changes to reference data.
+    ChangeSet(Box<ChangeSet>),
+    /// The start time of a scheduled change set has come. Any number of lanes may report this.
+    ChangeSetDue { id: Revision },
     /// An entry from a forked journal, written by a clone of a lane's disk. A lane that held a replica of the
     /// entry preserves it here unchanged, so that it is not lost with the clone.
     Salvaged { entry: Entry },
+    /// A copy of a decision that the store made while this lane was the leader.
+    Decided(crate::Decision),
+    /// The lane has joined `epoch`, which a manager started without it.
+    Rejoined { epoch: crate::Epoch },
     /// The lane will never draw on these shares again.
     SharesReturned { shares: Vec<ShareId> },
     /// The machine's clock was wrong. It read `machine_ms` when other machines or a person gave the time as
@@ -42,14 +56,46 @@ pub enum Fact {
     ClockCorrected { machine_ms: u64, now_ms: u64 },
 }
 
+impl Fact {
+    /// Removes the contents of change sets, which include PIN hashes, credential hashes and personal details.
+    /// Call this before showing a fact to anyone. The audit trail describes the same changes without them.
+    pub fn redacted(mut self) -> Fact {
+        match &mut self {
+            Fact::ChangePart(bytes) => bytes.clear(),
+            Fact::ChangeSet(set) => {
+                set.changes.clear();
+                set.credentials.clear();
+                set.rejected = None;
+            }
+            Fact::Salvaged { entry }
+                if entry
+                    .body()
+                    .is_ok_and(|body| body.fact.clone().redacted() != body.fact) =>
+            {
+                entry.bytes.clear();
+            }
+            _ => {}
+        }
+        self
+    }
+
+    /// Checks that the rules can apply this fact. See [`Event::validate`].
+    pub fn validate(&self) -> Result<(), InvalidData> {
+        match self {
+            Fact::Register { event, .. } => event.validate(),
+            _ => Ok(()),
+        }
+    }
+}
+
 /// An action recorded in the audit trail.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AuditAction {
-    /// Reference data changes. They are journaled before being proposed, so that a crash cannot hide them.
+    /// The values before and after a change set or a manager's action.
     Changed(Vec<AuditedChange>),
-    /// The store refused a batch of changes or did not confirm it in time. `seq` is the sequence number of
-    /// the batch's last entry in this journal.
+    /// The store refused an action or did not confirm it in time. `seq` is the sequence number of the action's
+    /// entry in this journal.
     Unconfirmed {
         seq: Seq,
         reason: String,

@@ -1,7 +1,7 @@
 //! Tracks each lane's open sale: its events, its reservations, and whether another lane has taken it over.
 
 use catalog::Reference;
-use i18n::exception;
+use i18n::{Note, exception};
 use model::{
     CardEvent, CardOperation, CardResponse, CardTransaction, Cart, CartEvent, CartId, Event,
     LaneId, OpenSale, Receipt, ReceiptId, Register, Reservation, SaleEvent, StrayCharge,
@@ -11,7 +11,9 @@ use money::Money;
 use sale::evolve;
 use serde::{Deserialize, Serialize};
 
+use crate::abandoned_cards::{request_note, transaction_note};
 use crate::apply::Rules;
+use crate::exceptions::with_amount_at_stake;
 use crate::store::{encode, row};
 use crate::{Entry, ExceptionKind, Holder, LaneRecord, Seq, StoreView, Table, TableError};
 
@@ -122,6 +124,46 @@ impl StoreView<'_> {
     pub fn is_card_shared(&self, request: &model::CardRequest) -> Result<bool, TableError> {
         let first = self.handover(&request.cart.takeover_id(0))?;
         Ok(request.inherited.is_some() || first.is_some_and(|record| record.from.has_card))
+    }
+
+    /// Describes the card payments that a lane made for a sale that was taken over, if the new lane does not
+    /// know about them. The old lane reverses them when it gives up the sale, but it may never return.
+    pub(crate) fn cards_after_takeover(
+        &self,
+        lane: &LaneRecord,
+    ) -> Result<Option<Note>, TableError> {
+        let Some(open) = self.open_sale_record(lane.lane)? else {
+            return Ok(None);
+        };
+        let Some(handover) = self.handover(&open.handover)? else {
+            return Ok(None);
+        };
+        let (mut register, mut last_known) = (Register::default(), 0);
+        for (step, global) in (1..).zip(&open.entries) {
+            if let Some(event) = self.event(*global)? {
+                evolve(&mut register, &event);
+            }
+            if step <= handover.from.steps {
+                last_known = register.cards.last_number;
+            }
+        }
+        let is_unknown = |tender: &&Tender| {
+            matches!(tender, Tender::Card { card, .. }
+                if card.number > last_known && !handover.has_charge(&card.approval.transaction))
+        };
+        let tenders = register.cart.iter().flat_map(|cart| &cart.tenders);
+        let mut cards = Vec::from_iter(tenders.filter(is_unknown).filter_map(transaction_note));
+        let request = register.cards.in_flight.map(|open| open.request);
+        let request = request.filter(|request| request.number > last_known);
+        cards.extend(request.as_ref().map(request_note));
+        let reported = exception::CardAfterTakeover {
+            lane: lane.number,
+            to: handover.to,
+        };
+        Ok((!cards.is_empty()).then(|| {
+            let message = cards.into_iter().fold(reported.note(), Note::followed_by);
+            message.followed_by(exception::CARD_LOOK_UP.note())
+        }))
     }
 
     /// Returns a lane's open sale, unless it was taken over.
@@ -248,6 +290,12 @@ impl Rules<'_, '_> {
         self.tables.set(Table::OpenSale, &lane.0, value.as_deref())
     }
 
+    /// Forgets a lane's open sale and releases its reservations.
+    pub(crate) fn discard_open_sale(&mut self, lane: LaneId) -> Result<(), TableError> {
+        let open = StoreView::new(self.tables).open_sale_record(lane)?;
+        self.put_open_sale(lane, open.map(|open| open.reservations), None, 0)
+    }
+
     fn new_open_sale(
         &self,
         handover: String,
@@ -280,7 +328,8 @@ impl Rules<'_, '_> {
                 second: to,
             };
             self.reconcile_payments(entry, name, |record| record.is_unclear = true)?;
-            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), twice.note());
+            let message = with_amount_at_stake(twice.note(), cart.amount_paid());
+            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), message);
         }
         if let Some(mut old) = store
             .open_sale_record(from.lane)?

@@ -1,5 +1,6 @@
 //! An in-memory overlay of changes on top of read-only tables.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
@@ -16,6 +17,10 @@ impl ChangedRows {
 
     pub fn set(&mut self, table: Table, key: Vec<u8>, value: Option<Vec<u8>>) {
         self.0.entry(table).or_default().insert(key, value);
+    }
+
+    pub fn retain_tables(&mut self, keep: impl Fn(Table) -> bool) {
+        self.0.retain(|table, _| keep(*table));
     }
 
     pub fn table_rows(&self, table: Table) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
@@ -93,6 +98,8 @@ impl ChangedRows {
 pub(crate) struct Overlay<'a> {
     below: &'a dyn Tables,
     pub changed: ChangedRows,
+    /// The first error from `below`, saved in case the caller ignores it.
+    read_error: OnceCell<TableError>,
 }
 
 impl<'a> Overlay<'a> {
@@ -100,13 +107,24 @@ impl<'a> Overlay<'a> {
         Overlay {
             below,
             changed: ChangedRows::default(),
+            read_error: OnceCell::new(),
         }
+    }
+
+    /// Returns the buffered writes. Fails if any read from the underlying tables failed.
+    pub fn into_changes(self) -> Result<ChangedRows, TableError> {
+        self.read_error.into_inner().map_or(Ok(self.changed), Err)
+    }
+
+    fn save_error(&self, error: &TableError) {
+        self.read_error.get_or_init(|| error.clone());
     }
 }
 
 impl Tables for Overlay<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        self.changed.get(self.below, table, key)
+        let row = self.changed.get(self.below, table, key);
+        row.inspect_err(|error| self.save_error(error))
     }
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
@@ -116,7 +134,8 @@ impl Tables for Overlay<'_> {
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        self.changed.scan(self.below, table, from, limit)
+        let rows = self.changed.scan(self.below, table, from, limit);
+        rows.inspect_err(|error| self.save_error(error))
     }
 }
 

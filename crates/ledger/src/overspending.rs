@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
 use crate::escrow::resource_key;
+use crate::exceptions::with_amount_at_stake;
 use crate::store::{encode, row};
 use crate::{Entry, ExceptionKind, Fact, Seq, StoreView, Table, TableError};
 
@@ -204,10 +205,11 @@ impl Rules<'_, '_> {
                 line.detail.returned.is_none(),
                 line.serialized_item()?,
                 original,
+                line.number,
             ))
         }));
         units.sort();
-        for (is_sold, resource, original) in units {
+        for (is_sold, resource, original, number) in units {
             let before = StoreView::new(self.tables).serial_record(&resource)?;
             // If the original receipt is from this store, the return may be applied before the sale, so the
             // count may temporarily go negative. Other returns have no matching sale in this ledger.
@@ -238,6 +240,7 @@ impl Rules<'_, '_> {
                     second: &receipt.id,
                 }
                 .note();
+                let message = with_amount_at_stake(message, receipt.line_price(number));
                 self.report_overspend(entry, resource, ExceptionKind::SerialSoldTwice, message)?;
             }
         }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{BookVersion, EmployeeId};
+use catalog::EmployeeId;
 use i18n::Note;
 use model::{
     BusinessDay, CardTransaction, Cart, LaneAtClose, LaneId, LocalTime, OfflineCardPayment,
@@ -12,7 +12,7 @@ use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Departure, Epoch, Head, Incarnation, Seq};
+use crate::{Departure, Head, Incarnation, Seq};
 
 /// Identifies an invitation. It is the first part of the displayed code.
 pub type InvitationId = u32;
@@ -21,23 +21,8 @@ pub type InvitationId = u32;
 pub struct StoreRecord {
     pub store: StoreId,
     pub name: String,
-    /// Incremented when the store is recovered after permanently losing its quorum.
-    pub epoch: u32,
-    /// The random value that distinguishes independent recoveries, or 0 in the first epoch. See
-    /// [`crate::Epoch`].
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub epoch_mark: u32,
     /// The highest version that all lanes support. See [`crate::CLUSTER_VERSION`].
     pub cluster_version: u16,
-}
-
-impl StoreRecord {
-    pub fn epoch(&self) -> Epoch {
-        Epoch {
-            number: self.epoch,
-            mark: self.epoch_mark,
-        }
-    }
 }
 
 fn is_zero<T: PartialEq + Default>(value: &T) -> bool {
@@ -293,7 +278,7 @@ pub struct StoreDayRecord {
 /// The head office publications that the store has applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishedRecord {
-    /// The number of the last applied publication, or 0 if there is none.
+    /// The number up to which all publications have been applied, or 0 if there is none.
     pub last: u64,
     /// The last [`crate::PUBLICATIONS_KEPT`] applied publications, oldest first.
     pub recent: Vec<AppliedPublication>,
@@ -303,8 +288,8 @@ pub struct PublishedRecord {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppliedPublication {
     pub number: u64,
-    /// The price book version in which the publication took effect.
-    pub version: BookVersion,
+    /// The number of the store's previous publication, or 0.
+    pub after: u64,
 }
 
 /// The kind of problem that an exception reports.
@@ -316,6 +301,8 @@ pub enum ExceptionKind {
     /// An entry is unreadable or newer than the cluster version. It is stored and uploaded but excluded from
     /// all totals. It stays excluded after an upgrade, because entries are never applied twice.
     UnreadableFact,
+    /// An entry is invalid, or a rule failed while applying it. It is stored and uploaded but has no effect.
+    Quarantined,
     /// An entry does not continue its lane's hash chain and was rejected.
     BrokenChain,
     /// Two items claim the same code. The newer item gets it.

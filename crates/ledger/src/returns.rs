@@ -13,6 +13,7 @@ use money::Money;
 
 use crate::apply::Rules;
 use crate::customers::attributed_customer;
+use crate::exceptions::with_amount_at_stake;
 use crate::purchases::customer_prefix;
 use crate::store::{offline_card_key, row, unreceipted_key};
 use crate::{Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, StoreView, Table, TableError};
@@ -43,7 +44,9 @@ impl Rules<'_, '_> {
         self.count_redemptions(receipt, &record)?;
         // Returns against this receipt may have been applied before it.
         for line in over {
-            self.report_over_return(entry, (&receipt.id, line), None)?;
+            let price = receipt.line_price(line);
+            let sold_for = price.map(|amount| exception::LineSoldFor { amount }.note());
+            self.report_over_return(entry, (&receipt.id, line), sold_for)?;
         }
         for line in &receipt.lines {
             if let Some((of, number, milli)) = line.receipted_return() {
@@ -203,6 +206,14 @@ impl Rules<'_, '_> {
                 return Ok(());
             }
         }
+        let mut amount = receipt.single_use_value(key);
+        // A void revokes a printed coupon without redeeming it, so the first receipt has the discount.
+        if amount.is_none()
+            && let Some(global) = self.receipt_record(&first)?.entry
+        {
+            let redeemed = StoreView::new(self.tables).receipt_in_entry(global)?;
+            amount = redeemed.and_then(|redeemed| redeemed.single_use_value(key));
+        }
         let (second, lane) = (&receipt.id, self.lane_number(entry.lane)?);
         let (kind, twice) = match parse_voucher_key(key) {
             Some(voucher) => {
@@ -224,7 +235,7 @@ impl Rules<'_, '_> {
                 (ExceptionKind::CouponUsedTwice, twice.note())
             }
         };
-        self.raise_for_entry(kind, Some(entry), twice)
+        self.raise_for_entry(kind, Some(entry), with_amount_at_stake(twice, amount))
     }
 
     pub(crate) fn receipt_record(&self, id: &str) -> Result<ReceiptRecord, TableError> {
@@ -294,7 +305,7 @@ impl Rules<'_, '_> {
         &mut self,
         entry: &Entry,
         (id, line): (&str, u32),
-        refund: Option<Note>,
+        amount: Option<Note>,
     ) -> Result<(), TableError> {
         if failpoints::is("conflict-unnoticed") {
             return Ok(());
@@ -305,7 +316,7 @@ impl Rules<'_, '_> {
             receipt: id,
             lane: self.lane_number(entry.lane)?,
         };
-        let message = refund.into_iter().fold(twice.note(), Note::followed_by);
+        let message = amount.into_iter().fold(twice.note(), Note::followed_by);
         self.raise_for_entry(ExceptionKind::ReturnedTwice, Some(entry), message)
     }
 

@@ -36,7 +36,9 @@ const PREVIOUS_HASH_BYTES: usize = 16;
 /// signature chain. Returns `None` if the event needs no signature.
 pub fn text_to_sign(entry: &Entry, event: &Event, last: Option<&SignatureLink>) -> Option<String> {
     let signed = event.signing_input()?;
-    let number = last.map_or(1, |last| last.number + 1).to_string();
+    let number = last
+        .map_or(1, |last| last.number.saturating_add(1))
+        .to_string();
     let cart = signed.cart.map(|cart| cart.to_string());
     let id = signed
         .receipt

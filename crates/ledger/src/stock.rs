@@ -24,12 +24,13 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn import_stock(&mut self, item: &ItemId, milli: i64) -> Result<(), TableError> {
+    /// Sets the net amount that imports have added to an item's stock, and adjusts the stock to match.
+    pub(crate) fn import_stock(&mut self, item: &ItemId, added: i64) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
         let before = store.tracked_stock_milli(item)?;
-        let added = milli
-            .saturating_sub(before.unwrap_or(0))
-            .saturating_add(store.imported_milli(item)?);
+        let milli = added
+            .saturating_sub(store.imported_milli(item)?)
+            .saturating_add(before.unwrap_or(0));
         if before == Some(0) {
             self.clear_last_unit(item)?;
         }

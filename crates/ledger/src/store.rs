@@ -22,11 +22,8 @@ use crate::{
 
 pub(crate) const STORE_KEY: &[u8] = b"store";
 pub(crate) const ENTRY_COUNT_KEY: &[u8] = b"entries";
-pub(crate) const BOOK_VERSION_KEY: &[u8] = b"book";
-pub(crate) const ITEM_COUNT_KEY: &[u8] = b"items";
 pub(crate) const LANE_COUNT_KEY: &[u8] = b"lanes";
 pub(crate) const EXCEPTION_COUNT_KEY: &[u8] = b"exceptions";
-pub(crate) const HQ_CURSOR_KEY: &[u8] = b"hq-cursor";
 pub(crate) const PUBLISHED_KEY: &[u8] = b"published";
 pub(crate) const SETTINGS_KEY: &[u8] = b"settings";
 
@@ -180,10 +177,6 @@ impl<'a> StoreView<'a> {
         Ok(lanes)
     }
 
-    pub fn employees(&self) -> Result<Vec<Employee>, TableError> {
-        self.list_rows(Table::Employee)
-    }
-
     pub fn departments(&self) -> Result<Vec<Department>, TableError> {
         self.list_rows(Table::Department)
     }
@@ -213,17 +206,12 @@ impl<'a> StoreView<'a> {
         Ok(self.tables.get(Table::Meta, &salvaged_key(hash))?.is_some())
     }
 
-    /// Returns the global sequence number of the last entry that head office has received without gaps.
-    pub fn hq_cursor(&self) -> Result<u64, TableError> {
-        counter(self.tables, HQ_CURSOR_KEY)
-    }
-
     pub fn applied_publications(&self) -> Result<PublishedRecord, TableError> {
-        Ok(row(self.tables, Table::Meta, PUBLISHED_KEY)?.unwrap_or_default())
+        Ok(row(self.tables, Table::Book, PUBLISHED_KEY)?.unwrap_or_default())
     }
 
     pub fn item_count(&self) -> Result<u64, TableError> {
-        counter(self.tables, ITEM_COUNT_KEY)
+        Ok(self.book_head()?.items)
     }
 
     pub fn exception_count(&self) -> Result<u64, TableError> {
@@ -249,16 +237,6 @@ impl<'a> StoreView<'a> {
                 Ok((global, decode(&value)?))
             })
             .collect()
-    }
-
-    /// Returns the promotion file that was in effect at a price book version.
-    pub fn promotions_at(&self, version: BookVersion) -> Result<Option<String>, TableError> {
-        let rows = self.tables.scan(Table::Promotions, &[], LISTING_ROWS_MAX)?;
-        rows.iter()
-            .rev()
-            .find(|(key, _)| key.as_slice() <= version.0.to_be_bytes().as_slice())
-            .map(|(_, value)| decode(value))
-            .transpose()
     }
 
     /// Returns all daily totals, ordered by business day and lane.
@@ -436,22 +414,33 @@ impl<'a> StoreView<'a> {
 
 impl Reference for StoreView<'_> {
     fn version(&self) -> BookVersion {
-        BookVersion(self.look_up(Table::Meta, BOOK_VERSION_KEY).unwrap_or(0))
+        self.defer_error(self.book_head())
+            .unwrap_or_default()
+            .version
+    }
+
+    fn price_at(&self, item: &Item, version: BookVersion) -> money::Money {
+        self.defer_error(self.pinned_price(item, version))
+            .unwrap_or(item.price)
     }
 
     fn item(&self, id: &ItemId) -> Option<Item> {
-        self.look_up(Table::Item, id.0.as_bytes())
+        // One lane may import items while another changes the currency of a new store. Such items cannot be
+        // sold until they are imported again.
+        let item: Item = self.look_up(Table::Item, id.0.as_bytes())?;
+        item.currency_other_than(self.settings().currency)
+            .is_none()
+            .then_some(item)
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         // An item can always be looked up by its own id.
         if let ItemCode::Internal(number) = code
-            && let Some(item) = self.look_up(Table::Item, number.as_bytes())
+            && let Some(item) = self.item(&ItemId(number.clone()))
         {
             return Some(item);
         }
-        let id: ItemId = self.look_up(Table::Code, code.key().as_bytes())?;
-        self.item(&id)
+        self.item(&self.defer_error(self.code_holder(code))??)
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {
@@ -463,7 +452,7 @@ impl Reference for StoreView<'_> {
     }
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {
-        self.look_up(Table::Employee, id.0.as_bytes())
+        self.defer_error(self.employee_in_effect(id)).flatten()
     }
 
     fn customer(&self, id: &CustomerId) -> Option<Customer> {

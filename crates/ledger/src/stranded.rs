@@ -11,6 +11,7 @@ use i18n::{Note, exception, resource};
 use model::{LaneId, LocalTime};
 use money::Money;
 
+use crate::abandoned_cards::{request_note, transaction_note};
 use crate::apply::Rules;
 use crate::store::row;
 use crate::{
@@ -45,13 +46,15 @@ impl StoreView<'_> {
         {
             let paid = open.cart.amount_paid().unwrap_or(Money::zero(currency));
             let reported = exception::SaleStranded { lane, paid }.note();
+            let charges = open.cart.tenders.iter().filter_map(transaction_note);
+            let cards = charges.chain(open.card.iter().map(request_note));
             found.push((
                 ExceptionKind::SaleStranded,
-                open.card
-                    .iter()
-                    .map(crate::cards::in_doubt_note)
-                    .fold(reported, Note::followed_by),
+                cards.fold(reported, Note::followed_by),
             ));
+        }
+        if let Some(message) = self.cards_after_takeover(record)? {
+            found.push((ExceptionKind::CardInDoubt, message));
         }
         let mut held = Vec::new();
         for escrow in self.escrows()? {

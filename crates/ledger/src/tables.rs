@@ -11,7 +11,7 @@ use std::fmt;
 use strum::VariantArray;
 
 /// An error reading or writing a table. It is never caused by the command being applied.
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 #[error("the store's state cannot be {action}: {reason}")]
 pub struct TableError {
     pub action: &'static str,
@@ -30,13 +30,13 @@ pub enum Table {
     /// Lanes by id.
     Lane = 3,
     Item = 4,
-    /// Item ids by code key.
+    /// The items that claim a code, by code key.
     Code = 5,
     Department = 6,
     Tax = 7,
     Employee = 8,
     Customer = 9,
-    /// Promotion files by price book version (big-endian u64).
+    /// The latest promotion files, in order of revision.
     Promotions = 10,
     Settings = 11,
     /// Stock by item id, in thousandths of the item's unit.
@@ -97,18 +97,25 @@ pub enum Table {
     StockImported = 38,
     /// Balances transferred to and from other stores.
     Transfer = 39,
+    /// Single values about reference data, such as the price book version and the credentials.
+    Book = 50,
+    /// The revisions of each record's fields and the earlier prices of items, by table and key.
+    RecordHistory = 51,
+    /// The same for customers and imported stock, which registers also change.
+    SharedHistory = 52,
+    /// The parts of change sets that have not taken effect yet, by lane and sequence number.
+    ChangePart = 53,
 }
 
 impl Table {
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
-    /// Returns whether lanes read this table from the committed state rather than the tentative one. This
-    /// applies to prices and other data that take effect only once they are committed.
-    pub fn is_committed_only(self) -> bool {
+    /// Returns whether only change sets write to this table. Lanes read such a table through a
+    /// [`crate::TentativeBook`].
+    pub fn is_reference(self) -> bool {
         matches!(
             self,
-            Table::Meta
-                | Table::Item
+            Table::Item
                 | Table::Code
                 | Table::Department
                 | Table::Tax
@@ -116,6 +123,17 @@ impl Table {
                 | Table::Promotions
                 | Table::Settings
                 | Table::Recall
+                | Table::Book
+                | Table::RecordHistory
+        )
+    }
+
+    /// Returns whether lanes read this table from the committed state rather than the tentative one. This
+    /// applies to reservations and other data that take effect only once they are committed.
+    pub fn is_committed_only(self) -> bool {
+        matches!(
+            self,
+            Table::Meta
                 | Table::Exception
                 | Table::Invitation
                 | Table::Escrow
@@ -306,7 +324,9 @@ impl Tables for HashedTables<'_> {
         match table {
             // An import writes hundreds of these rows and touches each only once, so caching them is
             // pointless.
-            Table::Item | Table::Code => drop(self.cache.get_mut().remove(&(table, key.to_vec()))),
+            Table::Item | Table::Code | Table::RecordHistory | Table::ChangePart => {
+                drop(self.cache.get_mut().remove(&(table, key.to_vec())))
+            }
             _ => self.cache_row(table, key, value),
         }
         Ok(())

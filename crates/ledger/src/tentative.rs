@@ -5,12 +5,14 @@
 //! resulting changes stay in memory and are never persisted.
 //!
 //! Pending entries never raise exceptions or change the cluster version. Only the committed log does that.
+//! Reference data other than customers and stock is in a [`crate::TentativeBook`] instead.
 
 use std::collections::BTreeMap;
 
 use model::{BusinessDay, LaneId};
 
 use crate::apply::Rules;
+use crate::book::RecordScope;
 use crate::overlay::{ChangedRows, Overlay};
 use crate::store::{
     ENTRY_COUNT_KEY, EXCEPTION_COUNT_KEY, LISTING_ROWS_MAX, STORE_KEY, decode, encode,
@@ -109,6 +111,7 @@ impl TentativeState {
         let mut rules = Rules {
             tables: &mut over,
             index: 0,
+            scope: RecordScope::Shared,
         };
         let outcome = rules.ingest(entries)?;
         for (table, key, value) in over.changed.into_rows() {

@@ -114,21 +114,42 @@ impl Rules<'_, '_> {
         incoming: &[Transfer],
         outgoing: &[Transfer],
     ) -> Result<Outcome, TableError> {
-        for one in incoming {
-            let counter = encode(&Key::Received(&one.balance, one.store));
+        self.restore_transfers(incoming, &[])?;
+        let sent = outgoing.iter().map(|one| self.send_balance(one));
+        let sent: Vec<Transfer> = sent.collect::<Result<_, _>>()?;
+        if incoming.iter().chain(&sent).any(|one| one.total > 0) {
+            self.record_decision(crate::Decision::Transferred {
+                received: incoming.to_vec(),
+                sent: sent.clone(),
+            })?;
+        }
+        Ok(Outcome::Transferred(sent))
+    }
+
+    /// Raises the cumulative amounts to these totals, and adjusts each balance by the increase.
+    pub(crate) fn restore_transfers(
+        &mut self,
+        received: &[Transfer],
+        sent: &[Transfer],
+    ) -> Result<(), TableError> {
+        let received = received
+            .iter()
+            .map(|one| (one, Key::Received(&one.balance, one.store), 1));
+        let sent = sent
+            .iter()
+            .map(|one| (one, Key::Sent(&one.balance, one.store), -1));
+        for (one, counter, sign) in received.chain(sent) {
+            let counter = encode(&counter);
             let before: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
             if let Some((_, key)) = StoreView::new(self.tables).resolve_balance(&one.balance)?
                 && one.total > before
             {
-                self.add_credit(
-                    &key,
-                    one.total - failpoints::instead("transfer-credited-twice", 0, before),
-                )?;
+                let before = failpoints::instead("transfer-credited-twice", 0, before);
+                self.add_credit(&key, one.total.saturating_sub(before) * sign)?;
                 self.put_row(Table::Transfer, &counter, &one.total)?;
             }
         }
-        let sent = outgoing.iter().map(|one| self.send_balance(one));
-        Ok(Outcome::Transferred(sent.collect::<Result<_, _>>()?))
+        Ok(())
     }
 
     fn send_balance(&mut self, request: &Transfer) -> Result<Transfer, TableError> {
@@ -137,6 +158,8 @@ impl Rules<'_, '_> {
         let mut total: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
         if let Some((resource, key)) = store.resolve_balance(&request.balance)?
             && store.chain_wide_name(&resource)?.is_some()
+            // A missing lane may have spent the balance, and another store would not know to cap that risk.
+            && store.missing_lanes()?.is_empty()
         {
             let units = store.available_units(&store.escrow(&resource)?)?;
             if units > 0 {

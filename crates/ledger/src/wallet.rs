@@ -5,7 +5,7 @@
 //!
 //! A share is a lease that starts at the time of the request. The holder stops using the share shortly before
 //! the lease expires, and the store allows it to be written off shortly after the lease expires. All times
-//! come from a monotonic clock.
+//! come from a monotonic clock that keeps counting while the machine is suspended.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,6 +49,8 @@ struct Lease {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Wallet {
     last: ShareId,
+    /// The epoch in which the shares were requested.
+    epoch: crate::Epoch,
     /// The current leases. A fully spent share is retained until the store has had time to apply the
     /// spending.
     leases: Vec<Lease>,
@@ -65,10 +67,18 @@ impl Wallet {
     pub fn new(started: Seq) -> Wallet {
         Wallet {
             last: ShareId { started, number: 0 },
+            epoch: crate::Epoch::FIRST,
             leases: Vec::new(),
             in_flight: BTreeMap::new(),
             returned: BTreeSet::new(),
             uses: BTreeMap::new(),
+        }
+    }
+
+    /// Drops all shares if `epoch` is new, because that epoch may not know about them.
+    pub fn enter_epoch(&mut self, epoch: crate::Epoch) {
+        if std::mem::replace(&mut self.epoch, epoch) != epoch {
+            self.release_all();
         }
     }
 

@@ -375,7 +375,8 @@ fn an_import_replaces_earlier_edits() {
     let import = |test_store: &mut TestStore, number: &str| {
         let mut customer = Customer::new(number.into());
         customer.name = "Of the file".to_owned();
-        test_store.change_records(vec![Record::Customer(customer)]);
+        let edit = ledger::Edit::new("test", vec![Record::Customer(customer)]);
+        test_store.edit(51_000, edit).unwrap();
     };
     apply_step(&mut test_store, 50, "edit 700 phone=1 name=Ada");
     import(&mut test_store, "700");
@@ -383,8 +384,9 @@ fn an_import_replaces_earlier_edits() {
         describe_customer(&test_store.view(), "700"),
         "700 name=Of the file"
     );
-    // An older edit that arrives after the import is still applied.
-    apply_step(&mut test_store, 40, "edit 700 phone=2");
+    // An older edit that arrives after the import is ignored, and a newer one is applied.
+    apply_step(&mut test_store, 40, "edit 700 name=Old");
+    apply_step(&mut test_store, 55, "edit 700 phone=2");
     assert_eq!(
         describe_customer(&test_store.view(), "700"),
         "700 name=Of the file phone=2"

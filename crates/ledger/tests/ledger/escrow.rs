@@ -95,11 +95,44 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
     store.apply(&Proposal::Settle {
         number: 1,
         settlement,
-        accept_published: false,
     });
     assert_eq!(claim(&mut store, 'a', 2, offer(), (1, 0)).units, 1);
     let totals = store.view().reservation_totals().unwrap()[&ResourceKind::Offer];
     assert_eq!((totals.granted, totals.held, totals.reclaimed), (51, 1, 50));
+}
+
+#[test]
+fn a_lane_that_closes_keeps_no_shares() {
+    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::for_lane('b'));
+    let request = |started, units| Proposal::Claim {
+        lane: lane('b'),
+        entries: Vec::new(),
+        requests: vec![ShareRequest {
+            share: Share {
+                id: ShareId { started, number: 1 },
+                reservation: Reservation {
+                    resource: offer(),
+                    units,
+                },
+            },
+            prefetch: 0,
+        }],
+    };
+    let held = |store: &TestStore| store.view().escrow(&offer()).unwrap().held_units();
+    // The second share belongs to the next process, whose request overtook the first one's last entry.
+    store.apply(&request(1, 30));
+    store.apply(&request(2, 5));
+    let entries = vec![journal.write(Fact::LaneClosed)];
+    store.apply(&Proposal::Ingest { entries });
+    assert_eq!(held(&store), 5);
+    // A request that was still in flight when the lane closed is refused.
+    crate::membership::assert_refused(&store.apply(&request(1, 30)), "has closed");
+    assert!(matches!(
+        store.apply(&request(2, 5)),
+        Outcome::Granted { .. }
+    ));
+    assert_eq!(held(&store), 5);
+    assert!(store.view().reservation_totals().unwrap()[&ResourceKind::Offer].is_balanced());
 }
 
 #[test]

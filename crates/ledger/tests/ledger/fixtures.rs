@@ -2,7 +2,7 @@
 
 use catalog::{BookVersion, Employee, EmployeeId, Item, ItemId, Record, Role, TaxId};
 use ledger::{
-    CLUSTER_VERSION, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, LaneId, MemoryTables,
+    CLUSTER_VERSION, Edit, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, LaneId, MemoryTables,
     Outcome, Proposal, StoreId, StoreView, apply, compute_hash, stored_hash,
 };
 use model::{
@@ -71,15 +71,14 @@ impl TestStore {
 
     /// Changes reference data and returns the new price book version.
     pub fn change_records(&mut self, records: Vec<Record>) -> BookVersion {
-        let author = "test".to_owned();
-        match self.apply(&Proposal::Reference {
-            at_ms: 0,
-            author,
-            records,
-        }) {
-            Outcome::Changed { version } => version,
-            other => panic!("{other:?}"),
-        }
+        self.edit(0, Edit::new("test", records)).unwrap()
+    }
+
+    /// Applies an edit that was made at `now_ms`, without writing to a journal. The error is the reason for
+    /// refusing it.
+    pub fn edit(&mut self, now_ms: u64, edit: Edit) -> Result<BookVersion, String> {
+        self.index += 1;
+        ledger::apply_edit(&mut self.tables, self.index, edit, now_ms).unwrap()
     }
 
     /// Returns the kind of each exception, with the lane and sequence number of its entry.
@@ -148,6 +147,14 @@ impl Journal {
 
     pub fn write(&mut self, fact: Fact) -> Entry {
         self.write_with_version(CLUSTER_VERSION, fact)
+    }
+
+    /// Writes a change set that changes the records of `store`.
+    pub fn change_records(&mut self, store: &TestStore, records: Vec<Record>) -> Entry {
+        let set = store
+            .view()
+            .prepare_change_set(Edit::new("test", records), 1, 0);
+        self.write(Fact::ChangeSet(Box::new(set.unwrap().unwrap())))
     }
 
     /// Writes a fact using cluster version `v`.
@@ -308,8 +315,6 @@ pub fn item(id: &str, minor: i64, codes: &[&str]) -> Item {
         brand: None,
         sold_by: Unit::Each,
         price: usd(minor),
-        earlier_prices: Vec::new(),
-        price_since: BookVersion(0),
         tax: TaxId::from("standard"),
         age_min: None,
         deposit: None,
@@ -326,7 +331,7 @@ pub fn employee(id: &str) -> Employee {
         id: EmployeeId::from(id),
         name: format!("Employee {id}"),
         role: Role::Cashier,
-        pin_hash: "$argon2id$…".to_owned(),
+        pin_hash: "$argon2id$v=19$m=19456,t=2,p=1$…".to_owned(),
         left: false,
     }
 }

@@ -7,7 +7,7 @@ use catalog::{
     Department, Recall, Record, Settings, TaxCategory, TaxHoliday, TaxPart, TaxThreshold, Tier,
 };
 use expect_test::expect_file;
-use ledger::{CommandError, DepartureReason, Entry, Epoch, Fact, Incarnation, Outcome, Proposal};
+use ledger::{CommandError, DepartureReason, Entry, Fact, Incarnation, Outcome, Proposal};
 use money::Rate;
 use testkit::golden::{assert_all_variants, format_line, variant_name};
 
@@ -17,6 +17,7 @@ use crate::samples;
 #[test]
 fn entries() {
     assert_all_variants(&samples::facts());
+    assert_all_variants(&records());
     assert_all_variants(&samples::events());
     assert_all_variants(&samples::tenders());
     assert_all_variants(&samples::returners());
@@ -45,7 +46,6 @@ fn entries() {
 
 #[test]
 fn commands() {
-    assert_all_variants(&records());
     let commands = all_commands();
     assert_all_variants(&commands);
     let read = |bytes: &[u8]| Proposal::decode(bytes).unwrap();
@@ -67,29 +67,9 @@ fn all_commands() -> Vec<Proposal> {
                 bytes: vec![1, 2, 3],
             }],
         },
-        Proposal::Reference {
-            at_ms: 0,
-            author: by(),
-            records: records(),
-        },
-        Proposal::HqCursor { cursor: 300 },
-        Proposal::Credential {
-            author: by(),
-            holder: ledger::CredentialHolder::Program("web shop".to_owned()),
-            credential: Some(ledger::Credential::new("sample", [].into())),
-        },
         Proposal::Retire {
             lane: lane('b'),
             reason: DepartureReason::Replaced { by: lane('c') },
-            by: by(),
-            now_ms,
-        },
-        Proposal::Recover {
-            epoch: Epoch {
-                number: 2,
-                mark: 0xfeed_f00d,
-            },
-            survivor: lane('a'),
             by: by(),
             now_ms,
         },
@@ -100,7 +80,6 @@ fn all_commands() -> Vec<Proposal> {
         },
         Proposal::Settle {
             number: 3,
-            accept_published: true,
             settlement: ledger::Settlement {
                 by: by(),
                 at: model::LocalTime {
@@ -110,17 +89,34 @@ fn all_commands() -> Vec<Proposal> {
                 decision: "Written off".to_owned(),
             },
         },
-        Proposal::Publish {
-            number: 7,
-            after: 4,
-            at_ms: 0,
-            author: "head office".to_owned(),
-            records: vec![Record::Promotions("schema = 1".to_owned())],
-            skipped: vec!["A record cannot be read.".to_owned()],
-        },
     ]);
     commands.extend(reservation_commands());
+    commands.extend(epoch_commands());
     commands
+}
+
+fn epoch_commands() -> [Proposal; 4] {
+    let by = || "102".to_owned();
+    let missing = || [lane('b')].into();
+    let mut closing = crate::epochs::store_with_decisions().closing_record();
+    closing.shares = vec![(lane('b'), samples::shares().remove(0))];
+    closing.decisions.push(ledger::Decision::ContinuedWithout {
+        epoch: ledger::Epoch::FIRST.next(1),
+        lanes: missing(),
+        by: by(),
+    });
+    assert_all_variants(&closing.decisions);
+    [
+        Proposal::BeginEpoch(ledger::EpochCause::Handover(closing)),
+        Proposal::BeginEpoch(ledger::EpochCause::Manager {
+            by: by(),
+            missing: missing(),
+        }),
+        Proposal::Replay {
+            entries: Vec::new(),
+        },
+        Proposal::EndReplay,
+    ]
 }
 
 fn reservation_commands() -> [Proposal; 3] {
@@ -154,7 +150,7 @@ fn reservation_commands() -> [Proposal; 3] {
 }
 
 /// Returns one record of each kind, with all fields set.
-fn records() -> Vec<Record> {
+pub fn records() -> Vec<Record> {
     let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
     let mut ham = item("1", 100, &["4011", "4006381333931", "e:12345", "i:HAM-2"]);
     ham.age_min = Some(18);

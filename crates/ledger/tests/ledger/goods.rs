@@ -110,14 +110,10 @@ fn exceeding_the_daily_return_limit_raises_one_exception() {
         day_max_minor: Some(5000),
         ..UnreceiptedReturns::default()
     };
-    store.apply(&Proposal::Reference {
-        at_ms: 0,
-        author: "manager".to_owned(),
-        records: vec![Record::Settings(Settings {
-            unreceipted_returns: Box::new(limits),
-            ..Settings::default()
-        })],
-    });
+    store.change_records(vec![Record::Settings(Settings {
+        unreceipted_returns: Box::new(limits),
+        ..Settings::default()
+    })]);
     // The two lanes are partitioned from each other.
     let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let entries = [

@@ -10,7 +10,7 @@ use model::{BusinessDay, CartId};
 use money::{Currency, Money};
 use proptest::prelude::*;
 
-use crate::fixtures::{DAY, Journal, TestStore, completed_fact, lane, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, completed_fact, lane, receipt};
 
 /// Returns a journal of nine sales on lane `letter`.
 fn journal(letter: char) -> Journal {
@@ -239,10 +239,14 @@ fn an_uncountable_receipt_does_not_block_others() {
         let total = &store.view().daily_totals().unwrap()[0].2;
         assert_eq!((total.receipts, total.total), (2, 200));
     };
-    let eur = Money::from_minor(7, Currency::EUR);
-    check(&|receipt| receipt.totals.total = eur, "it is in EUR");
-    check(&|receipt| receipt.totals.total = usd(i64::MAX), "too large");
-    check(&|receipt| receipt.change = usd(i64::MIN), "too large");
+    // The store has no items, so its currency is not fixed yet.
+    let in_euros = |receipt: &mut model::Receipt| {
+        let (totals, eur) = (&mut receipt.totals, Money::zero(Currency::EUR));
+        [totals.gross, totals.discount, totals.deposits] = [eur; 3];
+        [totals.tax_added, totals.tax_included, totals.total] = [eur; 3];
+        (receipt.lines, receipt.tenders, receipt.change) = (Vec::new(), Vec::new(), eur);
+    };
+    check(&in_euros, "it is in EUR");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Tests for creating the store, managing its lanes, and advancing the head office cursor.
 
 use ledger::{
-    DepartureReason, Entry, Epoch, ExceptionKind, FENCED_INCARNATIONS_KEPT, Fact, Incarnation,
+    DepartureReason, Entry, ExceptionKind, FENCED_INCARNATIONS_KEPT, Fact, Incarnation,
     InvitationId, LaneRecord, Outcome, Proposal,
 };
 
@@ -18,7 +18,7 @@ pub fn admit(invitation: InvitationId, letter: char, now_ms: u64) -> Proposal {
 }
 
 #[track_caller]
-fn assert_refused(outcome: &Outcome, expected: &str) {
+pub fn assert_refused(outcome: &Outcome, expected: &str) {
     match outcome {
         Outcome::Refused { reason } => assert!(reason.contains(expected), "{reason}"),
         other => panic!("not refused: {other:?}"),
@@ -33,7 +33,7 @@ fn a_store_is_created_once() {
     let admitted = Outcome::Admitted { node: 1, number: 1 };
     assert_eq!(fixture.apply(create), admitted);
     let store = fixture.view().store().unwrap().unwrap();
-    assert_eq!((store.store, store.epoch), (STORE, 1));
+    assert_eq!(store.store, STORE);
     assert_refused(&fixture.apply(create), "already exists");
     assert_eq!(fixture.view().lanes().unwrap().len(), 1);
 }
@@ -77,27 +77,6 @@ fn an_invitation_admits_one_lane_until_it_expires() {
     let names: Vec<&str> = lanes.iter().map(|lane| lane.name.as_str()).collect();
     assert_eq!(names, ["Lane 1", "Lane b", "Lane c"]);
     assert!(store.view().has_open_invitation(0).unwrap(), "9 is unused");
-}
-
-#[test]
-fn the_head_office_cursor_never_decreases() {
-    let mut store = TestStore::with_lanes("a");
-    let mut journal = Journal::for_lane('a');
-    let entries = (0..5).map(|_| journal.write(Fact::LaneClosed)).collect();
-    store.apply(&Proposal::Ingest { entries });
-    for (cursor, expected, after) in [
-        (3, Outcome::Done, 3),
-        (2, Outcome::Done, 3),
-        (3, Outcome::Done, 3),
-        (0, Outcome::Done, 3),
-        (5, Outcome::Done, 5),
-    ] {
-        assert_eq!(store.apply(&Proposal::HqCursor { cursor }), expected);
-        assert_eq!(store.view().hq_cursor().unwrap(), after);
-    }
-    let outcome = store.apply(&Proposal::HqCursor { cursor: 6 });
-    assert_refused(&outcome, "does not have");
-    assert_eq!(store.view().hq_cursor().unwrap(), 5);
 }
 
 pub fn lane_record(store: &TestStore, letter: char) -> LaneRecord {
@@ -209,48 +188,6 @@ fn a_lane_is_marked_closed_until_its_next_start() {
         let entries = vec![journal.write(fact)];
         store.apply(&Proposal::Ingest { entries });
         assert_eq!(lane_record(&store, 'a').closed, closed);
-    }
-}
-
-#[test]
-fn recovery_keeps_one_lane_and_marks_the_others_missing() {
-    let mut store = TestStore::with_lanes("abcd");
-    store.apply(&retire('d', DepartureReason::Retired));
-    let recover = |number, mark| Proposal::Recover {
-        epoch: Epoch { number, mark },
-        survivor: lane('b'),
-        by: "102".to_owned(),
-        now_ms: 9,
-    };
-    assert_refused(&store.apply(&recover(3, 7)), "cannot be recovered");
-    assert_eq!(store.apply(&recover(2, 7)), Outcome::Done);
-    assert_eq!(store.apply(&recover(2, 7)), Outcome::Done);
-    // A second, independent attempt to recover into epoch 2 is refused, because it carries a different random
-    // value.
-    assert_refused(&store.apply(&recover(2, 8)), "cannot be recovered");
-    let epoch = store.view().store().unwrap().unwrap().epoch();
-    assert_eq!(epoch, Epoch { number: 2, mark: 7 });
-    let missing = Some(DepartureReason::Missing { epoch: 2 });
-    assert_eq!(departure_reason(&store, 'a'), missing);
-    assert_eq!(departure_reason(&store, 'b'), None);
-    assert_eq!(departure_reason(&store, 'c'), missing);
-    assert_eq!(
-        departure_reason(&store, 'd'),
-        Some(DepartureReason::Retired)
-    );
-    let kinds: Vec<ExceptionKind> = store
-        .exceptions()
-        .into_iter()
-        .map(|(kind, _)| kind)
-        .collect();
-    assert_eq!(kinds, [ExceptionKind::LaneMissing; 2]);
-    // A missing lane's entries are ingested exactly once when its machine returns.
-    let mut journal = Journal::for_lane('a');
-    let entries: Vec<_> = (0..3).map(|_| journal.write(Fact::LaneClosed)).collect();
-    for _ in 0..2 {
-        let entries = entries.clone();
-        store.apply(&Proposal::Ingest { entries });
-        assert_eq!(store.view().entry_count().unwrap(), 3);
     }
 }
 

@@ -1,22 +1,20 @@
 //! Tests that head office publications are applied once and in order, and that unusable or conflicting
 //! records raise exceptions.
 
-use catalog::{BookVersion, ConflictRule, ItemId, Record, RecordKind, Reference};
-use ledger::{
-    AppliedPublication, ExceptionKind, Outcome, PUBLICATIONS_KEPT, Proposal, stored_hash,
-};
+use catalog::{ConflictRule, ItemId, Record, RecordKind, Reference};
+use ledger::{ChangeSource, Edit, ExceptionKind, PUBLICATIONS_KEPT};
 use money::{Currency, Money};
 
 use crate::fixtures::{TestStore, item};
 
-fn publication(number: u64, after: u64, records: Vec<Record>) -> Proposal {
-    Proposal::Publish {
-        number,
-        after,
-        at_ms: 0,
-        author: "head office".to_owned(),
-        records,
-        skipped: Vec::new(),
+pub fn publication(number: u64, after: u64, at_ms: u64, records: Vec<Record>) -> Edit {
+    Edit {
+        source: ChangeSource::Publication {
+            number,
+            after,
+            at_ms,
+        },
+        ..Edit::new("head office", records)
     }
 }
 
@@ -32,49 +30,35 @@ fn price(store: &TestStore, id: &str) -> Option<i64> {
 #[test]
 fn applies_each_publication_once_and_in_order() {
     let mut store = TestStore::with_lanes("ab");
-    let mut check = |number, after, cents, applied: bool, last: u64| {
-        let before = stored_hash(&store.tables).unwrap();
-        let outcome = store.apply(&publication(number, after, vec![milk(cents)]));
-        let label = format!("{number} after {after}");
-        assert_eq!(
-            matches!(outcome, Outcome::Changed { .. }),
-            applied,
-            "{label}"
-        );
-        let is_same = stored_hash(&store.tables).unwrap() == before;
-        assert_eq!(
-            is_same, !applied,
-            "{label}: a refused publication changes nothing"
-        );
+    let mut check = |number, after, cents, last: u64| {
+        store
+            .edit(0, publication(number, after, 0, vec![milk(cents)]))
+            .unwrap();
         assert_eq!(
             store.view().applied_publications().unwrap().last,
             last,
-            "{label}"
+            "{number} after {after}"
         );
         price(&store, "milk")
     };
-    assert_eq!(check(2, 1, 100, false, 0), None, "a gap");
-    assert_eq!(check(0, 0, 100, false, 0), None, "numbers begin at 1");
-    assert_eq!(check(1, 0, 100, true, 1), Some(100));
-    assert_eq!(check(1, 0, 100, false, 1), Some(100), "the answer was lost");
-    assert_eq!(check(1, 1, 100, false, 1), Some(100));
-    // Publication 2 was for other stores.
-    assert_eq!(check(3, 1, 110, true, 3), Some(110));
-    assert_eq!(check(1, 0, 100, false, 3), Some(110), "an old leader");
-    assert_eq!(check(4, 3, 120, true, 4), Some(120));
+    assert_eq!(check(2, 1, 105, 0), Some(105), "the first is still missing");
+    assert_eq!(check(1, 0, 100, 2), Some(105), "it arrives late");
+    assert_eq!(check(1, 0, 100, 2), Some(105), "a second copy");
+    // Publication 3 was for other stores.
+    assert_eq!(check(4, 2, 110, 4), Some(110));
+    assert_eq!(check(2, 1, 105, 4), Some(110));
+    assert_eq!(check(5, 4, 120, 5), Some(120));
 }
 
 #[test]
-fn the_later_change_in_the_log_wins_by_default() {
+fn the_later_change_wins_by_default() {
     let mut store = TestStore::with_lanes("a");
-    store.change_records(vec![milk(100)]);
-    store.apply(&publication(1, 0, vec![milk(90)]));
+    change_at(&mut store, 10, vec![milk(100)]);
+    publish_at(&mut store, 20, vec![milk(90)]);
     assert_eq!(price(&store, "milk"), Some(90));
-    assert_eq!(store.change_records(vec![milk(95)]), BookVersion(3));
+    change_at(&mut store, 30, vec![milk(95)]);
     assert_eq!(price(&store, "milk"), Some(95));
-    let recent = store.view().applied_publications().unwrap().recent;
-    let version = BookVersion(2);
-    assert_eq!(recent, [AppliedPublication { number: 1, version }]);
+    assert_eq!(store.exceptions(), []);
 }
 
 #[test]
@@ -82,14 +66,14 @@ fn unusable_records_raise_an_exception_and_block_nothing() {
     let mut store = TestStore::with_lanes("a");
     let mut foreign = item("wine", 700, &[]);
     foreign.price = Money::from_minor(700, Currency::EUR);
-    store.apply(&Proposal::Publish {
-        number: 1,
-        after: 0,
-        at_ms: 0,
-        author: "head office".to_owned(),
-        records: vec![milk(100), Record::Item(foreign), milk(105)],
+    let edit = Edit {
         skipped: vec!["A record is of a later release.".to_owned()],
-    });
+        ..publication(1, 0, 0, vec![milk(100), Record::Item(foreign), milk(105)])
+    };
+    // A second copy raises no second exception.
+    for copy in [edit.clone(), edit] {
+        store.edit(0, copy).unwrap();
+    }
     assert_eq!(price(&store, "milk"), Some(105));
     assert_eq!(price(&store, "wine"), None);
     assert_eq!(store.exceptions(), [(ExceptionKind::RecordsRejected, None)]);
@@ -98,7 +82,7 @@ fn unusable_records_raise_an_exception_and_block_nothing() {
         .to_string();
     let parts = ["publication 1: 2 of its 4 records", "later release", "wine"];
     assert!(parts.iter().all(|part| message.contains(part)), "{message}");
-    store.apply(&publication(2, 1, vec![milk(110)]));
+    publish_at(&mut store, 0, vec![milk(110)]);
     assert_eq!(price(&store, "milk"), Some(110));
     assert_eq!(store.exceptions().len(), 1);
 }
@@ -108,7 +92,7 @@ fn remembers_a_bounded_number_of_publications() {
     let mut store = TestStore::with_lanes("a");
     let all = PUBLICATIONS_KEPT as u64 + 3;
     for number in 1..=all {
-        store.apply(&publication(number, number - 1, vec![milk(number as i64)]));
+        publish_at(&mut store, 0, vec![milk(number as i64)]);
     }
     let published = store.view().applied_publications().unwrap();
     assert_eq!(published.last, all);
@@ -117,37 +101,25 @@ fn remembers_a_bounded_number_of_publications() {
 }
 
 fn change_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
-    store.apply(&Proposal::Reference {
-        author: "101".to_owned(),
-        at_ms,
-        records,
-    });
+    store.edit(at_ms, Edit::new("101", records)).unwrap();
 }
 
 fn publish_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
     let after = store.view().applied_publications().unwrap().last;
-    let (number, author, skipped) = (after + 1, String::new(), Vec::new());
-    store.apply(&Proposal::Publish {
-        number,
-        after,
-        at_ms,
-        author,
-        records,
-        skipped,
-    });
+    store
+        .edit(at_ms, publication(after + 1, after, at_ms, records))
+        .unwrap();
 }
 
-fn accept_published(store: &mut TestStore) -> Outcome {
-    let settlement = ledger::Settlement {
-        by: "101".to_owned(),
-        at: crate::fixtures::fixed_time(),
-        decision: "theirs".to_owned(),
+/// Accepts the records that are held back for the first exception, and returns their number.
+fn accept_published(store: &mut TestStore) -> Result<usize, String> {
+    let records = store.view().held_back_records(1).unwrap();
+    let count = records.len();
+    let edit = Edit {
+        source: ChangeSource::Accepted,
+        ..Edit::new("101", records)
     };
-    store.apply(&Proposal::Settle {
-        number: 1,
-        settlement,
-        accept_published: true,
-    })
+    store.edit(220, edit).map(|_| count)
 }
 
 fn with_rule(kind: RecordKind, rule: ConflictRule) -> TestStore {
@@ -243,15 +215,12 @@ fn a_manager_can_accept_a_held_back_record_unless_it_changed_again() {
         publish_at(&mut store, 150, vec![record(2)]);
         let mut changed_again = store.clone();
         change_at(&mut changed_again, 200, vec![record(9)]);
-        assert!(matches!(
-            accept_published(&mut changed_again),
-            Outcome::Refused { .. }
-        ));
+        assert_eq!(accept_published(&mut changed_again), Ok(0));
         assert_eq!(version(&changed_again), "9");
 
         assert_eq!(
             [accept_published(&mut store), accept_published(&mut store)],
-            [Outcome::Done, Outcome::Done]
+            [Ok(1), Ok(0)]
         );
         assert_eq!(version(&store), "2", "{kind:?}");
         // The store's own edit has been replaced, so the next publication applies without a conflict.
@@ -271,10 +240,18 @@ fn accepting_settings_in_another_currency_is_refused_and_leaves_the_exception_op
         currency: money::Currency::EUR,
         ..Default::default()
     };
+    // The store chooses its currency, which it may do as long as it has no prices.
+    for currency in [Currency::EUR, Currency::USD] {
+        let settings = catalog::Settings {
+            currency,
+            ..(*store.view().settings()).clone()
+        };
+        change_at(&mut store, 10, vec![Record::Settings(settings)]);
+    }
     publish_at(&mut store, 50, vec![Record::Settings(in_euros)]);
     change_at(&mut store, 100, vec![milk(100)]);
 
-    let Outcome::Refused { reason } = accept_published(&mut store) else {
+    let Err(reason) = accept_published(&mut store) else {
         panic!("dollars and euros were mixed");
     };
     assert!(reason.contains("prices are in USD"), "{reason}");
@@ -301,19 +278,18 @@ fn refuses_to_remove_the_last_manager() {
     };
     let mut store = TestStore::with_lanes("a");
     store.change_records(vec![person("1", manager)]);
-    let import = Proposal::Reference {
-        author: "1".to_owned(),
-        at_ms: 0,
-        records: vec![person("1", cashier)],
-    };
-    assert!(matches!(store.apply(&import), Outcome::Refused { .. }));
-    store.apply(&publication(1, 0, vec![person("1", cashier)]));
+    assert!(
+        store
+            .edit(0, Edit::new("1", vec![person("1", cashier)]))
+            .is_err()
+    );
+    publish_at(&mut store, 10, vec![person("1", cashier)]);
     assert_eq!(managers(&store), ["1"]);
     assert_eq!(store.exceptions(), [(ExceptionKind::RecordsRejected, None)]);
-    store.apply(&publication(
-        2,
-        1,
+    publish_at(
+        &mut store,
+        20,
         vec![person("1", cashier), person("2", manager)],
-    ));
+    );
     assert_eq!(managers(&store), ["2"]);
 }

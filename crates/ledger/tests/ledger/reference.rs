@@ -4,7 +4,7 @@ use catalog::{
     BookVersion, Customer, CustomerId, Department, Item, ItemCode, ItemId, Record, Reference,
     Settings, TaxCategory, Tier,
 };
-use ledger::{ExceptionKind, Outcome, Proposal};
+use ledger::{Edit, ExceptionKind, PRICES_KEPT};
 use money::{Currency, Money, Rate};
 
 use crate::fixtures::{TestStore, employee, item, usd};
@@ -21,23 +21,21 @@ fn stored_item(fixture: &TestStore, id: &str) -> Item {
 fn each_change_creates_one_version() {
     let mut fixture = fixture();
     assert_eq!(fixture.view().version(), BookVersion(0));
-    assert_eq!(fixture.change_records(vec![]), BookVersion(1));
+    let first = fixture.change_records(vec![]);
     let records = vec![
         Record::Item(item("1", 100, &[])),
         Record::Item(item("2", 100, &[])),
         Record::Item(item("1", 110, &[])),
     ];
-    assert_eq!(fixture.change_records(records), BookVersion(2));
-    assert_eq!(fixture.view().version(), BookVersion(2));
+    let second = fixture.change_records(records);
+    assert!(BookVersion(0) < first && first < second);
+    assert_eq!(fixture.view().version(), second);
     assert_eq!(
         fixture.view().item_count().unwrap(),
         2,
         "an item counts once"
     );
-    assert_eq!(
-        stored_item(&fixture, "1").price_at(BookVersion(2)),
-        usd(110)
-    );
+    assert_eq!(stored_item(&fixture, "1").price, usd(110));
 }
 
 #[test]
@@ -107,59 +105,41 @@ fn each_kind_of_record_can_be_read_and_replaced() {
     view.check_read_errors().unwrap();
 }
 
-#[test]
-fn a_cart_keeps_the_price_of_its_version() {
-    let mut fixture = fixture();
-    fixture.change_records(vec![]);
-    for minor in [100, 100, 120, 90] {
-        fixture.change_records(vec![Record::Item(item("1", minor, &[]))]);
-    }
-    let item = stored_item(&fixture, "1");
-    for (version, minor) in [
-        (0, 100),
-        (1, 100),
-        (2, 100),
-        (3, 100),
-        (4, 120),
-        (5, 90),
-        (9, 90),
-    ] {
-        assert_eq!(
-            item.price_at(BookVersion(version)),
-            usd(minor),
-            "at version {version}"
-        );
-    }
+fn price_at(fixture: &TestStore, version: BookVersion) -> Money {
+    fixture.view().price_at(&stored_item(fixture, "1"), version)
 }
 
 #[test]
-fn ignores_price_history_in_imports() {
+fn a_cart_keeps_the_price_of_its_version() {
     let mut fixture = fixture();
-    let mut forged = item("1", 100, &[]);
-    forged.price_since = BookVersion(77);
-    forged.earlier_prices = vec![catalog::PriceSince {
-        since: BookVersion(0),
-        price: usd(1),
-    }];
-    fixture.change_records(vec![Record::Item(forged)]);
-    let item = stored_item(&fixture, "1");
-    assert_eq!(item.price_since, BookVersion(1));
-    assert!(item.earlier_prices.is_empty());
+    let empty = fixture.change_records(vec![]);
+    let prices = [100, 100, 120, 90];
+    let versions =
+        prices.map(|minor| fixture.change_records(vec![Record::Item(item("1", minor, &[]))]));
+    assert_eq!(
+        versions.map(|version| price_at(&fixture, version)),
+        prices.map(usd)
+    );
+    assert_eq!(price_at(&fixture, empty), usd(100));
+    assert_eq!(price_at(&fixture, BookVersion(u64::MAX)), usd(90));
 }
 
 #[test]
 fn only_the_last_prices_are_kept() {
     let mut fixture = fixture();
-    for minor in 1..=20 {
-        fixture.change_records(vec![Record::Item(item("1", minor, &[]))]);
+    let change = |minor| {
+        (
+            minor,
+            fixture.change_records(vec![Record::Item(item("1", minor, &[]))]),
+        )
+    };
+    for (minor, version) in Vec::from_iter((1..=20).map(change)) {
+        // A cart older than the retained history gets the oldest known price.
+        assert_eq!(
+            price_at(&fixture, version),
+            usd(minor.max(21 - PRICES_KEPT as i64))
+        );
     }
-    let item = stored_item(&fixture, "1");
-    assert_eq!(item.earlier_prices.len(), Item::EARLIER_PRICES_MAX);
-    for version in 12..=20 {
-        assert_eq!(item.price_at(BookVersion(version)), usd(version as i64));
-    }
-    // A cart older than the retained history gets the oldest known price.
-    assert_eq!(item.price_at(BookVersion(3)), usd(12));
 }
 
 /// Imports items in order, then checks which item each code resolves to and how many codes moved to another
@@ -207,36 +187,34 @@ fn codes_resolve_to_their_items() {
 fn promotions_are_kept_for_carts_that_pinned_them() {
     let mut fixture = fixture();
     assert_eq!(fixture.view().promotions_at(BookVersion(9)).unwrap(), None);
-    for version in 1..=20 {
-        let records = match version {
-            3 => vec![],
-            _ => vec![Record::Promotions(format!("file {version}"))],
-        };
-        fixture.change_records(records);
+    let change = |n| fixture.change_records(vec![Record::Promotions(format!("file {n}"))]);
+    for (n, version) in (1..).zip(Vec::from_iter((1..=20).map(change))) {
+        let expected = (n > 4).then(|| format!("file {n}"));
+        assert_eq!(
+            fixture.view().promotions_at(version).unwrap(),
+            expected,
+            "sixteen are kept"
+        );
     }
-    let at = |version| fixture.view().promotions_at(BookVersion(version)).unwrap();
-    for version in 5..=20 {
-        assert_eq!(at(version), Some(format!("file {version}")));
-    }
-    assert_eq!(at(99), Some("file 20".to_owned()));
-    assert_eq!(at(4), None, "sixteen are kept");
 }
 
 #[test]
 fn a_promotion_file_applies_until_it_is_replaced() {
     let mut fixture = fixture();
-    fixture.change_records(vec![Record::Promotions("first".to_owned())]);
-    fixture.change_records(vec![]);
-    fixture.change_records(vec![Record::Promotions("second".to_owned())]);
-    for (version, expected) in [
-        (0, None),
-        (1, Some("first")),
-        (2, Some("first")),
-        (3, Some("second")),
-    ] {
-        let got = fixture.view().promotions_at(BookVersion(version)).unwrap();
-        assert_eq!(got.as_deref(), expected, "at version {version}");
-    }
+    let files = [None, Some("first"), None, Some("second")];
+    let versions = files.map(|file| {
+        fixture.change_records(Vec::from_iter(
+            file.map(|text| Record::Promotions(text.to_owned())),
+        ))
+    });
+    let found = versions.map(|version| {
+        fixture
+            .view()
+            .promotions_at(version)
+            .unwrap()
+            .unwrap_or_default()
+    });
+    assert_eq!(found, ["", "first", "first", "second"]);
 }
 
 #[test]
@@ -259,22 +237,13 @@ fn a_store_has_one_currency() {
     };
     let check = |before: Vec<Record>, records: Vec<Record>, refused: Option<&str>| {
         let mut fixture = fixture();
-        fixture.change_records(before);
-        let author = "test".to_owned();
-        let outcome = fixture.apply(&Proposal::Reference {
-            at_ms: 0,
-            author,
-            records,
-        });
+        let before = fixture.change_records(before);
+        let outcome = fixture.edit(0, Edit::new("test", records));
         match (&outcome, refused) {
-            (Outcome::Changed { .. }, None) => {}
-            (Outcome::Refused { reason }, Some(part)) => {
+            (Ok(_), None) => {}
+            (Err(reason), Some(part)) => {
                 assert!(reason.contains(part), "{reason}");
-                assert_eq!(
-                    fixture.view().version(),
-                    BookVersion(1),
-                    "nothing was changed"
-                );
+                assert_eq!(fixture.view().version(), before, "nothing was changed");
             }
             _ => panic!("{outcome:?}"),
         }
@@ -286,7 +255,11 @@ fn a_store_has_one_currency() {
         vec![dollars(), euros()],
         Some("Item 2 is priced in EUR"),
     );
-    check(vec![], vec![deposit()], Some("Item 3 is priced in EUR"));
+    check(
+        vec![],
+        vec![deposit()],
+        Some("Item 3 cannot be used: it has amounts in both USD and EUR"),
+    );
     check(vec![], vec![settings(Currency::EUR), euros()], None);
     check(
         vec![settings(Currency::EUR)],

@@ -13,10 +13,12 @@ use crate::fixtures::{DAY, Journal, TestStore, creation_commands, invite, item};
 fn history() -> Vec<Proposal> {
     let mut commands = creation_commands("abc");
     let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
-    let reference = |records| Proposal::Reference {
-        at_ms: 0,
-        author: "test".to_owned(),
-        records,
+    let (mut c, mut store) = (Journal::for_lane('c'), TestStore::with_lanes("abc"));
+    let mut reference = |records| {
+        let entries = vec![c.change_records(&store, records)];
+        let command = Proposal::Ingest { entries };
+        store.apply(&command);
+        command
     };
     commands.push(reference(vec![
         Record::Item(item("1", 100, &["4011"])),
@@ -31,10 +33,20 @@ fn history() -> Vec<Proposal> {
         b.write_with_version(99, Fact::LaneClosed),
     ];
     commands.push(Proposal::Ingest { entries });
-    commands.push(Proposal::HqCursor { cursor: 3 });
-    commands.push(Proposal::HqCursor { cursor: 99 });
+    commands.push(refused_command());
     commands.push(invite(9, 1_000));
     commands
+}
+
+/// Returns a command that the store refuses, because the invitation does not exist.
+fn refused_command() -> Proposal {
+    Proposal::Admit {
+        invitation: 99,
+        lane: ledger::LaneId([99; 16]),
+        lane_name: "Lane z".to_owned(),
+        peer: "peer-z".to_owned(),
+        now_ms: 0,
+    }
 }
 
 fn rows(store: &TestStore, excluded: &[Table]) -> Vec<(Table, Vec<Row>)> {
@@ -79,7 +91,7 @@ fn detects_a_replica_that_missed_a_command() {
         }
         let same = stored_hash(&incomplete.tables).unwrap() == expected;
         // A refused command has no effect, so a lane that skips it still reaches the same state.
-        let refused = history[missed] == Proposal::HqCursor { cursor: 99 };
+        let refused = history[missed] == refused_command();
         assert_eq!(same, refused, "without {:?}", history[missed]);
     }
 }
@@ -93,7 +105,7 @@ fn the_state_hash_of_a_fixed_log_is_stable() {
     for command in history() {
         store.apply(&command);
     }
-    expect!["24427af470b368cbcfb9ff2f3bf88e93880038aa8a5e95f2674292b33a953982"]
+    expect!["5a51a64f3a404b48f8ab5247170c43e5d2afb892ad8c58d3945b56154fde4b3d"]
         .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
 }
 
@@ -102,7 +114,7 @@ fn only_the_latest_hashes_are_kept() {
     let mut store = TestStore::with_lanes("a");
     store.index = 10 * HASHES_KEPT;
     for _ in 0..HASHES_KEPT + 5 {
-        store.apply(&Proposal::HqCursor { cursor: 0 });
+        store.apply(&refused_command());
     }
     let hashes = recent_hashes(&store.tables).unwrap();
     let newest: Vec<u64> = hashes

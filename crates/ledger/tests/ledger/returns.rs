@@ -160,8 +160,8 @@ fn store_credit_is_issued_and_spent() {
     assert_eq!(credit(&mut store, 300), Some(-100));
     let expected = [(ExceptionKind::CreditOverspent, Some((lane('a'), 3)))];
     assert_eq!(store.exceptions(), expected);
-    // Only a corrupt receipt could contain this amount.
-    assert_eq!(credit(&mut store, i64::MIN), Some(i64::MAX - 100));
+    // Only a corrupt receipt could contain this amount, and it is quarantined.
+    assert_eq!(credit(&mut store, i64::MIN), Some(-100));
 }
 
 #[test]
@@ -395,6 +395,7 @@ fn a_serialized_coupon_can_be_used_only_once() {
             code: "SPRING".to_owned(),
             serial: serial.map(str::to_owned),
             requirements: None,
+            discount_minor: 500,
         }];
         completed_fact(receipt)
     };
@@ -405,6 +406,7 @@ fn a_serialized_coupon_can_be_used_only_once() {
     ingest(&mut store, vec![b.write(used("2-000003", Some("7")))]);
     let expected = [(ExceptionKind::CouponUsedTwice, Some((lane('b'), 3)))];
     assert_eq!(store.exceptions(), expected);
+    assert_last_exception_says(&store, "The amount at stake is 5.00.");
     let first = store.view().coupon_receipt_id("SPRING:7").unwrap();
     assert_eq!(first.as_deref(), Some("1-000001"));
 }
@@ -428,11 +430,18 @@ fn a_voucher_can_be_used_only_once() {
     );
     let expected = [(ExceptionKind::VoucherUsedTwice, Some((lane('b'), 2)))];
     assert_eq!(store.exceptions(), expected);
+    assert_last_exception_says(&store, "The amount at stake is 1.98.");
     let first = store
         .view()
         .coupon_receipt_id(&voucher_key(&"V-1".into()))
         .unwrap();
     assert_eq!(first.as_deref(), Some("1-000001"));
+}
+
+#[track_caller]
+fn assert_last_exception_says(store: &TestStore, words: &str) {
+    let last = store.view().exception_list().unwrap().pop().unwrap();
+    assert!(last.message.to_string().contains(words), "{}", last.message);
 }
 
 fn paid_by_voucher(id: &str, number: &str) -> Fact {

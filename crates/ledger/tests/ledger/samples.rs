@@ -187,6 +187,7 @@ fn coupons() -> Vec<PresentedCoupon> {
         code: "SPRING".to_owned(),
         serial: Some("1-000007".to_owned()),
         requirements,
+        discount_minor: 0,
     };
     vec![
         coupon(None),
@@ -582,6 +583,7 @@ fn full_receipt() -> Receipt {
     detail.notes = vec!["collect at five".to_owned()];
     detail.terms = terms();
     detail.coupons_used = coupons();
+    detail.coupons_used[0].discount_minor = 500;
     detail.refunds = vec![Refund {
         receipt: "1-000001".into(),
         tender: 2,
@@ -1000,11 +1002,87 @@ pub fn facts() -> Vec<Fact> {
         },
         Fact::Salvaged { entry },
     ];
+    facts.extend(change_facts());
     facts.extend(events.map(|event| Fact::Register {
         event,
         request: Some("robot-7/42".to_owned()),
     }));
+    facts.push(status_changed());
+    let epoch = ledger::Epoch::FIRST.next(2);
+    facts.push(Fact::Rejoined { epoch });
+    facts.push(Fact::Decided(ledger::Decision::ContinuedWithout {
+        epoch,
+        lanes: [crate::fixtures::lane('b')].into(),
+        by: "102".to_owned(),
+    }));
     facts
+}
+
+fn change_facts() -> [Fact; 3] {
+    let id = ledger::Revision {
+        ms: 1_795_773_600_000,
+        step: 1,
+        lane: 2,
+        publication: 7,
+        is_local: true,
+    };
+    let change = |record| ledger::RecordChange {
+        record,
+        revisions: Default::default(),
+    };
+    let holder = ledger::CredentialHolder::Program("web shop".to_owned());
+    let set = ledger::ChangeSet {
+        id,
+        author: "102".to_owned(),
+        source: ledger::ChangeSource::Publication {
+            number: 7,
+            after: 4,
+            at_ms: 5,
+        },
+        changes: crate::golden::records().into_iter().map(change).collect(),
+        parts: Vec::new(),
+        has_shared_records: true,
+        credentials: vec![(
+            holder,
+            id,
+            Some(ledger::Credential::new("sample", [].into())),
+        )],
+        removed_managers: vec!["101".into()],
+        rejected: None,
+    };
+    [
+        Fact::ChangePart(vec![1, 2, 3]),
+        Fact::ChangeSet(Box::new(set)),
+        Fact::ChangeSetDue { id },
+    ]
+}
+
+fn status_changed() -> Fact {
+    use model::{LaneCondition, ModeKind, PeerLink, StatusChange};
+    let conditions = [
+        LaneCondition::Mode {
+            mode: ModeKind::Offline,
+        },
+        LaneCondition::Leader { lane: None },
+        LaneCondition::Voters {
+            lanes: vec![1, 2, 3],
+        },
+        LaneCondition::Peer {
+            lane: 2,
+            link: PeerLink::SwitchedOff,
+        },
+        LaneCondition::HeadOffice { reachable: true },
+    ];
+    let changes = conditions.map(|condition| StatusChange {
+        at_ms: fixed_time().unix_ms,
+        condition,
+        outages: 2,
+        outage_ms: 61_500,
+        merged: 3,
+    });
+    Fact::StatusChanged {
+        changes: changes.to_vec(),
+    }
 }
 
 pub fn body(seq: u64, fact: Fact) -> EntryBody {

@@ -275,9 +275,101 @@ fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
     sale.store.apply(&Proposal::Settle {
         number: 1,
         settlement,
-        accept_published: false,
     });
     assert_eq!(sale.reverse_next_charge(approved("back")), None);
+}
+
+/// Returns the events for a request by lane `a` to charge 5.00, and for the terminal's response.
+fn card_events(response: Option<CardResponse>) -> Vec<Event> {
+    let (amount, tip) = (usd(500), None);
+    let request = card_request(CardOperation::Pay { amount, tip }, None);
+    let responded = response.map(|response| CardEvent::CardResponded {
+        request: request.clone(),
+        response,
+        late: false,
+        at: fixed_time(),
+    });
+    let events = [CardEvent::CardRequested { request }].into_iter();
+    events.chain(responded).map(Event::Card).collect()
+}
+
+#[test]
+fn reports_the_card_payments_of_a_lane_that_never_returns() {
+    let check = |paid: &str, is_requested: bool, takeover: Option<&str>, expected: &[&str]| {
+        let mut sale = Sale {
+            store: TestStore::with_lanes("abc"),
+            journals: ['a', 'b', 'c'].map(Journal::for_lane),
+        };
+        let resumed = SaleEvent::Resumed {
+            ticket: "ticket".to_owned(),
+            open: cart(0, paid),
+            from: None,
+            by: "101".into(),
+            at: fixed_time(),
+        };
+        sale.write(0, Event::Sale(resumed));
+        if is_requested {
+            sale.write(0, card_events(None).remove(0));
+        }
+        takeover.into_iter().for_each(|step| sale.step(step));
+        sale.store.apply(&Proposal::LaneUnreachable {
+            lane: lane('a'),
+            next_seq: sale.journals[0].entries.len() as u64 + 1,
+            leases_expired: false,
+        });
+        let open = sale.open_exceptions();
+        assert_eq!(open.len(), usize::from(!expected.is_empty()), "{open:?}");
+        let is_stated = |words: &&str| open[0].1.contains(words);
+        assert!(expected.iter().all(is_stated), "{open:?}");
+    };
+    let request = "request 8 at the card terminal POI-1";
+    let charge = "5.00 is transaction x at the card terminal POI-1";
+    check("x", true, None, &["open sale", charge, request]);
+    check("x", false, Some("b takes:x"), &[]);
+    check(
+        "x",
+        false,
+        Some("b takes"),
+        &["register 2 had taken", charge],
+    );
+    check(
+        "x",
+        true,
+        Some("b takes:x"),
+        &["register 2 had taken", request],
+    );
+}
+
+#[test]
+fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_receipt() {
+    let check = |events: &[Event], is_completed: bool, expected: &[ExceptionKind]| {
+        let mut sale = Sale::from_steps("b takes");
+        let mut fork = Journal::for_lane('a');
+        for event in events.iter().cloned() {
+            let request = None;
+            fork.write(Fact::Register { event, request });
+        }
+        if is_completed {
+            let mut paid = receipt(cart(0, "").id, DAY, &[("milk", 1000, 500)]);
+            paid.tenders = tenders("x");
+            if let Tender::Card { card, .. } = &mut paid.tenders[0] {
+                card.number = 8;
+            }
+            fork.write(completed_fact(paid));
+        }
+        for entry in fork.entries {
+            let entries = vec![sale.journals[2].write(Fact::Salvaged { entry })];
+            sale.store.apply(&Proposal::Ingest { entries });
+        }
+        let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
+        assert_eq!(kinds, expected, "{events:?}");
+    };
+    let charged = card_events(Some(approved("x")));
+    check(&charged[..1], false, &[ExceptionKind::CardInDoubt]);
+    check(&charged, false, &[ExceptionKind::CardInDoubt]);
+    check(&charged[1..], false, &[ExceptionKind::CardInDoubt]);
+    check(&charged, true, &[ExceptionKind::SoldOnClone]);
+    check(&card_events(Some(declined())), false, &[]);
 }
 
 #[test]

@@ -91,6 +91,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
                 code: "SPRING".to_owned(),
                 serial: Some(which.to_string()),
                 requirements: None,
+                discount_minor: 0,
             }];
             return completed_fact(receipt);
         }

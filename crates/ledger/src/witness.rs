@@ -1,0 +1,135 @@
+//! Head office as the store's witness. It keeps the vote of the last lane to close, and gives that vote to
+//! exactly one lane afterward.
+//!
+//! The witness is a register that holds the highest log index it has heard of. A closing record can be claimed
+//! only while it is at that index, so claiming the vote and taking it back exclude each other. Each lane's
+//! side of the protocol is in [`Promises`].
+
+use serde::{Deserialize, Serialize};
+
+use crate::{ClosingRecord, Epoch};
+
+/// A request to the witness. All requests are idempotent and may be delayed or reordered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum WitnessRequest {
+    /// Reports that the store's log has reached `index`, with these lane numbers as its voters. A lane takes
+    /// its vote back by reporting an index beyond its closing record.
+    Report { index: u64, voters: Vec<u32> },
+    /// Leaves the store's only vote, held by the lane with the number `voter`, with the witness.
+    Deposit { record: ClosingRecord, voter: u32 },
+    /// Claims the vote that was left with the closing record at `index`, in order to start `epoch`.
+    Claim { index: u64, epoch: Epoch },
+}
+
+/// What the witness knows about a store. This is also the response to every request.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WitnessRecord {
+    pub index: u64,
+    /// The lane numbers of the voters at `index`.
+    pub voters: Vec<u32>,
+    /// The last closing record. After a claim, it is kept until the new epoch reports, so that the claiming
+    /// lane can try again after a crash.
+    pub closing: Option<ClosingRecord>,
+}
+
+impl WitnessRecord {
+    pub fn apply(&mut self, request: WitnessRequest) {
+        match request {
+            WitnessRequest::Report { index, voters } if index > self.index => {
+                (self.index, self.voters, self.closing) = (index, voters, None);
+            }
+            WitnessRequest::Deposit { record, voter } if record.index >= self.index => {
+                (self.index, self.voters) = (record.index, vec![voter]);
+                self.closing = Some(record);
+            }
+            WitnessRequest::Claim { index, epoch }
+                if self.unclaimed().is_some_and(|open| open.index == index)
+                    && epoch.base() > index =>
+            {
+                (self.index, self.voters) = (epoch.base(), vec![epoch.founder()]);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the closing record if its vote can be claimed.
+    pub fn unclaimed(&self) -> Option<&ClosingRecord> {
+        let is_open = |closing: &&ClosingRecord| closing.index == self.index;
+        self.closing.as_ref().filter(is_open)
+    }
+
+    /// Whether a lane that reported `index` in order to take its vote back now holds that vote. If the witness
+    /// knows of a higher index, another lane has claimed the vote, or the lane's disk is out of date.
+    pub fn returns_vote(&self, index: u64) -> bool {
+        self.index == index && self.closing.is_none()
+    }
+
+    /// Returns the closing record if its vote was claimed in order to start `epoch`.
+    pub fn claimed_for(&self, epoch: Epoch) -> Option<&ClosingRecord> {
+        self.closing.as_ref().filter(|_| self.index == epoch.base())
+    }
+}
+
+/// What a lane must remember about the vote across restarts. Every change must be durable before the lane
+/// acts on it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Promises {
+    /// The newest epoch that this lane knows of.
+    pub newest: Epoch,
+    /// The index of the closing record with which this lane may have left its vote at head office.
+    pub deposited: Option<u64>,
+    /// The index of the last closing record whose vote this lane may have claimed.
+    pub claimed: Option<u64>,
+    /// This lane has promised never to claim a closing record at or before this index.
+    pub waived: u64,
+}
+
+impl Promises {
+    /// Returns the promises of a lane that has lost its own, and may have made any of them in the epoch of
+    /// its applied index.
+    pub fn assume_all(applied: u64) -> Promises {
+        let newest = Epoch::of(applied);
+        let end = newest.last_index();
+        Promises {
+            newest,
+            deposited: Some(applied),
+            claimed: Some(end),
+            waived: end,
+        }
+    }
+
+    /// Records that `epoch` exists. A vote from an earlier epoch is worthless.
+    pub fn learn(&mut self, epoch: Epoch) {
+        self.newest = self.newest.max(epoch);
+        let newest = self.newest;
+        self.deposited.take_if(|index| Epoch::of(*index) < newest);
+    }
+
+    /// Takes the deposited vote back, and returns whether there was one. Head office may still offer the vote,
+    /// so this lane also gives up its own right to claim it.
+    pub fn take_back(&mut self) -> bool {
+        self.waived = self.waived.max(self.deposited.unwrap_or(0));
+        self.deposited.take().is_some()
+    }
+
+    /// Records that this lane is about to claim the closing record at `index`. Returns `false` if it has
+    /// promised not to.
+    pub fn claim(&mut self, index: u64) -> bool {
+        let may_claim = self.waived < index;
+        if may_claim {
+            self.claimed = self.claimed.max(Some(index));
+        }
+        may_claim
+    }
+
+    /// Promises never to claim the closing record at `index`. Returns `false` if this lane may already have
+    /// claimed it, or knows that its epoch has ended.
+    pub fn waive(&mut self, index: u64, newest: Epoch) -> bool {
+        let is_taken = self.claimed >= Some(index) || newest > Epoch::of(index);
+        if !is_taken {
+            self.waived = self.waived.max(index);
+        }
+        !is_taken
+    }
+}

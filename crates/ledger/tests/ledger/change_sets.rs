@@ -1,0 +1,455 @@
+//! Tests that change sets are atomic, and that their result does not depend on the order of application.
+
+use catalog::{
+    BookVersion, ConflictRule, Customer, Employee, Item, Recall, Record, RecordKind, Reference,
+    Role, Settings,
+};
+use ledger::{
+    ChangeSource, Credential, CredentialHolder, Edit, Entry, ExceptionKind, Fact, Journals, LaneId,
+    Proposal, Row, Seq, Table, TableError, Tables, TentativeBook,
+};
+use proptest::prelude::*;
+
+use crate::fixtures::{DAY, Journal, TestStore, employee, item};
+
+/// A lane with its own view of the store.
+#[derive(Clone)]
+struct Editor {
+    number: u32,
+    journal: Journal,
+    store: TestStore,
+}
+
+impl Editor {
+    /// Journals an edit and returns the resulting version, or `None` if the edit is refused.
+    fn edit(&mut self, now_ms: u64, edit: Edit) -> Option<BookVersion> {
+        let prepared = self
+            .store
+            .view()
+            .prepare_change_set(edit, self.number, now_ms);
+        let mut set = prepared.unwrap().ok()?;
+        for part in set.split_off_parts() {
+            set.parts.push(self.journal.write(part).seq);
+        }
+        Some(self.write(Fact::ChangeSet(Box::new(set))))
+    }
+
+    fn change(&mut self, now_ms: u64, records: Vec<Record>) -> BookVersion {
+        self.edit(now_ms, Edit::new("101", records)).unwrap()
+    }
+
+    fn write(&mut self, fact: Fact) -> BookVersion {
+        self.journal.write(fact);
+        ingest(&mut self.store, &self.journal.entries);
+        self.store.view().version()
+    }
+
+    fn receive(&mut self, other: &Editor) {
+        ingest(&mut self.store, &other.journal.entries);
+    }
+}
+
+impl Journals for Editor {
+    fn entry(&self, _: LaneId, seq: Seq) -> Result<Option<Entry>, TableError> {
+        Ok(self.journal.entries.get(seq as usize - 1).cloned())
+    }
+}
+
+fn ingest(store: &mut TestStore, entries: &[Entry]) {
+    store.apply(&Proposal::Ingest {
+        entries: entries.to_vec(),
+    });
+}
+
+/// Returns three lanes of a store that has `records`.
+fn lanes(records: Vec<Record>) -> [Editor; 3] {
+    let mut store = TestStore::with_lanes("abc");
+    store.change_records(records);
+    [(1, 'a'), (2, 'b'), (3, 'c')].map(|(number, letter)| Editor {
+        number,
+        journal: Journal::for_lane(letter),
+        store: store.clone(),
+    })
+}
+
+/// Exchanges the journals of two lanes, and checks that the lanes then agree.
+fn merge(a: &mut Editor, b: &mut Editor) {
+    a.receive(b);
+    b.receive(a);
+    assert_eq!(reference_rows(&a.store), reference_rows(&b.store));
+}
+
+fn reference_rows(store: &TestStore) -> Vec<(Table, Vec<Row>)> {
+    let shared = [
+        Table::Customer,
+        Table::Stock,
+        Table::StockImported,
+        Table::SharedHistory,
+    ];
+    let tables = Table::ALL
+        .into_iter()
+        .filter(|table| table.is_reference() || shared.contains(table));
+    tables
+        .map(|table| (table, store.tables.scan(table, &[], usize::MAX).unwrap()))
+        .collect()
+}
+
+fn priced(id: &str, cents: i64) -> Record {
+    Record::Item(item(id, cents, &[]))
+}
+
+fn price(lane: &Editor, id: &str) -> i64 {
+    lane.store.view().item(&id.into()).unwrap().price.minor()
+}
+
+fn person(id: &str, role: Role) -> Record {
+    Record::Employee(Employee {
+        role,
+        ..employee(id)
+    })
+}
+
+fn publication(number: u64, at_ms: u64, records: Vec<Record>) -> Edit {
+    let after = number - 1;
+    let source = ChangeSource::Publication {
+        number,
+        after,
+        at_ms,
+    };
+    Edit {
+        source,
+        ..Edit::new("head office", records)
+    }
+}
+
+#[test]
+fn the_newer_edit_of_a_field_wins_and_other_fields_survive() {
+    let [mut a, mut b, _] = lanes(vec![priced("milk", 100)]);
+    let description = "Whole milk".to_owned();
+    a.change(
+        10,
+        vec![Record::Item(Item {
+            description,
+            ..item("milk", 110, &[])
+        })],
+    );
+    b.change(20, vec![priced("milk", 120)]);
+    merge(&mut a, &mut b);
+    let milk = a.store.view().item(&"milk".into()).unwrap();
+    assert_eq!(
+        (milk.description.as_str(), milk.price.minor()),
+        ("Whole milk", 120)
+    );
+    // An edit replaces the value that its author saw, even if the lane's clock is behind.
+    a.change(5, vec![priced("milk", 90)]);
+    merge(&mut a, &mut b);
+    assert_eq!(price(&b, "milk"), 90);
+    // A price that a file states wins over an older edit, even if it is not new to its own lane.
+    a.change(30, vec![priced("milk", 130)]);
+    let stated = [Record::PRICE.to_owned()].into();
+    b.edit(
+        40,
+        Edit {
+            stated,
+            ..Edit::new("101", vec![priced("milk", 90)])
+        },
+    );
+    merge(&mut a, &mut b);
+    assert_eq!(price(&a, "milk"), 90);
+}
+
+#[test]
+fn a_pinned_version_ignores_older_change_sets_that_arrive_later() {
+    let promotions = |text: &str| Record::Promotions(text.to_owned());
+    let [mut a, mut b, _] = lanes(vec![
+        priced("milk", 100),
+        priced("tea", 200),
+        promotions("first"),
+    ]);
+    let at_a = a.change(10, vec![priced("milk", 110), promotions("second")]);
+    let at_b = b.change(20, vec![priced("tea", 220)]);
+    assert_ne!(at_a, at_b);
+    merge(&mut a, &mut b);
+    for lane in [a, b] {
+        let view = lane.store.view();
+        let book = |version| {
+            let price = |id: &str| {
+                view.price_at(&view.item(&id.into()).unwrap(), version)
+                    .minor()
+            };
+            format!(
+                "{} {} {}",
+                price("milk"),
+                price("tea"),
+                view.promotions_at(version).unwrap().unwrap()
+            )
+        };
+        assert_eq!(
+            [at_a, at_b, view.version()].map(book),
+            ["110 200 second", "100 220 first", "110 220 second"]
+        );
+        assert!(view.version() > at_a.max(at_b));
+    }
+}
+
+#[test]
+fn a_large_change_set_is_atomic_wherever_its_journal_ends() {
+    let list = |cents| Vec::from_iter((0..600).map(|n| priced(&n.to_string(), cents)));
+    let [mut a, b, _] = lanes(list(100));
+    a.change(10, list(200));
+    let (marker, parts) = a.journal.entries.split_last().unwrap();
+    assert!(parts.len() > 2);
+    for committed in 0..=parts.len() {
+        let mut store = b.store.clone();
+        ingest(&mut store, &parts[..committed]);
+        assert_eq!(reference_rows(&store), reference_rows(&b.store));
+        // The tentative state takes the remaining parts from the journal.
+        let book = TentativeBook::build(&store.tables, &a, std::slice::from_ref(marker)).unwrap();
+        let items = book.scan(&store.tables, Table::Item, &[], 1000).unwrap();
+        assert_eq!(items, a.store.tables.scan(Table::Item, &[], 1000).unwrap());
+    }
+    assert_eq!((price(&a, "0"), price(&a, "599")), (200, 200));
+    assert_eq!(a.store.tables.scan(Table::ChangePart, &[], 1).unwrap(), []);
+}
+
+#[test]
+fn a_restart_discards_the_parts_of_an_unfinished_change_set_only() {
+    let list = || Vec::from_iter((0..300).map(|n| priced(&n.to_string(), 200)));
+    let [mut a, ..] = lanes(vec![]);
+    a.edit(
+        10,
+        Edit {
+            starts_ms: Some(50),
+            ..Edit::new("101", list())
+        },
+    );
+    a.write(Fact::ChangePart(vec![1, 2, 3]));
+    let (name, release) = Default::default();
+    a.write(Fact::LaneStarted {
+        name,
+        release,
+        supports: 1,
+    });
+    let id = *a
+        .store
+        .view()
+        .scheduled_change_sets()
+        .unwrap()
+        .first()
+        .unwrap();
+    a.write(Fact::ChangeSetDue { id });
+    assert_eq!(a.store.view().item_count().unwrap(), 300);
+    assert_eq!(a.store.tables.scan(Table::ChangePart, &[], 1).unwrap(), []);
+}
+
+#[test]
+fn a_change_set_with_a_missing_part_changes_nothing() {
+    let [mut a, b, _] = lanes(vec![]);
+    let prepared =
+        a.store
+            .view()
+            .prepare_change_set(Edit::new("101", vec![priced("milk", 1)]), 1, 10);
+    let mut set = prepared.unwrap().unwrap();
+    set.parts = vec![77];
+    a.write(Fact::ChangeSet(Box::new(set)));
+    assert_eq!(reference_rows(&a.store), reference_rows(&b.store));
+    assert_eq!(
+        a.store.exceptions(),
+        [(ExceptionKind::UnreadableFact, None)]
+    );
+}
+
+#[test]
+fn a_scheduled_change_set_starts_once_and_replaces_edits_made_before_its_start() {
+    let [mut a, mut b, mut c] = lanes(vec![priced("milk", 100)]);
+    let before = a.store.view().version();
+    let scheduled = a.edit(
+        10,
+        Edit {
+            starts_ms: Some(50),
+            ..Edit::new("101", vec![priced("milk", 80)])
+        },
+    );
+    assert_eq!((scheduled, price(&a, "milk")), (Some(before), 100));
+    a.change(20, vec![priced("milk", 120)]);
+    b.receive(&a);
+    let id = *b
+        .store
+        .view()
+        .scheduled_change_sets()
+        .unwrap()
+        .first()
+        .unwrap();
+    assert_eq!(
+        a.write(Fact::ChangeSetDue { id }),
+        b.write(Fact::ChangeSetDue { id })
+    );
+    merge(&mut a, &mut b);
+    // The report that the change set is due arrives before the change set.
+    c.receive(&b);
+    c.receive(&a);
+    assert_eq!(reference_rows(&c.store), reference_rows(&a.store));
+    assert_eq!(price(&c, "milk"), 80);
+}
+
+#[test]
+fn a_second_copy_of_a_publication_does_not_undo_later_edits_or_sales() {
+    let stock = || Record::Stock {
+        item: "milk".into(),
+        milli: 9000,
+    };
+    let [mut a, mut b, _] = lanes(vec![priced("milk", 100)]);
+    a.edit(10, publication(1, 5, vec![priced("milk", 110), stock()]));
+    a.change(20, vec![priced("milk", 120)]);
+    a.journal.sell(DAY, &[("milk", 1000, 120)]);
+    a.write(Fact::LaneClosed);
+    b.edit(30, publication(1, 5, vec![priced("milk", 110), stock()]));
+    merge(&mut a, &mut b);
+    assert_eq!(price(&b, "milk"), 120);
+    assert_eq!(b.store.view().stock_milli(&"milk".into()).unwrap(), 8000);
+    assert_eq!(a.store.exceptions(), []);
+}
+
+#[test]
+fn the_store_rule_also_protects_an_edit_that_the_downloading_lane_has_not_seen() {
+    let conflicts = [(RecordKind::Prices, ConflictRule::Store)].into();
+    let settings = Record::Settings(Settings {
+        conflicts,
+        ..Settings::default()
+    });
+    let [mut a, mut b, _] = lanes(vec![settings]);
+    a.edit(2, publication(1, 2, vec![priced("milk", 100)]));
+    b.receive(&a);
+    b.change(10, vec![priced("milk", 120)]);
+    a.edit(30, publication(2, 20, vec![priced("milk", 110)]));
+    assert_eq!(price(&a, "milk"), 110);
+    merge(&mut a, &mut b);
+    assert_eq!(price(&a, "milk"), 120);
+}
+
+#[test]
+fn a_store_keeps_a_manager_when_two_lanes_remove_each_others() {
+    let [mut a, mut b, _] = lanes(vec![person("1", Role::Manager), person("2", Role::Manager)]);
+    a.change(10, vec![person("2", Role::Cashier)]);
+    b.change(20, vec![person("1", Role::Cashier)]);
+    merge(&mut a, &mut b);
+    let is_manager = |lane: &Editor, id: &str| {
+        lane.store
+            .view()
+            .employee(&id.into())
+            .unwrap()
+            .is_active_manager()
+    };
+    assert_eq!((is_manager(&a, "1"), is_manager(&a, "2")), (true, false));
+    assert_eq!(
+        a.store.exceptions(),
+        [(ExceptionKind::RecordConflict, None)]
+    );
+    a.change(30, vec![person("3", Role::Manager)]);
+    assert_eq!((is_manager(&a, "1"), is_manager(&a, "3")), (false, true));
+}
+
+#[test]
+fn a_redacted_fact_contains_no_secrets() {
+    let [mut a, ..] = lanes(vec![]);
+    let customer = |n: u32| {
+        Record::Customer(Customer {
+            name: "Grace".to_owned(),
+            ..Customer::new(n.to_string().as_str().into())
+        })
+    };
+    a.change(10, vec![person("1", Role::Manager), customer(1)]);
+    a.change(20, (2..1000).map(customer).collect());
+    let has = |entry: &Entry, text: &str| {
+        entry
+            .bytes
+            .windows(text.len())
+            .any(|at| at == text.as_bytes())
+    };
+    assert!(has(&a.journal.entries[0], "argon2") && has(&a.journal.entries[1], "Grace"));
+    for entry in a.journal.entries.clone() {
+        for fact in [entry.body().unwrap().fact, Fact::Salvaged { entry }] {
+            let shown = a.journal.write(fact.redacted());
+            assert!(!has(&shown, "argon2") && !has(&shown, "Grace"));
+        }
+    }
+}
+
+/// Returns one of a few edits that overlap in every kind of record.
+fn some_edit(kind: u8, n: u8, published: u64) -> Edit {
+    let (id, text) = (["1", "2"][usize::from(n % 2)], n.to_string());
+    let record = match kind {
+        0 => priced(id, n.into()),
+        1 => Record::Item(Item {
+            description: text,
+            ..item(id, 1, &[["4011", "4012"][usize::from(n / 2 % 2)]])
+        }),
+        2 => person(id, [Role::Manager, Role::Cashier][usize::from(n / 2 % 2)]),
+        3 => Record::Customer(Customer {
+            name: text,
+            ..Customer::new(id.into())
+        }),
+        4 => Record::Promotions(text),
+        5 => Record::Settings(Settings {
+            receipt_footer: text,
+            ..Settings::default()
+        }),
+        6 => Record::Stock {
+            item: id.into(),
+            milli: n.into(),
+        },
+        7 => Record::Recall(Recall {
+            item: id.into(),
+            all_lots: n > 3,
+            lots: Vec::new(),
+            reason: text,
+        }),
+        8 => {
+            let credential = (n > 3).then(|| Credential::new(&text, [].into()));
+            let credentials = vec![(CredentialHolder::Employee(id.into()), credential)];
+            return Edit {
+                credentials,
+                ..Edit::default()
+            };
+        }
+        // Each lane downloads the publication after the last one that it knows.
+        _ => {
+            return publication(
+                published + 1,
+                10 * published,
+                vec![priced("1", 500 + published as i64)],
+            );
+        }
+    };
+    Edit::new("101", vec![record])
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(100))]
+
+    /// The lanes have unrelated clocks and see only some of each other's journals.
+    #[test]
+    fn the_order_of_journals_does_not_matter(
+        steps in prop::collection::vec((0..3_usize, 0..11_u8, 0..8_u8, 0..40_u64, 0..6_usize), 1..20),
+        order in prop::collection::vec(0..3_usize, 30),
+    ) {
+        let mut all = lanes(vec![priced("1", 100), person("1", Role::Manager), person("2", Role::Manager)]);
+        let mut mixed = all[0].store.clone();
+        for (lane, kind, n, now_ms, source) in steps {
+            if let Some(source) = all.get(source).cloned() {
+                all[lane].receive(&source);
+            }
+            let published = all[lane].store.view().applied_publications().unwrap().last;
+            all[lane].edit(now_ms, some_edit(kind, n, published));
+        }
+        let mut pending = all.clone().map(|lane| lane.journal.entries.into_iter());
+        for lane in order {
+            ingest(&mut mixed, &Vec::from_iter(pending[lane].next()));
+        }
+        ingest(&mut mixed, &Vec::from_iter(pending.into_iter().flatten()));
+        for mut lane in all.clone() {
+            all.iter().for_each(|other| lane.receive(other));
+            prop_assert_eq!(reference_rows(&lane.store), reference_rows(&mixed));
+        }
+    }
+}

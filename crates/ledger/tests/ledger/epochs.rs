@@ -1,0 +1,347 @@
+//! Tests that a new epoch, started from an outdated state, loses nothing and grants nothing twice.
+
+use std::collections::BTreeSet;
+
+use ledger::{
+    ClosingRecord, DepartureReason, Entry, Epoch, EpochCause, ExceptionKind, Fact, Incarnation,
+    LaneId, Outcome, Proposal, Settlement, ShareRequest, StoreId, Transfer,
+};
+use model::{CartId, LimitedResource, Reservation, Share, ShareId, Tender};
+
+use crate::fixtures::{
+    DAY, Journal, TestStore, completed_fact, fixed_time, invite, lane, line_total, receipt, usd,
+};
+use crate::membership::{admit, assert_refused, lane_record, retire};
+
+impl TestStore {
+    pub fn closing_record(&self) -> ClosingRecord {
+        self.view().closing_record(self.index).unwrap()
+    }
+
+    /// Starts the next epoch as lane 1, and returns it.
+    fn begin_epoch(&mut self, cause: EpochCause) -> Epoch {
+        let epoch = Epoch::of(self.index).next(1);
+        self.index = epoch.base();
+        assert_eq!(self.apply(&Proposal::BeginEpoch(cause)), Outcome::Done);
+        epoch
+    }
+
+    fn finish_replay(&mut self, entries: &[Entry]) {
+        let entries = entries.to_vec();
+        self.apply(&Proposal::Replay { entries });
+        assert_eq!(self.apply(&Proposal::EndReplay), Outcome::Done);
+    }
+
+    fn ingest_fact(&mut self, journal: &mut Journal, fact: Fact) {
+        let entries = vec![journal.write(fact)];
+        self.apply(&Proposal::Ingest { entries });
+    }
+
+    /// Copies the store's decisions into `journal`, as the leader does.
+    fn journal_decisions(&mut self, journal: &mut Journal) {
+        for decision in self.view().unjournaled_decisions().unwrap() {
+            self.ingest_fact(journal, Fact::Decided(decision));
+        }
+        assert_eq!(self.view().unjournaled_decisions().unwrap(), []);
+    }
+
+    fn free_balance(&self) -> i64 {
+        let view = self.view();
+        view.available_units(&view.escrow(&card()).unwrap())
+            .unwrap()
+    }
+
+    fn missing(&self) -> BTreeSet<LaneId> {
+        self.view().missing_lanes().unwrap()
+    }
+}
+
+fn lanes(letters: &str) -> BTreeSet<LaneId> {
+    letters.chars().map(lane).collect()
+}
+
+fn without(letters: &str) -> EpochCause {
+    EpochCause::Manager {
+        by: "102".to_owned(),
+        missing: lanes(letters),
+    }
+}
+
+fn card() -> LimitedResource {
+    LimitedResource::GiftCard("G-1".into())
+}
+
+/// Returns a sale that loads the gift card, or that pays with it if `minor` is negative.
+fn card_sale(journal: &Journal, minor: i64) -> Fact {
+    let cart = CartId {
+        lane: journal.lane,
+        number: journal.head.next_seq,
+    };
+    let mut sold = receipt(cart, DAY, &[("card", 1000, minor.abs())]);
+    sold.id = format!("{}-{}", cart.lane.short(), cart.number).into();
+    sold.totals.lines = vec![line_total(1, usd(minor.abs()))];
+    if minor > 0 {
+        sold.lines[0].detail.gift_card = Some("G-1".into());
+    } else {
+        sold.change = usd(0);
+        sold.tenders = vec![Tender::GiftCard {
+            number: "G-1".into(),
+            amount: usd(-minor),
+            balance: usd(0),
+        }];
+    }
+    completed_fact(sold)
+}
+
+fn claim(letter: char, units: i64) -> Proposal {
+    let share = Share {
+        id: ShareId {
+            started: 1,
+            number: 1,
+        },
+        reservation: Reservation {
+            resource: card(),
+            units,
+        },
+    };
+    Proposal::Claim {
+        lane: lane(letter),
+        entries: Vec::new(),
+        requests: vec![ShareRequest { share, prefetch: 0 }],
+    }
+}
+
+/// Returns a transfer that has received `total` from another store, or that sends the whole balance to it.
+fn transfer(total: Option<i64>) -> Proposal {
+    let one = vec![Transfer {
+        balance: "USD/gift:G-1".to_owned(),
+        store: StoreId([7; 16]),
+        total: total.unwrap_or(0),
+    }];
+    let (incoming, outgoing) = if total.is_some() {
+        (one, Vec::new())
+    } else {
+        (Vec::new(), one)
+    };
+    Proposal::Transfer { incoming, outgoing }
+}
+
+fn settle(number: u64) -> Proposal {
+    Proposal::Settle {
+        number,
+        settlement: Settlement {
+            by: "102".to_owned(),
+            at: fixed_time(),
+            decision: "seen".to_owned(),
+        },
+    }
+}
+
+/// Returns a store that started with the lanes `abc`, and has made every kind of decision that needs no epoch.
+pub fn store_with_decisions() -> TestStore {
+    let mut store = TestStore::with_lanes("abc");
+    let fence = Proposal::Fence {
+        lane: lane('b'),
+        active: Incarnation(1),
+        fenced: Incarnation(2),
+    };
+    for command in [
+        invite(9, 1_000),
+        admit(9, 'd', 0),
+        retire('c', DepartureReason::Retired),
+        fence,
+        settle(1),
+        transfer(Some(500)),
+        transfer(None),
+        transfer(Some(700)),
+    ] {
+        let outcome = store.apply(&command);
+        assert!(!matches!(outcome, Outcome::Refused { .. }), "{outcome:?}");
+    }
+    store
+}
+
+#[test]
+fn nothing_is_granted_until_the_replay_has_reached_the_closing_record() {
+    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::for_lane('b'));
+    let load = card_sale(&journal, 1000);
+    store.ingest_fact(&mut journal, load);
+    let mut founder = store.clone();
+    let spend = card_sale(&journal, -800);
+    store.ingest_fact(&mut journal, spend);
+
+    founder.begin_epoch(EpochCause::Handover(store.closing_record()));
+    founder.apply(&invite(9, 1_000));
+    for command in [claim('a', 1000), transfer(None), admit(9, 'd', 0)] {
+        assert_refused(&founder.apply(&command), "catching up");
+    }
+    // An ordinary offer could overtake the entries that it depends on.
+    let entries = journal.entries.clone();
+    founder.apply(&Proposal::Ingest { entries });
+    assert_refused(&founder.apply(&Proposal::EndReplay), "incomplete");
+    assert_eq!(founder.free_balance(), 1000);
+
+    founder.finish_replay(&journal.entries);
+    assert_eq!(founder.view().replay_in_progress().unwrap(), None);
+    assert!(matches!(
+        founder.apply(&claim('a', 150)),
+        Outcome::Granted { .. }
+    ));
+    assert_eq!(founder.free_balance(), 50);
+    assert_eq!(
+        (founder.exceptions(), founder.missing()),
+        (Vec::new(), lanes(""))
+    );
+}
+
+#[test]
+fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
+    for is_journaled in [false, true] {
+        let (mut store, mut leader) = (store_with_decisions(), Journal::for_lane('b'));
+        if is_journaled {
+            store.journal_decisions(&mut leader);
+        }
+        let mut newcomer = Journal::for_lane('d');
+        store.ingest_fact(&mut newcomer, Fact::LaneClosed);
+        let closing = store.closing_record();
+        assert_eq!(closing.members, lanes("abd"));
+        // The second founder already has every decision, so restoring them must change nothing.
+        for mut founder in [TestStore::with_lanes("abc"), store_with_decisions()] {
+            founder.begin_epoch(EpochCause::Handover(closing.clone()));
+            founder.finish_replay(&[&leader.entries[..], &newcomer.entries].concat());
+            // The new leader journals the decisions that came from the closing record.
+            founder.journal_decisions(&mut Journal::for_lane('a'));
+            for letter in ['b', 'c', 'd'] {
+                assert_eq!(lane_record(&founder, letter), lane_record(&store, letter));
+            }
+            assert_eq!(founder.exceptions(), [(ExceptionKind::LaneCloned, None)]);
+            assert_eq!(founder.view().open_exception_count().unwrap(), 0);
+            // Head office repeats the transfer, which must not be credited again.
+            founder.apply(&transfer(Some(700)));
+            assert_eq!(founder.free_balance(), 200);
+            founder.apply(&invite(10, 1_000));
+            let admitted = founder.apply(&admit(10, 'e', 0));
+            assert!(
+                matches!(admitted, Outcome::Admitted { number: 5, .. }),
+                "{admitted:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_settlement_follows_its_exception_to_another_number() {
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let wrong_clock = || Fact::ClockCorrected {
+        machine_ms: 0,
+        now_ms: fixed_time().unix_ms,
+    };
+    let mut store = TestStore::with_lanes("ab");
+    let mut founder = store.clone();
+    store.ingest_fact(&mut a, wrong_clock());
+    store.ingest_fact(&mut b, wrong_clock());
+    store.apply(&settle(1));
+    store.journal_decisions(&mut a);
+
+    founder.begin_epoch(EpochCause::Handover(store.closing_record()));
+    founder.finish_replay(&[b.entries, a.entries].concat());
+    let list = founder.view().exception_list().unwrap();
+    let settled = list
+        .iter()
+        .map(|one| (one.number, one.lane, one.settled.is_some()));
+    let expected = [(1, Some(lane('b')), false), (2, Some(lane('a')), true)];
+    assert_eq!(BTreeSet::from_iter(settled), expected.into());
+}
+
+#[test]
+fn a_share_stays_reserved_in_the_next_epoch_until_its_lane_reports() {
+    for closes_during_replay in [false, true] {
+        let (mut store, mut a) = (TestStore::with_lanes("ab"), Journal::for_lane('a'));
+        let mut founder = store.clone();
+        let load = card_sale(&a, 1000);
+        store.ingest_fact(&mut a, load);
+        store.apply(&transfer(Some(50)));
+        store.apply(&claim('b', 600));
+        let mut closing = store.closing_record();
+        if closes_during_replay {
+            let mut interrupted = founder.clone();
+            interrupted.begin_epoch(EpochCause::Handover(closing.clone()));
+            closing.index = interrupted.index;
+            assert_eq!(interrupted.closing_record(), closing);
+            founder.index = interrupted.index;
+        }
+        founder.begin_epoch(EpochCause::Handover(closing));
+        founder.finish_replay(&a.entries);
+        assert_eq!(founder.free_balance(), 450);
+        founder.ingest_fact(&mut Journal::for_lane('b'), Fact::LaneClosed);
+        assert_eq!(founder.free_balance(), 1050);
+        let totals = founder.view().reservation_totals().unwrap();
+        assert!(totals.values().all(|sum| sum.is_balanced()), "{totals:?}");
+    }
+}
+
+#[test]
+fn a_share_is_not_restored_if_its_lane_has_closed_since() {
+    let mut store = TestStore::with_lanes("ab");
+    store.apply(&transfer(Some(1000)));
+    let mut founder = store.clone();
+    store.apply(&claim('b', 600));
+    founder.begin_epoch(EpochCause::Handover(store.closing_record()));
+    founder.finish_replay(&[Journal::for_lane('b').write(Fact::LaneClosed)]);
+    assert_eq!(founder.free_balance(), 1000);
+}
+
+#[test]
+fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
+    let mut store = TestStore::with_lanes("abcd");
+    store.apply(&transfer(Some(1000)));
+    let epoch = store.begin_epoch(without("bcd"));
+    store.finish_replay(&[]);
+    assert_eq!(store.exceptions(), [(ExceptionKind::LaneMissing, None); 3]);
+    // Entries from an earlier epoch are applied, but the lane may still be running there.
+    let mut b = Journal::for_lane('b');
+    store.ingest_fact(
+        &mut b,
+        Fact::Rejoined {
+            epoch: Epoch::FIRST,
+        },
+    );
+    assert_eq!(store.missing(), lanes("bcd"));
+    store.ingest_fact(&mut b, Fact::Rejoined { epoch });
+    assert_eq!(store.missing(), lanes("cd"));
+    assert_eq!(store.view().open_exception_count().unwrap(), 2);
+    assert!(lane_record(&store, 'b').is_member());
+    store.apply(&retire('c', DepartureReason::Retired));
+    assert_eq!(store.missing(), lanes("d"));
+    store.apply(&transfer(None));
+    assert_eq!(
+        store.free_balance(),
+        1000,
+        "nothing is sent to other stores yet"
+    );
+    store.apply(&settle(3));
+    assert_eq!(store.missing(), lanes(""));
+    store.apply(&transfer(None));
+    assert_eq!(store.free_balance(), 0);
+}
+
+#[test]
+fn a_missing_lane_stays_missing_in_later_epochs() {
+    for is_journaled in [false, true] {
+        let mut store = TestStore::with_lanes("abc");
+        let mut founder = store.clone();
+        let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+        let epoch = store.begin_epoch(without("bc"));
+        store.finish_replay(&[]);
+        if is_journaled {
+            store.journal_decisions(&mut a);
+        }
+        store.ingest_fact(&mut b, Fact::Rejoined { epoch });
+
+        founder.index = store.index;
+        founder.begin_epoch(EpochCause::Handover(store.closing_record()));
+        founder.finish_replay(&[a.entries, b.entries].concat());
+        assert_eq!(founder.missing(), lanes("c"));
+        assert_eq!(founder.view().open_exception_count().unwrap(), 1);
+    }
+}
