@@ -6,6 +6,10 @@
 //! `cargo run --release -p consensus --example bench`
 
 #[path = "../tests/in_process/mod.rs"]
+#[expect(
+    dead_code,
+    reason = "the benchmark needs only part of the test harness"
+)]
 mod in_process;
 
 use std::sync::atomic::Ordering;
@@ -137,8 +141,14 @@ async fn commit(nodes: &[Node], excluded: &Node, proposal: &str, begun: Instant)
 async fn hand_over(nodes: &[Node], change: u32) -> Duration {
     let old = leader(nodes, None).await;
     let begun = Instant::now();
-    assert!(old.consensus.hand_over_leadership().await);
-    commit(nodes, old, &format!("hand-over={change}"), begun).await
+    old.consensus.set_closed_lanes(0, [old.id].into());
+    old.consensus.release_vote(old.id).await;
+    let took = commit(nodes, old, &format!("hand-over={change}"), begun).await;
+    old.consensus.set_closed_lanes(0, [].into());
+    let mut status = old.consensus.watch_status();
+    let votes = status.wait_for(|status| status.voters.contains(&old.id) && !status.is_changing);
+    drop(votes.await.expect("the node runs"));
+    took
 }
 
 async fn partition_leader(store: &Store, nodes: &[Node], change: u32) -> Duration {

@@ -1,20 +1,12 @@
 //! Decides which lanes are voters. The leader makes one membership change at a time.
 //!
-//! [`decide`] is a pure function that returns the next step, if any. More voters make commits slower, but the
-//! group needs enough of them to survive the loss of a lane. The number of voters is odd, because one more
-//! would add no fault tolerance. To replace a dead voter, another lane is promoted before the dead one is
-//! demoted.
+//! The voters follow the lanes that are open, down to a single voter (dynamic voting: Jajodia and Mutchler,
+//! 1990). A lane that shuts down cleanly gives up its vote first. A voter that falls silent is demoted while
+//! a quorum remains, and lanes that open are promoted once they have caught up.
 //!
-//! A lane that closed for the night is not considered dead. It remains a voter, so the lanes that open in the
-//! morning can form a quorum. An open lane replaces the closed lane only if losing one more voter would leave
-//! the group without a quorum.
-//!
-//! A store grows from one voter to three in a single joint-consensus step. It never has exactly two voters,
-//! because every commit would then need both. During the step, a quorum consists of the first voter and
-//! either new voter.
-//!
-//! One risk is unavoidable. Until the step commits, only the first voter is known to have the complete log.
-//! If that voter is permanently lost during the step, the store must start a new epoch.
+//! [`decide`] is a pure function that returns the next set of voters. Their number is odd, because one more
+//! would slow down commits and add no fault tolerance. Every change is a single joint-consensus step, so a
+//! store never has exactly two voters.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -25,7 +17,7 @@ use crate::NodeId;
 /// flight.
 pub const CAUGHT_UP_ENTRIES_MAX: u64 = 256;
 
-/// Returns the target number of voters for a store with `lanes` lanes.
+/// Returns the target number of voters for a store with `lanes` open lanes.
 pub fn target_voter_count(lanes: usize) -> usize {
     match lanes {
         0..=2 => 1,
@@ -43,6 +35,10 @@ pub struct PeerHealth {
     /// How long the lane has been caught up and responsive, or `None` if it is currently behind or
     /// unresponsive.
     pub caught_up_for: Option<Duration>,
+    /// Whether the lane responded within the last few heartbeats.
+    pub is_responsive: bool,
+    /// Whether the lane has acknowledged the leader's whole log.
+    pub has_whole_log: bool,
 }
 
 /// The group as its leader sees it.
@@ -59,103 +55,72 @@ pub struct GroupView {
     pub health: BTreeMap<NodeId, PeerHealth>,
 }
 
-/// A single membership change.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum MembershipStep {
-    /// Completes an interrupted joint-consensus change, leaving these nodes as the voters.
-    Finish(BTreeSet<NodeId>),
-    Promote(BTreeSet<NodeId>),
-    Demote(BTreeSet<NodeId>),
-}
-
-/// Returns the next membership change, if one is needed.
+/// Returns the next set of voters, if it should change.
 pub fn decide(
     view: &GroupView,
     stable_for: Duration,
     dead_after: Duration,
-) -> Option<MembershipStep> {
-    if !view.is_committed {
+) -> Option<BTreeSet<NodeId>> {
+    let voters = match view.voters.as_slice() {
+        _ if !view.is_committed => return None,
+        [] => return None,
+        [voters] => voters,
+        // Complete an interrupted joint-consensus change.
+        [.., goal] => return (!failpoints::is("joint-change-left-half-way")).then(|| goal.clone()),
+    };
+    let candidates = view.candidates(voters, stable_for);
+    let wanted = target_voter_count(candidates.len());
+    let is_gone = |node: &NodeId| view.is_closed(*node) || view.is_dead(*node, dead_after);
+    let must_change = voters.iter().any(is_gone)
+        || voters.len().is_multiple_of(2)
+        || voters.len() > target_voter_count(voters.len() + view.learners.len());
+    if !must_change && wanted <= voters.len() {
         return None;
     }
-    let (voters, interrupted) = match view.voters.as_slice() {
-        [] => return None,
-        [voters] => (voters, false),
-        [.., goal] => (goal, true),
+    let next = if wanted == 1 {
+        BTreeSet::from([view.sole_voter()])
+    } else {
+        candidates.into_iter().take(wanted).collect()
     };
-    if interrupted {
-        let is_left = failpoints::is("joint-change-left-half-way");
-        return (!is_left).then(|| MembershipStep::Finish(voters.clone()));
-    }
-    let wanted = target_voter_count(voters.union(&view.learners).count());
-    if voters.len() > wanted {
-        let demoted = voters_to_demote(view, voters, dead_after, voters.len() - wanted);
-        return (!demoted.is_empty()).then_some(MembershipStep::Demote(demoted));
-    }
-    let dead = voters
-        .iter()
-        .filter(|node| view.is_dead(**node, dead_after));
-    let dead = dead.count();
-    let away = voters
-        .iter()
-        .filter(|node| view.is_away(**node, dead_after));
-    let live = voters.len() - dead - away.count();
-    let spare = live.saturating_sub(voters.len() / 2 + 1);
-    let missing = match spare {
-        // The quorum cannot survive losing another voter, so replace closed voters as well as dead ones.
-        0 => wanted.saturating_sub(live),
-        _ => wanted - (voters.len() - dead),
-    };
-    let ready = view
-        .learners
-        .iter()
-        .filter(|node| view.is_ready(**node, stable_for));
-    let mut promoted: BTreeSet<NodeId> = ready.take(missing).copied().collect();
-    let grown = voters.len() + promoted.len();
-    // Avoid an even number of voters, which tolerates no more failures than having one voter fewer. An even
-    // number above the target is fine, because the next step demotes the dead voters.
-    if grown <= wanted && grown.is_multiple_of(2) {
-        promoted.pop_last();
-    }
-    (!promoted.is_empty()).then_some(MembershipStep::Promote(promoted))
-}
-
-/// Picks the voters to demote: dead ones first, then closed ones, then the newest. Never picks the leader.
-fn voters_to_demote(
-    view: &GroupView,
-    voters: &BTreeSet<NodeId>,
-    dead_after: Duration,
-    count: usize,
-) -> BTreeSet<NodeId> {
-    let mut others: Vec<NodeId> = voters.iter().copied().filter(|n| *n != view.me).collect();
-    others.sort_by_key(|node| {
-        let is_dead = view.is_dead(*node, dead_after);
-        let is_closed = view.closed.contains(node);
-        (!is_dead, !is_closed, std::cmp::Reverse(*node))
-    });
-    others.into_iter().take(count).collect()
+    (next != *voters).then_some(next)
 }
 
 impl GroupView {
-    fn is_silent(&self, node: NodeId, dead_after: Duration) -> bool {
-        let is_silent = |contact: &PeerHealth| contact.silent_for >= dead_after;
-        node != self.me && self.health.get(&node).is_some_and(is_silent)
+    fn is_closed(&self, node: NodeId) -> bool {
+        self.closed.contains(&node) && !failpoints::is("closed-lane-keeps-its-vote")
     }
 
     fn is_dead(&self, node: NodeId, dead_after: Duration) -> bool {
-        let is_closed = self.closed.contains(&node) && !failpoints::is("closed-treated-as-dead");
-        !is_closed && self.is_silent(node, dead_after)
+        let is_silent = |health: &PeerHealth| health.silent_for >= dead_after;
+        node != self.me
+            && self.health.get(&node).is_some_and(is_silent)
+            && !failpoints::is("silent-voter-not-demoted")
     }
 
-    /// Whether the lane shut down cleanly and has been silent for longer than a restart would take.
-    fn is_away(&self, node: NodeId, dead_after: Duration) -> bool {
-        self.closed.contains(&node) && self.is_silent(node, dead_after)
-    }
-
-    fn is_ready(&self, node: NodeId, stable_for: Duration) -> bool {
-        let is_stable = |contact: &PeerHealth| {
-            failpoints::is("promoted-at-once") || contact.caught_up_for >= Some(stable_for)
+    /// Returns the lanes that could vote, best first: the leader, the other voters, then the learners.
+    fn candidates(&self, voters: &BTreeSet<NodeId>, stable_for: Duration) -> Vec<NodeId> {
+        let is_ready = |node: &NodeId| {
+            self.health.get(node).is_some_and(|health| {
+                let is_stable =
+                    health.caught_up_for >= Some(stable_for) || failpoints::is("promoted-at-once");
+                health.is_responsive && (is_stable || voters.contains(node))
+            })
         };
-        !self.closed.contains(&node) && self.health.get(&node).is_some_and(is_stable)
+        let others = voters.iter().chain(&self.learners).copied();
+        let others = others.filter(|node| *node != self.me && is_ready(node));
+        let all = [self.me].into_iter().chain(others);
+        all.filter(|node| !self.is_closed(*node)).collect()
+    }
+
+    /// Picks the only voter. This is the leader, unless the leader is closing and an open lane can take over.
+    fn sole_voter(&self) -> NodeId {
+        let mut others = self.health.iter().filter(|(node, health)| {
+            !self.is_closed(**node) && health.is_responsive && health.has_whole_log
+        });
+        match others.next() {
+            Some((successor, _)) if self.is_closed(self.me) => *successor,
+            _ => self.me,
+        }
     }
 }
 
@@ -190,7 +155,7 @@ mod tests {
     use super::*;
 
     const STABLE: Duration = Duration::from_secs(2);
-    const DEAD: Duration = Duration::from_secs(30);
+    const DEAD: Duration = Duration::from_secs(10);
 
     fn set(nodes: &[NodeId]) -> BTreeSet<NodeId> {
         nodes.iter().copied().collect()
@@ -201,6 +166,8 @@ mod tests {
         let healthy = PeerHealth {
             silent_for: Duration::from_millis(50),
             caught_up_for: Some(STABLE),
+            is_responsive: true,
+            has_whole_log: true,
         };
         let nodes = voters.iter().chain(learners);
         GroupView {
@@ -213,40 +180,67 @@ mod tests {
         }
     }
 
-    fn dead(mut view: GroupView, nodes: &[NodeId]) -> GroupView {
-        for node in nodes {
-            let contact = PeerHealth {
-                silent_for: DEAD,
-                caught_up_for: None,
-            };
-            view.health.insert(*node, contact);
+    /// Each case lists the state of nodes 1, 2, 3 and so on, and the expected voters (none for no change).
+    /// Node 1 is the leader. `V` is a voter and `L` a learner. The modifiers are `c` for closed, `d` for dead,
+    /// `s` for silent but not yet dead, `n` for newly caught up, and `b` for missing the last entries.
+    #[test]
+    fn the_voters_follow_the_open_lanes() {
+        let cases: &[(&str, &[NodeId])] = &[
+            ("V", &[]),
+            ("V L", &[]),
+            ("V L L", &[1, 2, 3]),
+            ("V L Ln", &[]),
+            ("V Ln L L", &[1, 3, 4]),
+            ("V V V L", &[]),
+            ("V V V L L", &[1, 2, 3, 4, 5]),
+            ("V L L L Ln", &[1, 2, 3]),
+            ("V V", &[1]),
+            ("V V V V", &[1, 2, 3]),
+            // A short silence changes nothing.
+            ("V Vs V", &[]),
+            ("V Vs V L", &[]),
+            ("V Vd V", &[1]),
+            ("V Vd V L", &[1, 3, 4]),
+            ("V Vd Vd V V", &[1, 4, 5]),
+            ("V Vd Vd V V L L", &[1, 4, 5, 6, 7]),
+            ("V Vc V", &[1]),
+            ("V Vc V L", &[1, 3, 4]),
+            ("V Vc V Lc", &[1]),
+            ("V Vc Vs V V", &[1, 4, 5]),
+            ("V L Lc", &[]),
+            // The leader closes.
+            ("Vc L", &[2]),
+            ("Vc Ln", &[2]),
+            ("Vc Lb", &[]),
+            ("Vc Ls", &[]),
+            ("Vc Lc", &[]),
+            ("Vc V V", &[2]),
+            ("Vc V V L", &[2, 3, 4]),
+            ("Vc Vc Vc", &[1]),
+            ("Vc Vc Vs", &[1]),
+        ];
+        for (nodes, expected) in cases {
+            let mut view = group(&[], &[]);
+            for (node, state) in (1..).zip(nodes.split(' ')) {
+                let mut health = group(&[1], &[]).health[&1];
+                match &state[1..] {
+                    "c" => drop(view.closed.insert(node)),
+                    "d" => (health.silent_for, health.is_responsive) = (DEAD, false),
+                    "s" => (health.silent_for, health.is_responsive) = (DEAD / 2, false),
+                    "n" => health.caught_up_for = Some(STABLE / 2),
+                    "b" => health.has_whole_log = false,
+                    _ => {}
+                }
+                view.health.insert(node, health);
+                if state.starts_with('V') {
+                    view.voters[0].insert(node);
+                } else {
+                    view.learners.insert(node);
+                }
+            }
+            let next = decide(&view, STABLE, DEAD).unwrap_or_default();
+            assert_eq!(next, set(expected), "{nodes}");
         }
-        view
-    }
-
-    fn behind(mut view: GroupView, nodes: &[NodeId]) -> GroupView {
-        for node in nodes {
-            let contact = view.health.get_mut(node).unwrap();
-            contact.caught_up_for = Some(STABLE - Duration::from_millis(1));
-        }
-        view
-    }
-
-    fn closed(mut view: GroupView, nodes: &[NodeId]) -> GroupView {
-        view.closed = set(nodes);
-        dead(view, nodes)
-    }
-
-    fn check(view: GroupView, expected: Option<MembershipStep>) {
-        assert_eq!(decide(&view, STABLE, DEAD), expected, "{view:?}");
-    }
-
-    fn promote(nodes: &[NodeId]) -> Option<MembershipStep> {
-        Some(MembershipStep::Promote(set(nodes)))
-    }
-
-    fn demote(nodes: &[NodeId]) -> Option<MembershipStep> {
-        Some(MembershipStep::Demote(set(nodes)))
     }
 
     #[test]
@@ -256,79 +250,12 @@ mod tests {
     }
 
     #[test]
-    fn promotes_voters_in_pairs() {
-        check(group(&[1], &[]), None);
-        check(group(&[1], &[2]), None);
-        check(group(&[1], &[2, 3]), promote(&[2, 3]));
-        check(behind(group(&[1], &[2, 3]), &[3]), None);
-        check(behind(group(&[1], &[2, 3, 4]), &[2]), promote(&[3, 4]));
-        check(group(&[1, 2, 3], &[4]), None);
-        check(group(&[1, 2, 3], &[4, 5]), promote(&[4, 5]));
-        check(group(&[1], &[2, 3, 4, 5]), promote(&[2, 3, 4, 5]));
-        check(behind(group(&[1], &[2, 3, 4, 5]), &[5]), promote(&[2, 3]));
-        check(group(&[1, 2], &[3]), promote(&[3]));
-    }
-
-    #[test]
-    fn demotes_surplus_voters() {
-        check(group(&[1, 2], &[]), demote(&[2]));
-        check(group(&[1, 2, 3, 4, 5], &[]), None);
-        check(group(&[1, 2, 3, 4], &[]), demote(&[4]));
-        check(dead(group(&[1, 2, 3, 4], &[]), &[2]), demote(&[2]));
-        check(closed(group(&[1, 2, 3, 4], &[]), &[3]), demote(&[3]));
-    }
-
-    #[test]
-    fn a_dead_voter_is_replaced_by_promoting_before_demoting() {
-        check(dead(group(&[1, 2, 3], &[4]), &[2]), promote(&[4]));
-        check(dead(group(&[1, 2, 3, 4], &[]), &[2]), demote(&[2]));
-        check(dead(group(&[1, 3, 4], &[2]), &[2]), None);
-        check(dead(group(&[1, 2, 3], &[]), &[2]), None);
-        check(dead(group(&[1, 2, 3], &[4]), &[2, 4]), None);
-        check(
-            dead(group(&[1, 2, 3, 4, 5], &[6, 7]), &[2, 3]),
-            promote(&[6, 7]),
-        );
-        check(
-            dead(group(&[1, 2, 3, 4, 5, 6, 7], &[]), &[2, 3]),
-            demote(&[2, 3]),
-        );
-        check(dead(group(&[1, 2, 3, 4, 5], &[6]), &[2, 3]), promote(&[6]));
-    }
-
-    #[test]
-    fn a_lane_that_closed_is_not_dead_and_not_promoted() {
-        check(closed(group(&[1, 2, 3, 4, 5], &[6]), &[2]), None);
-        check(closed(group(&[1], &[2, 3]), &[3]), None);
-        check(closed(group(&[1, 2, 3], &[]), &[2]), None);
-        check(closed(group(&[1, 2, 3], &[4]), &[2, 4]), None);
-        let all_but_one = closed(group(&[1, 2, 3, 4, 5], &[6, 7]), &[2, 3, 4, 5, 6, 7]);
-        check(all_but_one, None);
-    }
-
-    #[test]
-    fn replaces_a_closed_voter_when_the_quorum_is_at_risk() {
-        check(closed(group(&[1, 2, 3], &[4]), &[2]), promote(&[4]));
-        check(closed(group(&[1, 2, 3, 4], &[]), &[2]), demote(&[2]));
-        let two = || closed(group(&[1, 2, 3, 4, 5], &[6, 7]), &[2, 3]);
-        check(two(), promote(&[6, 7]));
-        check(
-            closed(group(&[1, 2, 3, 4, 5, 6, 7], &[]), &[2, 3]),
-            demote(&[2, 3]),
-        );
-        // A lane that closed a moment ago may just be restarting.
-        let mut just_now = two();
-        just_now.health.get_mut(&2).unwrap().silent_for = Duration::ZERO;
-        check(just_now, None);
-    }
-
-    #[test]
     fn an_interrupted_change_is_finished_once_it_is_committed() {
         let mut view = group(&[1, 2, 3], &[]);
         view.voters = vec![set(&[1]), set(&[1, 2, 3])];
-        check(view.clone(), Some(MembershipStep::Finish(set(&[1, 2, 3]))));
+        assert_eq!(decide(&view, STABLE, DEAD), Some(set(&[1, 2, 3])));
         view.is_committed = false;
-        check(view, None);
+        assert_eq!(decide(&view, STABLE, DEAD), None);
     }
 
     #[test]

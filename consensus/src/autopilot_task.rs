@@ -8,11 +8,10 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::metrics::RaftMetrics;
 use openraft::{ChangeMembers, Instant, ServerState};
 use providers::{SharedClock, timeout};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
-use crate::autopilot::{
-    CAUGHT_UP_ENTRIES_MAX, CatchUpTracker, GroupView, MembershipStep, PeerHealth, decide,
-};
+use crate::autopilot::{CAUGHT_UP_ENTRIES_MAX, CatchUpTracker, GroupView, PeerHealth, decide};
+use crate::liveness::Liveness;
 use crate::node::{RaftNode, to_consensus_error};
 use crate::types::Types;
 use crate::{NodeId, Timing};
@@ -21,9 +20,27 @@ pub struct Autopilot {
     pub raft: RaftNode,
     pub timing: Timing,
     pub clock: SharedClock,
-    pub closed: Arc<Mutex<BTreeSet<NodeId>>>,
-    /// Held during a membership change, so that only one runs at a time.
-    pub changing: Arc<tokio::sync::Mutex<()>>,
+    pub liveness: Arc<Liveness>,
+    pub control: Arc<Control>,
+}
+
+/// The autopilot's state that the rest of the node can influence.
+#[derive(Default)]
+pub struct Control {
+    /// The lanes that have shut down cleanly, and the applied index as of which they had.
+    pub closed: Mutex<(u64, BTreeSet<NodeId>)>,
+    /// Held during a membership change, so that only one runs at a time. The value is true once this node has
+    /// closed as the only voter, after which the voters must not change.
+    pub changing: tokio::sync::Mutex<bool>,
+    /// Makes the autopilot decide now rather than at its next interval.
+    pub wake: Notify,
+}
+
+impl Control {
+    pub fn closed_lanes(&self) -> BTreeSet<NodeId> {
+        let closed = self.closed.lock().unwrap_or_else(PoisonError::into_inner);
+        closed.1.clone()
+    }
 }
 
 /// State that is kept only while this node remains the leader in the same term.
@@ -41,9 +58,13 @@ impl Autopilot {
                 biased;
                 _ = stop.changed() => return,
                 () = self.clock.sleep(self.timing.autopilot_interval) => {}
+                () = self.control.wake.notified() => {}
             }
+            // Decide under the lock, so that a lane that was told it may leave is never promoted afterward.
+            let is_final = self.control.changing.lock().await;
             let metrics = self.raft.metrics().borrow_watched().clone();
-            if metrics.state != ServerState::Leader {
+            let is_superseded = self.liveness.gate.is_superseded(metrics.current_term);
+            if metrics.state != ServerState::Leader || is_superseded || *is_final {
                 leader_term = None;
                 continue;
             }
@@ -58,8 +79,12 @@ impl Autopilot {
                 tracker: CatchUpTracker::default(),
             }));
             let view = self.view(&metrics, leader_term, now);
-            if let Some(change) = decide(&view, self.timing.stable_for, self.timing.dead_after) {
-                self.apply_step(change).await;
+            if let Some(successor) = successor(&view) {
+                // This fails only if the node has stopped.
+                drop(self.raft.trigger().transfer_leader(successor).await);
+            } else if let Some(next) = decide(&view, self.timing.stable_for, self.timing.dead_after)
+            {
+                self.change_voters(next).await;
             }
         }
     }
@@ -92,34 +117,26 @@ impl Autopilot {
         let contact = |node: &NodeId| PeerHealth {
             silent_for: silent_for[node],
             caught_up_for: spans.get(node).copied(),
+            is_responsive: self::silent_for(metrics, *node)
+                .is_some_and(|silent| silent <= 2 * self.timing.election_max),
+            has_whole_log: entries_behind(metrics, *node) == Some(0),
         };
         GroupView {
             me: metrics.id,
             voters: membership.get_joint_config().clone(),
             learners: nodes.difference(&voters).copied().collect(),
             is_committed: metrics.membership_config == metrics.committed_membership_config,
-            closed: self
-                .closed
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .clone(),
+            closed: self.control.closed_lanes(),
             health: nodes.iter().map(|node| (*node, contact(node))).collect(),
         }
     }
 
-    async fn apply_step(&self, change: MembershipStep) {
-        tracing::info!("changing the voters: {change:?}");
-        let members = match change {
-            MembershipStep::Finish(voters) => ChangeMembers::ReplaceAllVoters(voters),
-            MembershipStep::Promote(nodes) => ChangeMembers::AddVoterIds(nodes),
-            MembershipStep::Demote(nodes) => ChangeMembers::RemoveVoters(nodes),
-        };
+    async fn change_voters(&self, voters: BTreeSet<NodeId>) {
+        tracing::info!("changing the voters to {voters:?}");
         // A demoted lane stays in the group as a learner. Without a quorum, the change stalls until the next
         // leader decides again.
-        let changed = Box::pin(async {
-            let _one_at_a_time = self.changing.lock().await;
-            self.raft.change_membership(members, true).await
-        });
+        let members = ChangeMembers::ReplaceAllVoters(voters);
+        let changed = Box::pin(self.raft.change_membership(members, true));
         let limit = self.timing.propose_timeout;
         match timeout(self.clock.as_ref(), limit, changed).await {
             Some(Ok(_)) => {}
@@ -137,13 +154,34 @@ pub fn silent_for(metrics: &RaftMetrics<Types>, node: NodeId) -> Option<Duration
     heard.map(|at| at.into_inner().elapsed())
 }
 
-/// Whether `node` is known to have nearly all of the leader's entries. A node that has answered heartbeats
-/// but acknowledged no entries is never caught up, even if the log is very short.
+/// Whether `node` is known to have nearly all of the leader's entries.
 fn has_caught_up(metrics: &RaftMetrics<Types>, node: NodeId) -> bool {
-    let replication = metrics.replication.as_ref();
-    let matched = replication.and_then(|map| map.get(&node)?.as_ref());
-    let last = metrics.last_log_index.unwrap_or(0);
-    matched.is_some_and(|id| last.saturating_sub(id.index()) <= CAUGHT_UP_ENTRIES_MAX)
+    entries_behind(metrics, node).is_some_and(|behind| behind <= CAUGHT_UP_ENTRIES_MAX)
+}
+
+/// Returns how many of the leader's entries `node` lacks, or `None` if it has acknowledged no entry.
+fn entries_behind(metrics: &RaftMetrics<Types>, node: NodeId) -> Option<u64> {
+    let matched = metrics.replication.as_ref()?.get(&node)?.as_ref()?;
+    Some(metrics.last_log_index?.saturating_sub(matched.index()))
+}
+
+/// Returns the voter that should lead next, if the leader has given up its own vote.
+fn successor(view: &GroupView) -> Option<NodeId> {
+    let [voters] = view.voters.as_slice() else {
+        return None;
+    };
+    if !view.is_committed
+        || voters.contains(&view.me)
+        || failpoints::is("leadership-not-handed-over")
+    {
+        return None;
+    }
+    let responsive = view
+        .health
+        .iter()
+        .filter(|(node, health)| voters.contains(node) && health.is_responsive);
+    let best = responsive.max_by_key(|(_, health)| health.has_whole_log);
+    best.map(|(node, _)| *node)
 }
 
 #[cfg(test)]

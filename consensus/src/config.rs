@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy};
 
-use crate::{ConsensusError, Member, NodeId};
+use crate::{ConsensusError, NodeId};
 
 /// The configuration of a Raft node.
 #[derive(Clone, Debug)]
@@ -14,11 +14,8 @@ pub struct ConsensusConfig {
     pub me: NodeId,
     pub timing: Timing,
     pub limits: LogLimits,
-    /// If set, the node keeps its log but starts a new group in which it is the only member.
-    ///
-    /// The old group's nodes may still be running. The caller must ensure that they can never commit under
-    /// this `group` name.
-    pub recover_as: Option<Member>,
+    /// The newest epoch that the lane knew of when it last ran.
+    pub newest_epoch: ledger::Epoch,
     /// If true, the node follows and votes but does not start elections until
     /// [`crate::Consensus::enable_elections`] is called.
     pub defer_elections: bool,
@@ -51,7 +48,7 @@ impl ConsensusConfig {
             me,
             timing: Timing::default(),
             limits: LogLimits::default(),
-            recover_as: None,
+            newest_epoch: ledger::Epoch::FIRST,
             defer_elections: false,
         }
     }
@@ -81,7 +78,8 @@ impl ConsensusConfig {
             // new leader even if they can still hear the old one. The pause lasts three maximum election
             // timeouts: up to two for an election to start, and one for it to finish.
             quorum_loss_probe_interval: Some(3 * ms(timing.election_max)),
-            enable_elect: !self.defer_elections,
+            // The node enables elections once it has compared its log with the newest epoch.
+            enable_elect: false,
             enable_pre_vote: Some(true),
             allow_log_reversion: Some(false),
             // A restarted leader must be reelected like any other node. It may have lost commit information
@@ -117,7 +115,7 @@ pub struct Timing {
     pub propose_timeout: Duration,
     /// How long a lane must be caught up and responsive before it becomes a voter.
     pub stable_for: Duration,
-    /// How long a voter must be silent before it is replaced.
+    /// How long a voter must be silent before it is demoted.
     pub dead_after: Duration,
     /// How often the leader checks whether the membership should change.
     pub autopilot_interval: Duration,
@@ -141,7 +139,7 @@ impl Default for Timing {
             snapshot_install_timeout: Duration::from_secs(60),
             propose_timeout: Duration::from_secs(5),
             stable_for: Duration::from_secs(2),
-            dead_after: Duration::from_secs(30),
+            dead_after: Duration::from_secs(10),
             autopilot_interval: Duration::from_millis(500),
         }
     }

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use providers::SharedClock;
 
+use crate::epochs::ElectionGate;
+
 /// How long a node may trail the leader's reported commit index before it counts as behind. This is longer
 /// than it takes to resend a lost append.
 const BEHIND_TIMEOUT: Duration = Duration::from_secs(3);
@@ -21,6 +23,7 @@ struct ReportedCommit {
 /// milliseconds on the lane's monotonic clock.
 pub struct Liveness {
     clock: SharedClock,
+    pub gate: ElectionGate,
     /// Whether this node is the leader and has recently heard from a quorum.
     leads_quorum: AtomicBool,
     /// When this node last heard from a leader that had a quorum. The stored time is offset by 1 ms so that
@@ -34,9 +37,10 @@ pub struct Liveness {
 }
 
 impl Liveness {
-    pub fn new(clock: SharedClock) -> Liveness {
+    pub fn new(clock: SharedClock, gate: ElectionGate) -> Liveness {
         Liveness {
             clock,
+            gate,
             leads_quorum: AtomicBool::new(false),
             leader_heard_ms: AtomicU64::new(0),
             applied: AtomicU64::new(0),
@@ -137,7 +141,7 @@ mod tests {
             (99_000, None, 12, false),
         ];
         let clock = Arc::new(ManualClock::default());
-        let liveness = Liveness::new(clock.clone());
+        let liveness = Liveness::new(clock.clone(), ElectionGate::new(ledger::Epoch::FIRST, true));
         for &(at_ms, reported, applied, expected) in steps {
             clock.0.store(at_ms, Ordering::Relaxed);
             if let Some(committed) = reported {

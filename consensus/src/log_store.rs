@@ -100,6 +100,11 @@ impl TailCache {
 }
 
 impl LogStore {
+    /// Hides the saved commit index from openraft, which then does not apply anything at startup.
+    pub fn forget_committed(&self) {
+        self.log().committed = None;
+    }
+
     /// Opens the log, and reports whether a corrupt log file was quarantined.
     pub fn open(
         disk: SharedDisk,
@@ -136,6 +141,11 @@ impl LogStore {
     /// Returns the index of the last entry, including purged ones, or 0 if there has never been one.
     pub fn last_index(&self) -> u64 {
         self.log().last.map_or(0, |last| last.index())
+    }
+
+    /// Returns the term of the stored vote, or 0 if there is none.
+    pub fn term(&self) -> u64 {
+        self.log().vote.map_or(0, |vote| vote.leader_id.term)
     }
 
     /// Returns the handle that records the first corruption found in the log.

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::{Either, select};
+use ledger::Epoch;
 use openraft::errors::{
     NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,
 };
@@ -82,6 +83,7 @@ impl Connection {
         body: RaftRequest,
     ) -> RpcResult<RaftResponse> {
         let shared = &self.shared;
+        let epoch = Epoch::of(body.position());
         let request = Request {
             group: shared.group.clone(),
             from: shared.me,
@@ -94,6 +96,10 @@ impl Connection {
         match answer.await {
             Ok(bytes) => match decode(&bytes) {
                 Ok(RaftResponse::Refused(reason)) => Err(unreachable(reason)),
+                // A node adopts a term from a newer epoch only after it has disabled its elections.
+                Ok(answer) if answer.term().map(Epoch::of) > Some(epoch) => {
+                    Err(unreachable("it is in a newer epoch"))
+                }
                 Ok(answer) => Ok(answer),
                 Err(error) => Err(unreachable(error)),
             },

@@ -1,21 +1,26 @@
 //! A node in the Raft group.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, PoisonError, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use ledger::Epoch;
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::errors::{ClientWriteError, InitializeError, RaftError};
+use openraft::errors::{ClientWriteError, Fatal, InitializeError, RaftError};
+use openraft::impls::leader_id_adv::LeaderId;
 use openraft::type_config::TypeConfigExt;
-use openraft::{ChangeMembers, Raft};
+use openraft::vote::RaftLeaderIdExt;
+use openraft::{ChangeMembers, Membership, Raft, ServerState};
 use providers::{SharedClock, SharedDisk, StreamClass, timeout};
 use storage::{DamageRecord, Snapshots, StateDb, StorageError, WriteRetry};
 use tokio::sync::watch;
 
-use crate::autopilot_task::silent_for;
+use crate::autopilot_task::{Control, silent_for};
 use crate::codec::{decode, encode};
+use crate::epochs::{ElectionGate, GateState};
 use crate::liveness::Liveness;
 use crate::log_store::LogStore;
 use crate::network::ConnectionFactory;
@@ -23,10 +28,8 @@ use crate::rpc::{RaftRequest, RaftResponse, Request};
 use crate::snapshots::{APPLIED_KEY, SnapshotActor, to_openraft_snapshot};
 use crate::state_machine::StateMachine;
 use crate::status::{self, RaftStatus};
-use crate::types::{Payload, Types};
-use crate::{
-    Applier, ConsensusConfig, Member, NodeId, Timing, Transport, autopilot_task, recovery,
-};
+use crate::types::{LogId, Payload, StoredMembership, Types, Vote};
+use crate::{Applier, ConsensusConfig, Member, NodeId, Timing, Transport, autopilot_task};
 
 /// A marker file recording that the Raft log was lost and this node must never participate again.
 const LOST_FILE: &str = "raft.lost";
@@ -80,6 +83,16 @@ pub enum ProposeError {
     Stopped { reason: String },
 }
 
+/// The progress of taking the vote away from a lane that has closed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VoteRelease {
+    /// The lane neither votes nor leads, and will not be promoted. It can stop.
+    Released,
+    /// The lane is the only voter, because no other lane is ready to take over.
+    OnlyVoter,
+    Pending,
+}
+
 pub type RaftNode = Raft<Types, StateMachine>;
 
 /// A handle to this lane's Raft node. Clones share the node, which stops on [`Consensus::shutdown`] or when
@@ -97,14 +110,13 @@ struct Inner {
     clock: SharedClock,
     liveness: Arc<Liveness>,
     snapshot_actor: SnapshotActor,
-    closed: Arc<Mutex<BTreeSet<NodeId>>>,
-    /// Held during a membership change, so that only one runs at a time.
-    changing: Arc<tokio::sync::Mutex<()>>,
+    control: Arc<Control>,
     status: watch::Receiver<RaftStatus>,
     applied: watch::Receiver<u64>,
     free_space: WriteRetry,
     damage_detector: DamageRecord,
     stop: watch::Sender<()>,
+    is_stopped: AtomicBool,
 }
 
 impl Inner {
@@ -113,8 +125,8 @@ impl Inner {
             raft: self.raft.clone(),
             timing: self.timing.clone(),
             clock: self.clock.clone(),
-            closed: self.closed.clone(),
-            changing: self.changing.clone(),
+            liveness: self.liveness.clone(),
+            control: self.control.clone(),
         }
     }
 }
@@ -170,15 +182,13 @@ impl Consensus {
         let snapshots = Snapshots::open(disk.clone())?;
         let free_space = WriteRetry::new(clock.clone());
         let mut log = open_log(&disk, &free_space, &state, &snapshots)?;
-        let alone = config.recover_as.as_ref();
-        if let Some(member) = alone.filter(|_| !failpoints::is("recovery-keeps-the-voters")) {
-            recovery::force_single_member(&mut log, config.me, member.clone()).await?;
-        }
+        let newest = config.newest_epoch.max(Epoch::of(log.term()));
+        let gate = ElectionGate::new(newest, !config.defer_elections);
         let damage_detector = log.damage_detector();
         let StateDb { writer, reader } = state;
         let snapshot_actor =
             SnapshotActor::start(&disk, snapshots.clone(), reader, free_space.clone());
-        let (machine, applied) = StateMachine::start(
+        let (mut machine, applied) = StateMachine::start(
             &disk,
             writer,
             applier,
@@ -186,7 +196,8 @@ impl Consensus {
             snapshot_actor.clone(),
             free_space.clone(),
         )?;
-        let liveness = Arc::new(Liveness::new(clock.clone()));
+        crate::replay::replay_committed(config.me, &mut log, &mut machine, &free_space).await;
+        let liveness = Arc::new(Liveness::new(clock.clone(), gate));
         let (group, me, timing) = (config.group, config.me, config.timing);
         let connections = ConnectionFactory {
             group: group.clone(),
@@ -209,14 +220,15 @@ impl Consensus {
             clock,
             liveness,
             snapshot_actor,
-            closed: Arc::default(),
-            changing: Arc::default(),
+            control: Arc::default(),
             status,
             applied,
             free_space,
             damage_detector,
             stop,
+            is_stopped: AtomicBool::new(false),
         };
+        inner.update_gate(|_| ());
         Types::spawn(inner.autopilot().run(stopping));
         let inner = Arc::new(inner);
         let (weak, waiting) = (Arc::downgrade(&inner), inner.free_space.waiting());
@@ -238,14 +250,76 @@ impl Consensus {
         })
     }
 
+    /// Returns a receiver for the number of writes that the disk has rejected and that are waiting to be
+    /// retried. It is nonzero while the disk is full.
+    pub fn watch_rejected_writes(&self) -> watch::Receiver<usize> {
+        self.inner.free_space.waiting()
+    }
+
     /// Returns the first corruption found in the log since startup.
     pub fn first_corruption(&self) -> Option<StorageError> {
         self.inner.damage_detector.first_error()
     }
 
+    /// Returns the error that stopped this node, if there was one. A shutdown is not an error.
+    pub fn fatal_error(&self) -> Option<String> {
+        let metrics = self.inner.raft.metrics();
+        let state = metrics.borrow_watched().running_state.clone();
+        let fatal = state.err().filter(|fatal| *fatal != Fatal::Stopped);
+        fatal.map(|fatal| fatal.to_string())
+    }
+
     /// Allows a node that was started with `defer_elections` to start elections.
     pub fn enable_elections(&self) {
-        self.inner.raft.runtime_config().elect(true);
+        self.inner.update_gate(|gate| gate.is_allowed = true);
+    }
+
+    /// Returns the newest epoch that this node knows of. Its own log may belong to an earlier one.
+    pub fn newest_epoch(&self) -> Epoch {
+        self.inner.liveness.gate.lock().newest
+    }
+
+    /// Tells this node that `epoch` exists. If its log is from an earlier epoch, the node commits nothing
+    /// more until a leader from the newest epoch has contacted it.
+    pub fn observe_epoch(&self, epoch: Epoch) {
+        self.inner.observe_epoch(epoch);
+    }
+
+    /// Starts `epoch` from this node's state, with this node as the only voter. `proposal` is applied before
+    /// any other in that epoch. Entries that this node has not applied are lost, so the caller must have the
+    /// authority to discard them. If this fails, it can be called again with the same epoch.
+    pub fn begin_epoch(
+        &self,
+        epoch: Epoch,
+        proposal: Vec<u8>,
+    ) -> BoxFuture<'_, Result<(), ConsensusError>> {
+        Box::pin(async move {
+            let inner = self.inner.as_ref();
+            let failed = |error: &dyn std::fmt::Display| ConsensusError::Other(error.to_string());
+            // No real node has the id 0, so the founder still has to win an election.
+            let id = LogId::new(LeaderId::new_committed(epoch.base(), 0), epoch.base());
+            let current = inner
+                .raft
+                .with_raft_state(|state| state.membership_state.effective().clone());
+            let current = current.await.map_err(stopped)?;
+            let members = current
+                .nodes()
+                .map(|(node, member)| (*node, member.clone()));
+            let members = BTreeMap::from_iter(members);
+            let membership = Membership::new(vec![BTreeSet::from([inner.me])], members);
+            let membership = StoredMembership::new(Some(id), membership.map_err(|e| failed(&e))?);
+            let file = inner.snapshot_actor.build_epoch(id, &membership, proposal);
+            let snapshot = to_openraft_snapshot(file.await?).map_err(|error| failed(&error))?;
+            inner.observe_epoch(epoch);
+            if self.newest_epoch() > epoch {
+                return Err(failed(&"another lane has started a newer epoch"));
+            }
+            let vote = Vote::new_committed(epoch.base(), 0);
+            let installed = inner.raft.install_full_snapshot(vote, snapshot).await;
+            installed.map_err(stopped)?;
+            self.enable_elections();
+            Ok(())
+        })
     }
 
     /// Adds a lane as a learner. It can become a voter only after it has caught up. This is idempotent.
@@ -304,7 +378,10 @@ impl Consensus {
     ) -> Result<(), ConsensusError> {
         let Inner { clock, timing, .. } = self.inner.as_ref();
         let carried_out = async {
-            let _one_at_a_time = self.inner.changing.lock().await;
+            let is_final = self.inner.control.changing.lock().await;
+            if *is_final {
+                return Err(stopped("the lane is closing"));
+            }
             for change in changes {
                 self.change_until_done(change).await?;
             }
@@ -332,13 +409,13 @@ impl Consensus {
         }
     }
 
-    /// Tells the autopilot which lanes were shut down on purpose, so that it does not treat them as dead.
-    pub fn set_closed_lanes(&self, closed: BTreeSet<NodeId>) {
-        *self
-            .inner
-            .closed
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner) = closed;
+    /// Tells the autopilot which lanes had shut down cleanly as of the applied index `index`.
+    pub fn set_closed_lanes(&self, index: u64, lanes: BTreeSet<NodeId>) {
+        let closed = self.inner.control.closed.lock();
+        let mut closed = closed.unwrap_or_else(PoisonError::into_inner);
+        if index >= closed.0 {
+            *closed = (index, lanes);
+        }
     }
 
     /// Proposes `payload` and returns the applier's result once the entry is committed and applied on this
@@ -351,9 +428,20 @@ impl Consensus {
                 timing,
                 ..
             } = self.inner.as_ref();
+            let shut_down = || ProposeError::Stopped {
+                reason: "it was shut down".to_owned(),
+            };
+            if self.inner.is_stopped.load(Ordering::SeqCst) {
+                return Err(shut_down());
+            }
+            if self.inner.is_superseded() {
+                return Err(ProposeError::NoQuorum);
+            }
             let write = Box::pin(raft.client_write(Payload(Bytes::from(payload))));
             let written = timeout(clock.as_ref(), timing.propose_timeout, write).await;
             match written {
+                // The lane may already have written its closing record, which must include every grant.
+                Some(Ok(_)) if self.inner.is_stopped.load(Ordering::SeqCst) => Err(shut_down()),
                 Some(Ok(response)) => Ok(response.data.0),
                 Some(Err(RaftError::APIError(
                     ClientWriteError::ForwardToLeader(forward)
@@ -389,6 +477,11 @@ impl Consensus {
         if request.to != inner.me {
             return RaftResponse::Refused(format!("this is node {}", inner.me));
         }
+        let position = request.ask.position();
+        if inner.liveness.gate.is_superseded(position) {
+            return RaftResponse::Refused("the store has started a newer epoch".to_owned());
+        }
+        inner.observe_epoch(Epoch::of(position));
         let leads_quorum = request.leads_quorum;
         let response = match request.ask {
             RaftRequest::Append(append) => inner.append(append, leads_quorum).await,
@@ -439,45 +532,48 @@ impl Consensus {
         self.inner.applied.clone()
     }
 
-    /// If this node is the leader, transfers leadership to another voter. Returns `true` if this node is not
-    /// the leader afterwards.
-    ///
-    /// Waits for any voter change to finish first, because during a voter change every commit may depend on
-    /// this node.
-    pub fn hand_over_leadership(&self) -> BoxFuture<'_, bool> {
+    /// Works toward taking the vote away from `node`, which has closed (see [`Consensus::set_closed_lanes`]),
+    /// and reports the progress. Call this on the leader until the result is no longer `Pending`.
+    pub fn release_vote(&self, node: NodeId) -> BoxFuture<'_, VoteRelease> {
         Box::pin(async move {
-            let Inner {
-                raft,
-                clock,
-                timing,
-                ..
-            } = self.inner.as_ref();
-            let limit = 2 * timing.election_max;
-            let mut status = self.watch_status();
-            if !status.borrow().is_leader {
-                return true;
+            let inner = self.inner.as_ref();
+            let _no_change = inner.control.changing.lock().await;
+            inner.control.wake.notify_one();
+            let is_closed = inner.control.closed_lanes().contains(&node);
+            match inner.settled_voters().filter(|_| is_closed) {
+                Some(voters) if voters.iter().eq([&node]) => VoteRelease::OnlyVoter,
+                Some(voters) if !voters.contains(&node) && node != inner.me => {
+                    VoteRelease::Released
+                }
+                _ => VoteRelease::Pending,
             }
-            let change_limit = timing.propose_timeout;
-            let no_change = timeout(clock.as_ref(), change_limit, self.inner.changing.lock()).await;
-            let settled = status.wait_for(|status| !status.is_changing || !status.is_leader);
-            drop(timeout(clock.as_ref(), change_limit, settled).await);
-            let voters = status.borrow().voters.clone();
-            let Some(successor) = self.inner.wait_for_successor(&voters).await else {
-                return !status.borrow().is_leader;
-            };
-            if raft.trigger().transfer_leader(successor).await.is_err() {
-                return false;
+        })
+    }
+
+    /// If this node leads as the only voter, refuses all further proposals and changes of voters and returns `true`. No
+    /// other node can commit in this epoch until this one runs again.
+    pub fn freeze_as_only_voter(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async move {
+            let inner = self.inner.as_ref();
+            let mut is_final = inner.control.changing.lock().await;
+            *is_final = inner
+                .settled_voters()
+                .is_some_and(|voters| voters.iter().eq([&inner.me]));
+            if *is_final {
+                // No learner may be ahead of the state from which the lane builds its closing record.
+                inner.is_stopped.store(true, Ordering::SeqCst);
+                let mut status = self.watch_status();
+                let is_drained = status.wait_for(|status| status.applied >= status.last_log);
+                drop(timeout(inner.clock.as_ref(), inner.timing.election_max, is_drained).await);
             }
-            let handed_over = status.wait_for(|status| !status.is_leader);
-            let handed_over = timeout(clock.as_ref(), limit, handed_over).await;
-            drop(no_change);
-            matches!(handed_over, Some(Ok(_)))
+            *is_final && has_begun(*inner.applied.borrow())
         })
     }
 
     /// Stops the node. Its state on disk is kept for the next start.
     pub fn shutdown(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
+            self.inner.is_stopped.store(true, Ordering::SeqCst);
             self.inner.stop.send_replace(());
             self.inner.free_space.give_up();
             if let Err(error) = self.inner.raft.shutdown().await {
@@ -488,6 +584,35 @@ impl Consensus {
 }
 
 impl Inner {
+    fn update_gate(&self, change: impl FnOnce(&mut GateState)) {
+        let mut gate = self.liveness.gate.lock();
+        change(&mut gate);
+        let may_elect = gate.may_elect(*self.applied.borrow());
+        self.raft.runtime_config().elect(may_elect);
+    }
+
+    /// Also enables elections again once a snapshot from the newest epoch has been installed.
+    fn observe_epoch(&self, epoch: Epoch) {
+        self.update_gate(|gate| gate.newest = gate.newest.max(epoch));
+    }
+
+    /// Whether this node's term belongs to an epoch that has ended.
+    fn is_superseded(&self) -> bool {
+        let term = self.status.borrow().term;
+        self.liveness.gate.is_superseded(term)
+    }
+
+    /// Returns the voters if this node is the leader and no membership change is in progress.
+    fn settled_voters(&self) -> Option<BTreeSet<NodeId>> {
+        let metrics = self.raft.metrics().borrow_watched().clone();
+        let membership = &metrics.membership_config;
+        let is_settled = metrics.state == ServerState::Leader
+            && *membership == metrics.committed_membership_config
+            && membership.get_joint_config().len() == 1
+            && !self.is_superseded();
+        is_settled.then(|| membership.voter_ids().collect())
+    }
+
     async fn append(
         &self,
         append: openraft::raft::AppendEntriesRequest<Types>,
@@ -508,7 +633,7 @@ impl Inner {
     async fn install(
         &self,
         seal: storage::SnapshotSeal,
-        vote: crate::types::Vote,
+        vote: Vote,
     ) -> Result<RaftResponse, String> {
         let file = self
             .snapshot_actor
@@ -544,7 +669,7 @@ impl Inner {
     fn best_successor(&self, nodes: &BTreeSet<NodeId>) -> Option<NodeId> {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let replication = metrics.replication.as_ref()?;
-        let closed = self.closed.lock().unwrap_or_else(PoisonError::into_inner);
+        let closed = self.control.closed_lanes();
         let max_silence = 2 * self.timing.election_max;
         let is_heard =
             |node: &NodeId| silent_for(&metrics, *node).is_some_and(|silent| silent <= max_silence);
@@ -554,6 +679,11 @@ impl Inner {
             .filter(|node| *node != self.me && !closed.contains(node) && is_heard(node))
             .max_by_key(|node| replication.get(node).cloned().flatten())
     }
+}
+
+/// Whether the proposal that begins the epoch of `applied` has been applied.
+fn has_begun(applied: u64) -> bool {
+    applied > Epoch::of(applied).base()
 }
 
 fn refused(reason: impl ToString) -> RaftResponse {

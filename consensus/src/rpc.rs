@@ -50,3 +50,31 @@ pub enum RaftResponse {
     /// The sender is not in this group, or this node cannot handle the request right now.
     Refused(String),
 }
+
+impl RaftRequest {
+    /// Returns a term or a log index from the sender's epoch.
+    pub fn position(&self) -> u64 {
+        match self {
+            RaftRequest::Append(append) => append.vote.leader_id.term,
+            RaftRequest::Vote(vote) | RaftRequest::PreVote(vote) => vote.vote.leader_id.term,
+            RaftRequest::TransferLeader(transfer) => transfer.from_leader().leader_id.term,
+            RaftRequest::SnapshotBegin(seal)
+            | RaftRequest::SnapshotRows { seal, .. }
+            | RaftRequest::SnapshotEnd { seal, .. } => seal.applied_index,
+        }
+    }
+}
+
+impl RaftResponse {
+    /// Returns the term that the receiver of this response may adopt.
+    pub fn term(&self) -> Option<u64> {
+        match self {
+            RaftResponse::Append(AppendEntriesResponse::HigherVote(vote))
+            | RaftResponse::Vote(VoteResponse { vote, .. })
+            | RaftResponse::SnapshotInstalled(SnapshotResponse { vote }) => {
+                Some(vote.leader_id.term)
+            }
+            _ => None,
+        }
+    }
+}

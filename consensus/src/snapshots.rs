@@ -14,8 +14,8 @@ use storage::{
 };
 use tokio::sync::{mpsc, oneshot};
 
-use crate::codec::decode;
-use crate::types::{LogId, SnapshotMeta, Types};
+use crate::codec::{decode, encode};
+use crate::types::{LogId, SnapshotMeta, StoredMembership, Types};
 
 /// The capacity of the worker's queue. Callers wait when it is full.
 const QUEUE_MAX: usize = 64;
@@ -23,6 +23,11 @@ const QUEUE_MAX: usize = 64;
 /// The keys for openraft's metadata in the state database: the last applied log id and the membership.
 pub const APPLIED_KEY: &str = "applied";
 pub const MEMBERSHIP_KEY: &str = "membership";
+/// The key for the proposal that begins an epoch. It is part of the epoch's first snapshot, and is applied
+/// together with the first leader's first entry. The value is empty afterward.
+pub const EPOCH_PROPOSAL_KEY: &str = "epoch-proposal";
+/// The key for the applied index of the state from which the epoch's first snapshot was copied.
+pub const EPOCH_SOURCE_KEY: &str = "epoch-source";
 
 type Reply<T> = oneshot::Sender<Result<T, StorageError>>;
 
@@ -37,6 +42,7 @@ pub struct TransferProgress {
 
 enum Job {
     Build(Reply<SnapshotFile>),
+    BuildEpoch(u64, Vec<(&'static str, Vec<u8>)>, Reply<SnapshotFile>),
     Chunk(SnapshotFile, Option<RowKey>, Reply<storage::SnapshotChunk>),
     Begin(SnapshotSeal, Reply<TransferProgress>),
     Receive(
@@ -87,6 +93,22 @@ impl SnapshotActor {
 
     pub fn current_snapshot(&self) -> Option<SnapshotFile> {
         self.snapshots.current()
+    }
+
+    /// Builds the first snapshot of an epoch from the current state.
+    pub async fn build_epoch(
+        &self,
+        id: LogId,
+        membership: &StoredMembership,
+        proposal: Vec<u8>,
+    ) -> Result<SnapshotFile, StorageError> {
+        let values = vec![
+            (APPLIED_KEY, encode(&id)),
+            (MEMBERSHIP_KEY, encode(membership)),
+            (EPOCH_PROPOSAL_KEY, proposal),
+        ];
+        self.request(|reply| Job::BuildEpoch(id.index(), values, reply))
+            .await
     }
 
     /// Reads the next chunk of `file`, starting after the row `after`.
@@ -146,6 +168,15 @@ impl Worker {
         // request is repeated.
         match job {
             Job::Build(reply) => drop(reply.send(self.snapshots.build(&self.state))),
+            Job::BuildEpoch(index, values, reply) => {
+                let (snapshots, state) = (&self.snapshots, &self.state);
+                drop(reply.send(snapshots.build_relabeled(
+                    state,
+                    index,
+                    EPOCH_SOURCE_KEY,
+                    &values,
+                )));
+            }
             Job::Chunk(file, after, reply) => {
                 drop(reply.send(self.chunk(&file, after.as_ref())));
             }

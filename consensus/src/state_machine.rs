@@ -7,7 +7,7 @@
 use std::io;
 
 use futures::{Stream, StreamExt};
-use ledger::{TableError, Tables};
+use ledger::{Epoch, TableError, Tables};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend, StoredMembership as OpenraftStoredMembership};
 use providers::SharedDisk;
@@ -15,7 +15,10 @@ use storage::{SnapshotFile, Snapshots, StateTransaction, StateWriter, StorageErr
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::codec::{decode, encode};
-use crate::snapshots::{APPLIED_KEY, MEMBERSHIP_KEY, SnapshotActor, to_openraft_snapshot};
+use crate::snapshots::{
+    APPLIED_KEY, EPOCH_PROPOSAL_KEY, EPOCH_SOURCE_KEY, MEMBERSHIP_KEY, SnapshotActor,
+    to_openraft_snapshot,
+};
 use crate::types::{ApplyResult, LogEntry, LogId, SnapshotMeta, StoredMembership, Types};
 
 /// The maximum number of entries applied in one transaction.
@@ -157,7 +160,17 @@ impl Worker {
         batch: &[EntryResponder<Types>],
     ) -> Result<Vec<ApplyResult>, ApplyError> {
         let applier = &mut self.applier;
+        let starts_epoch = |index: &u64| *index == Epoch::of(*index).base() + 1;
+        let first = batch.first().map(|(entry, _)| entry.log_id.index());
+        let opening = match first.filter(starts_epoch) {
+            Some(index) => (self.writer.read_private(EPOCH_PROPOSAL_KEY)?).map(|it| (index, it)),
+            None => None,
+        };
         self.writer.transaction(|state| {
+            if let Some((index, proposal)) = &opening {
+                applier.apply(state, *index, proposal)?;
+                state.set_private(EPOCH_PROPOSAL_KEY, &[])?;
+            }
             let answers = batch
                 .iter()
                 .map(|(entry, _)| apply(state, applier.as_mut(), entry));
@@ -177,13 +190,34 @@ impl Worker {
             // Make the snapshot current before replacing the state. If the lane crashes between the two
             // steps, the next start installs the snapshot again.
             let adopted = self.snapshots.adopt(file);
-            match adopted.and_then(|()| self.writer.replace_with(file)) {
+            match adopted.and_then(|()| self.replace_state(file)) {
                 Err(error) if self.free_space.wait_to_retry(&error).await => {}
                 installed => break installed.map_err(io::Error::other)?,
             }
         }
         self.applied.send_replace(file.seal().applied_index);
         Ok(())
+    }
+
+    /// Replaces the state with a snapshot. If the snapshot begins an epoch and was copied from this very
+    /// state, only the metadata differs.
+    fn replace_state(&mut self, file: &SnapshotFile) -> Result<(), StorageError> {
+        let index = file.seal().applied_index;
+        let own = self.writer.applied_index()?.to_be_bytes().to_vec();
+        if index != Epoch::of(index).base() || file.read_private(EPOCH_SOURCE_KEY)? != Some(own) {
+            return self.writer.replace_with(file);
+        }
+        self.writer.transaction(|state| {
+            for key in [
+                APPLIED_KEY,
+                MEMBERSHIP_KEY,
+                EPOCH_PROPOSAL_KEY,
+                EPOCH_SOURCE_KEY,
+            ] {
+                state.set_private(key, &file.read_private(key)?.unwrap_or_default())?;
+            }
+            state.set_applied_index(index)
+        })
     }
 }
 

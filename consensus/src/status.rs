@@ -125,9 +125,10 @@ impl StatusInputs {
             let acked = log.last_quorum_acked;
             acked.is_some_and(|at| at.into_inner().elapsed() <= span)
         };
-        let leads_quorum = is_leader && (self.is_only_voter || has_heard());
+        let is_current = !liveness.gate.is_superseded(self.term);
+        let leads_quorum = is_current && is_leader && (self.is_only_voter || has_heard());
         liveness.set_leads_quorum(leads_quorum);
-        leads_quorum || (!is_leader && liveness.has_recent_leader_contact(span))
+        leads_quorum || (is_current && !is_leader && liveness.has_recent_leader_contact(span))
     }
 
     /// Whether this node trails the leader's commit index. The result can change merely because time passes.

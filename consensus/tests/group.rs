@@ -10,8 +10,11 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use consensus::{Consensus, ConsensusConfig, ConsensusError, NodeId, ProposeError, RaftStatus};
+use consensus::{
+    Consensus, ConsensusConfig, ConsensusError, NodeId, ProposeError, RaftStatus, VoteRelease,
+};
 use in_process::{Node, Store, member};
+use ledger::Epoch;
 use providers::StreamClass;
 
 /// The timeout for every wait. It is much longer than any step takes, so it expires only if the expected
@@ -23,6 +26,12 @@ fn fast_timing(config: &mut ConsensusConfig) {
     config.timing.stable_for = Duration::from_millis(200);
     config.timing.dead_after = Duration::from_secs(2);
     config.timing.propose_timeout = Duration::from_secs(2);
+}
+
+/// A configuration in which a silent voter keeps its vote.
+fn stable_voters(config: &mut ConsensusConfig) {
+    fast_timing(config);
+    config.timing.dead_after = DEADLINE;
 }
 
 /// A configuration for tests in which the first leader must stay the leader, however slow the disk is.
@@ -159,6 +168,32 @@ async fn start_group(store: &Store, count: u64) -> Vec<Node> {
 fn take(nodes: &mut Vec<Node>, id: NodeId) -> Node {
     let at = nodes.iter().position(|node| node.id == id).unwrap();
     nodes.remove(at)
+}
+
+/// Closes node `id` as a lane does, and returns whether it was the last voter. `closed` lists all closed nodes.
+async fn close(nodes: &mut Vec<Node>, id: NodeId, closed: &[NodeId]) -> VoteRelease {
+    for node in nodes.iter() {
+        node.consensus.set_closed_lanes(0, set(closed));
+    }
+    let released = async {
+        loop {
+            let leader = &leader(nodes).await.consensus;
+            match leader.release_vote(id).await {
+                VoteRelease::Released => return VoteRelease::Released,
+                VoteRelease::OnlyVoter
+                    if nodes.len() == 1 && leader.freeze_as_only_voter().await =>
+                {
+                    return VoteRelease::OnlyVoter;
+                }
+                _ => tokio::time::sleep(Duration::from_millis(5)).await,
+            }
+        }
+    };
+    let released = tokio::time::timeout(DEADLINE, released).await;
+    let node = take(nodes, id);
+    node.consensus.shutdown().await;
+    node.kill();
+    released.expect("never released")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -359,7 +394,7 @@ async fn a_node_that_lost_its_log_refuses_to_start() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_dead_voter_is_replaced_and_a_closed_one_is_not() {
+async fn a_dead_voter_is_replaced() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), fast_timing);
     let mut nodes = start_group(&store, 4).await;
@@ -372,12 +407,9 @@ async fn a_dead_voter_is_replaced_and_a_closed_one_is_not() {
     let spare = *status.learners.first().unwrap();
     let leads = leader(&nodes).await.id;
     let mut others = status.voters.iter().copied().filter(|node| *node != leads);
-    let (dead, closed) = (others.next().unwrap(), others.next().unwrap());
-    for node in &nodes {
-        node.consensus.set_closed_lanes(set(&[closed]));
-    }
+    let (dead, alive) = (others.next().unwrap(), others.next().unwrap());
     take(&mut nodes, dead).kill();
-    let wanted = set(&[leads, closed, spare]);
+    let wanted = set(&[leads, alive, spare]);
     for node in &nodes {
         wait_until(&node.consensus, "the dead voter is replaced", |status| {
             status.voters == wanted && status.learners == set(&[dead])
@@ -464,16 +496,8 @@ async fn the_group_keeps_its_quorum_when_the_leader_closes_during_a_promotion() 
         let (_store, mut nodes) = growing_group(folder.path()).await;
         commit(&nodes, "milk=129").await;
         tokio::time::sleep(Duration::from_micros(rng.below(GROWN_WITHIN_US))).await;
-        let closing = take(&mut nodes, 1);
-        closing.consensus.hand_over_leadership().await;
-        let status = closing.consensus.watch_status().borrow().clone();
-        closing.consensus.shutdown().await;
-        closing.kill();
-        // The remaining lanes must be able to commit, except in two cases: they were not voters yet, or the
-        // closing lane gave up waiting for the voter change.
-        if status.voters != set(&[1]) && !status.is_changing {
-            commit(&nodes, "milk=135").await;
-        }
+        assert_eq!(close(&mut nodes, 1, &[1]).await, VoteRelease::Released);
+        commit(&nodes, "milk=135").await;
     }
 }
 
@@ -540,77 +564,196 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leadership_is_handed_over_before_a_lane_closes() {
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes = start_group(&Store::new(folder.path(), no_elections), 3).await;
-    let closing = take(&mut nodes, 1);
-    let term = closing.consensus.watch_status().borrow().term;
-    wait_until(&closing.consensus, "it leads", |status| status.is_leader).await;
-    assert!(closing.consensus.hand_over_leadership().await);
-    assert!(closing.consensus.hand_over_leadership().await);
-    closing.consensus.shutdown().await;
-    let refused = closing.consensus.propose(b"milk=1".to_vec()).await;
+    let mut nodes = start_group(&Store::new(folder.path(), no_elections), 4).await;
+    let closing = nodes[0].consensus.clone();
+    let term = closing.watch_status().borrow().term;
+    assert_eq!(closing.release_vote(1).await, VoteRelease::Pending);
+    assert!(!closing.freeze_as_only_voter().await);
+    assert_eq!(close(&mut nodes, 1, &[1]).await, VoteRelease::Released);
+    let refused = closing.propose(b"milk=1".to_vec()).await;
     assert!(
         matches!(refused, Err(ProposeError::Stopped { .. })),
         "{refused:?}"
     );
-    wait_until(
-        &closing.consensus,
-        "it reports that it has stopped",
-        |status| status.failed.is_some(),
-    )
-    .await;
-    closing.kill();
+    wait_until(&closing, "it has stopped", |s| s.failed.is_some()).await;
     commit(&nodes, "milk=129").await;
-    let successor = leader(&nodes).await;
-    assert_eq!(successor.consensus.watch_status().borrow().term, term + 1);
+    let status = leader(&nodes)
+        .await
+        .consensus
+        .watch_status()
+        .borrow()
+        .clone();
+    assert_eq!((status.term, status.voters), (term + 1, set(&[2, 3, 4])));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_recovered_node_stays_isolated_from_its_old_group() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), fast_timing);
-    let mut nodes = start_group(&store, 3).await;
+async fn lanes_close_down_to_one_voter_and_open_again() {
+    for order in [[1, 2, 3], [3, 2, 1]] {
+        let folder = tempfile::tempdir().unwrap();
+        let store = Store::new(folder.path(), stable_voters);
+        let mut nodes = start_group(&store, 3).await;
+        for count in 1..=2 {
+            let released = close(&mut nodes, order[count - 1], &order[..count]).await;
+            assert_eq!(released, VoteRelease::Released);
+            commit(&nodes, &format!("closed={count}")).await;
+        }
+        assert_eq!(
+            close(&mut nodes, order[2], &order).await,
+            VoteRelease::OnlyVoter
+        );
+        nodes.push(store.start(order[2]).await.unwrap());
+        let index = commit(&nodes, "open=1").await;
+        for id in &order[..2] {
+            nodes.push(store.start(*id).await.unwrap());
+        }
+        for node in &nodes {
+            wait_until_applied(node, index).await;
+            assert_eq!(node.value("closed").as_deref(), Some("2"));
+            wait_until(&node.consensus, "all vote", |s| s.voters.len() == 3).await;
+        }
+    }
+}
+
+/// Has `node` start the epoch after the newest one that it knows of, and waits until it leads.
+async fn begin_epoch(node: &Node) -> Epoch {
+    let epoch = node.consensus.newest_epoch().next(node.id as u32);
+    let proposal = format!("founder={}", node.id).into_bytes();
+    node.consensus.begin_epoch(epoch, proposal).await.unwrap();
+    wait_until_applied(node, epoch.base() + 1).await;
+    epoch
+}
+
+/// Waits until all nodes have joined `epoch`, and checks that they have its founder's value of `milk`.
+async fn assert_all_join(nodes: &[Node], epoch: Epoch, milk: &str) {
+    for node in nodes {
+        wait_until(&node.consensus, "it is in the new epoch", |status| {
+            Epoch::of(status.applied) == epoch && status.has_quorum
+        })
+        .await;
+    }
+    let index = commit(nodes, "joined=1").await;
+    assert_eq!(Epoch::of(index), epoch);
+    for node in nodes {
+        wait_until_applied(node, index).await;
+        assert_eq!(node.value("founder"), Some(epoch.founder().to_string()));
+        assert_eq!(node.value("milk").as_deref(), Some(milk));
+    }
+}
+
+/// Starts a group in which every node has applied `milk=129`.
+async fn group_with_milk(store: &Store, count: u64) -> Vec<Node> {
+    let nodes = start_group(store, count).await;
     let index = commit(&nodes, "milk=129").await;
     for node in &nodes {
         wait_until_applied(node, index).await;
     }
-    let terms = nodes
-        .iter()
-        .map(|node| node.consensus.watch_status().borrow().term);
-    let term = terms.max().unwrap();
+    nodes
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_epoch_replaces_the_state_of_a_running_quorum() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::new(folder.path(), stable_voters);
+    let mut nodes = group_with_milk(&store, 3).await;
+    store.links.isolate(&[3]);
+    let founder = take(&mut nodes, 3);
+    let epoch = begin_epoch(&founder).await;
+    for proposal in ["milk=1", "tea=499"] {
+        assert_eq!(Epoch::of(commit(&nodes, proposal).await), Epoch::FIRST);
+    }
+    store.links.isolate(&[]);
+    nodes.push(founder);
+    assert_all_join(&nodes, epoch, "129").await;
+    for node in &nodes {
+        assert_eq!(node.value("tea"), None);
+        wait_until(&node.consensus, "all vote", |s| {
+            s.voters.len() == 3 && !s.is_changing
+        })
+        .await;
+    }
+    // The other nodes can lead the new epoch.
+    take(&mut nodes, 3).kill();
+    assert_eq!(Epoch::of(commit(&nodes, "tea=1").await), epoch);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_higher_of_two_concurrent_epochs_wins() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::new(folder.path(), stable_voters);
+    let nodes = group_with_milk(&store, 3).await;
+    store.links.isolate(&[1, 2, 3]);
+    let (lower, higher) = tokio::join!(begin_epoch(&nodes[0]), begin_epoch(&nodes[1]));
+    commit(&nodes[1..2], "milk=2").await;
+    // The lower epoch has a longer log and a follower.
+    store.links.isolate(&[2]);
+    commit(&nodes[..1], "tea=1").await;
+    wait_until_applied(&nodes[2], commit(&nodes[..1], "milk=1").await).await;
+    store.links.isolate(&[]);
+    assert_all_join(&nodes, higher, "2").await;
+    let late = nodes[2].consensus.begin_epoch(lower, Vec::new()).await;
+    assert!(late.unwrap_err().to_string().contains("newer epoch"));
+    assert_all_join(&nodes, higher, "2").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_only_voter_from_an_earlier_epoch_never_deposes_the_founder() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::new(folder.path(), stable_voters);
+    let mut nodes = group_with_milk(&store, 2).await;
+    store.links.isolate(&[1]);
+    let epoch = begin_epoch(&nodes[1]).await;
+    commit(&nodes[..1], "milk=1").await;
+    let term = nodes[1].consensus.watch_status().borrow().term;
+    // Head office tells the old voter about the epoch.
+    nodes[0].consensus.observe_epoch(epoch);
+    let refused = nodes[0].consensus.propose(b"milk=2".to_vec()).await;
+    assert_eq!(refused, Err(ProposeError::NoQuorum));
+    wait_until(&nodes[0].consensus, "it has no quorum", |s| !s.has_quorum).await;
+    // It adopts the founder's term, but cannot get the snapshot. It then restarts with its old log, which
+    // still names it as the only voter.
+    store.links.drop_snapshots(true);
+    store.links.isolate(&[]);
+    wait_until(&nodes[0].consensus, "it has the new term", |s| {
+        s.term == term
+    })
+    .await;
+    tokio::time::sleep(Duration::from_millis(200)).await;
     take(&mut nodes, 1).kill();
-    take(&mut nodes, 2).kill();
-    let survivor = take(&mut nodes, 3);
-    // Any uncommitted entries that the survivor received stay in its log.
-    let lost = survivor.consensus.propose(b"bread=249".to_vec()).await;
-    lost.unwrap_err();
-    survivor.consensus.shutdown().await;
-    survivor.kill();
-    store.recovered.lock().unwrap().insert(3);
-    *store.recover_as.lock().unwrap() = Some(member(3));
-    let nodes = vec![store.start(3).await.unwrap()];
-    let next = commit(&nodes, "milk=135").await;
-    assert!(next > index, "no index is used twice");
-    let status = nodes[0].consensus.watch_status().borrow().clone();
-    assert_eq!((status.voters, status.members.len()), (set(&[3]), 1));
-    assert!(status.term > term);
-    assert_eq!(nodes[0].value("milk").as_deref(), Some("135"));
-    // The old group's other nodes restart and form a quorum, but the old and new groups ignore each other.
-    let old = vec![store.start(1).await.unwrap(), store.start(2).await.unwrap()];
-    commit(&old, "milk=1").await;
-    commit(&nodes, "tea=499").await;
-    assert_eq!(nodes[0].value("milk").as_deref(), Some("135"));
-    assert_eq!(old[0].value("tea"), None);
-    // A lane joins the new group with a previously unused id.
-    store.recovered.lock().unwrap().insert(next);
-    let joined = store.start(next).await.unwrap();
-    nodes[0]
-        .consensus
-        .add_lane(next, member(next))
-        .await
-        .unwrap();
-    let index = commit(&nodes, "eggs=399").await;
-    wait_until_applied(&joined, index).await;
-    assert_eq!(joined.value("tea").as_deref(), Some("499"));
+    nodes.insert(0, store.start(1).await.unwrap());
+    tokio::time::sleep(Duration::from_millis(200)).await;
+    store.links.drop_snapshots(false);
+    assert_all_join(&nodes, epoch, "129").await;
+    for node in &nodes {
+        assert_eq!(node.consensus.watch_status().borrow().term, term);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
+    const TRIALS: u64 = 8;
+    let seed = std::process::id().into();
+    println!("seed {seed}");
+    let mut rng = XorShift(seed);
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::new(folder.path(), stable_voters);
+    let mut node = group_with_milk(&store, 1).await.remove(0);
+    let began = std::time::Instant::now();
+    let mut epoch = begin_epoch(&node).await;
+    let killed_within_us = began.elapsed().as_micros() as u64;
+    for trial in 0..TRIALS {
+        epoch = epoch.next(1);
+        let proposal = || format!("trial={trial}").into_bytes();
+        let limit = Duration::from_micros(rng.below(killed_within_us));
+        drop(tokio::time::timeout(limit, node.consensus.begin_epoch(epoch, proposal())).await);
+        node.kill();
+        node = store.start(1).await.unwrap();
+        if *node.consensus.watch_applied_index().borrow() < epoch.base() {
+            node.consensus.begin_epoch(epoch, proposal()).await.unwrap();
+        }
+        wait_until_applied(&node, epoch.base() + 1).await;
+        assert_eq!(node.value("trial"), Some(trial.to_string()));
+        assert_eq!(node.value("milk").as_deref(), Some("129"));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

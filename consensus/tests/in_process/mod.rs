@@ -57,12 +57,18 @@ pub struct Links(Arc<Mutex<State>>);
 struct State {
     nodes: BTreeMap<String, Consensus>,
     isolated: BTreeSet<String>,
+    drops_snapshots: bool,
 }
 
 impl Links {
     /// Isolates each of `nodes` from all other nodes, replacing any previous partition.
     pub fn isolate(&self, nodes: &[NodeId]) {
         self.0.lock().unwrap().isolated = nodes.iter().map(|node| peer_name(*node)).collect();
+    }
+
+    /// Sets whether snapshot transfers fail while other requests arrive.
+    pub fn drop_snapshots(&self, is_dropping: bool) {
+        self.0.lock().unwrap().drops_snapshots = is_dropping;
     }
 
     fn find(&self, from: &str, to: &str) -> Option<Consensus> {
@@ -87,6 +93,9 @@ impl Transport for LinkTransport {
         limit: Duration,
     ) -> Result<Bytes, TransportError> {
         let unreachable = || TransportError::Unreachable(to.peer.clone());
+        if class == StreamClass::Snapshot && self.links.0.lock().unwrap().drops_snapshots {
+            return Err(unreachable());
+        }
         let node = self.links.find(&self.from, &to.peer);
         let node = node.ok_or_else(unreachable)?;
         let answer = tokio::time::timeout(limit, node.handle_request(class, request)).await;
@@ -136,10 +145,6 @@ pub struct Store {
     pub links: Links,
     folder: PathBuf,
     configure: fn(&mut ConsensusConfig),
-    /// The nodes that belong to the recovered group after the majority was lost.
-    pub recovered: Mutex<BTreeSet<NodeId>>,
-    /// The member that creates the recovered group the next time it starts.
-    pub recover_as: Mutex<Option<Member>>,
 }
 
 pub struct Node {
@@ -157,8 +162,6 @@ impl Store {
             links: Links::default(),
             folder: folder.to_owned(),
             configure,
-            recovered: Mutex::default(),
-            recover_as: Mutex::default(),
         }
     }
 
@@ -172,15 +175,6 @@ impl Store {
         let disk = self.disk(id).await;
         let mut config = ConsensusConfig::new("a store".to_owned(), id);
         (self.configure)(&mut config);
-        if self.recovered.lock().unwrap().contains(&id) {
-            config.group = "a store, recovered".to_owned();
-        }
-        config.recover_as = self
-            .recover_as
-            .lock()
-            .unwrap()
-            .take()
-            .filter(|member| member.peer == peer_name(id));
         let (state, _) = StateDb::open(disk.clone())?;
         let reader = state.reader();
         let proposals = Arc::new(AtomicU64::new(0));

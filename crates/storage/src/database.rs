@@ -8,6 +8,7 @@
 
 use std::ops::Deref;
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -81,6 +82,9 @@ pub struct Database {
     kind: &'static DatabaseKind,
     location: Arc<SqliteLocation>,
     damage: DamageRecord,
+    /// Whether the disk was too full to restart the write-ahead log when the database was opened. The log must
+    /// then be restarted before the first write.
+    must_restart_wal: Arc<AtomicBool>,
     /// A lock that ensures that the database's connections close one at a time.
     closing: Arc<Mutex<()>>,
 }
@@ -170,13 +174,23 @@ pub fn open(
         kind,
         location: Arc::new(disk.sqlite_location(kind.file)),
         damage: DamageRecord::default(),
+        must_restart_wal: Arc::default(),
         closing: Arc::default(),
     };
-    let (connection, quarantined) = database.open_or_create()?;
+    let mut opened = database.open_or_create();
+    if opened.is_err() {
+        disk.retry_with_reserve(&mut || opened = database.open_or_create());
+    }
+    let (connection, quarantined) = opened?;
     let connection = database.attach(connection);
     database.prepare_writer(&connection, limits)?;
     if kind.durability == Durability::EachCommit {
-        database.restart_wal(&connection)?;
+        match database.restart_wal(&connection) {
+            Err(StorageError::NotDurable {
+                is_retryable: true, ..
+            }) => database.must_restart_wal.store(true, Ordering::Relaxed),
+            restarted => restarted?,
+        }
     }
     if let Some(quarantined) = &quarantined {
         tracing::error!("{quarantined}");
@@ -664,6 +678,10 @@ fn transact_dyn(
     connection: &Connection,
     write: &mut dyn FnMut() -> bool,
 ) -> Result<(), StorageError> {
+    if database.must_restart_wal.load(Ordering::Relaxed) {
+        database.restart_wal(connection)?;
+        database.must_restart_wal.store(false, Ordering::Relaxed);
+    }
     run_cached(connection, "BEGIN IMMEDIATE")
         .map_err(|error| database.classify_error("write", &error))?;
     let outcome = if !write() {

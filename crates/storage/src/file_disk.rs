@@ -12,6 +12,8 @@ use std::sync::{Arc, Once};
 use futures::future::BoxFuture;
 use providers::{Disk, DiskError, SqliteLocation, WorkerHandle};
 
+use crate::reserve;
+
 /// The file locked by the process that uses the directory.
 const LOCK_FILE: &str = "in-use.lock";
 /// The maximum number of quarantined files with the same base name.
@@ -144,15 +146,17 @@ impl Disk for FileDisk {
         self.restrict_permissions();
         let failed = self.error_mapper("write", file);
         let temporary = self.path(&format!("{file}.new"));
-        let mut new = OpenOptions::new()
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(0o600)
-            .open(&temporary)
-            .map_err(&failed)?;
-        new.write_all(bytes).map_err(&failed)?;
-        new.sync_all().map_err(&failed)?;
+        let write_temporary = || {
+            let mut new = OpenOptions::new()
+                .write(true)
+                .create(true)
+                .truncate(true)
+                .mode(0o600)
+                .open(&temporary)?;
+            new.write_all(bytes)?;
+            new.sync_all()
+        };
+        reserve::borrow_reserve(&self.dir, write_temporary).map_err(&failed)?;
         fs::rename(&temporary, self.path(file)).map_err(&failed)?;
         self.sync_dir().map_err(&failed)
     }
@@ -194,6 +198,10 @@ impl Disk for FileDisk {
         if let Err(error) = grow() {
             tracing::debug!(%error, "could not preallocate {file}");
         }
+    }
+
+    fn retry_with_reserve(&self, retry: &mut dyn FnMut()) {
+        reserve::lend(&self.dir, retry);
     }
 
     fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle {

@@ -18,6 +18,7 @@ mod gaps;
 mod journal;
 mod offline;
 mod raft_log;
+mod reserve;
 mod snapshot;
 mod state;
 mod write_retry;
@@ -31,6 +32,7 @@ pub use file_disk::FileDisk;
 pub use journal::Journal;
 pub use offline::{OfflineJournal, OfflineState, ReadOnly as ReadOnlyDatabase, check_databases};
 pub use raft_log::{RaftLogDb, RaftWrite};
+pub use reserve::{borrow_reserve, fill_reserve, is_disk_full};
 pub use snapshot::{
     IncomingSnapshot, RowKey, SNAPSHOT_CHUNK_BYTES, SnapshotChunk, SnapshotFile, SnapshotRows,
     SnapshotSeal, Snapshots,

@@ -121,6 +121,44 @@ impl Snapshots {
     /// Copies the current state into a new snapshot and makes it the current one. Blocks until the snapshot
     /// is durable. The state stays usable in the meantime.
     pub fn build(&self, state: &StateReader) -> Result<SnapshotFile, StorageError> {
+        let file = self.copy(state, |_| Ok(()))?;
+        self.adopt(&file)?;
+        Ok(file)
+    }
+
+    /// Copies the current state into a snapshot that has another applied index and other private values. The
+    /// state's own applied index is kept under the private name `source_key`. The snapshot is not adopted.
+    pub fn build_relabeled(
+        &self,
+        state: &StateReader,
+        applied_index: u64,
+        source_key: &str,
+        values: &[(&str, Vec<u8>)],
+    ) -> Result<SnapshotFile, StorageError> {
+        self.copy(state, |connection| {
+            let set = |name: &str, value: Option<&[u8]>| {
+                state::put(connection, PRIVATE_TABLE, name.as_bytes(), value)
+            };
+            let key = state::APPLIED_INDEX_KEY;
+            let source = state::get(
+                connection,
+                NeighborCheck::BothSides,
+                PRIVATE_TABLE,
+                key.as_bytes(),
+            )?;
+            set(source_key, source.as_deref())?;
+            set(key, Some(&applied_index.to_be_bytes()))?;
+            values
+                .iter()
+                .try_for_each(|(name, value)| set(name, Some(value)))
+        })
+    }
+
+    fn copy(
+        &self,
+        state: &StateReader,
+        edit: impl FnOnce(&Connection) -> rusqlite::Result<()>,
+    ) -> Result<SnapshotFile, StorageError> {
         let slot = self.take_slot()?;
         let source = state.database().connect()?;
         let path = slot.location.path.to_string_lossy().into_owned();
@@ -130,6 +168,7 @@ impl Snapshots {
         let connection = slot
             .open(OpenFlags::SQLITE_OPEN_READ_WRITE)
             .map_err(|error| slot.bad_snapshot_error(error))?;
+        edit(&connection).map_err(|error| slot.write_error(&error))?;
         // The copy includes the row checksums, so corruption in the state is caught here instead of
         // spreading.
         let seal = compute_seal(&connection).map_err(|error| {
@@ -140,9 +179,7 @@ impl Snapshots {
             }
         })?;
         make_durable(&connection).map_err(|error| slot.write_error(&error))?;
-        let file = SnapshotFile { slot, seal };
-        self.adopt(&file)?;
-        Ok(file)
+        Ok(SnapshotFile { slot, seal })
     }
 
     pub fn start_receiving(&self) -> Result<IncomingSnapshot, StorageError> {

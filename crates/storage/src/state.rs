@@ -32,7 +32,7 @@ const SCRUB_ROWS_MAX: usize = 384;
 /// The table number for rows that do not belong to the ledger. No [`Table`] uses it.
 pub(crate) const PRIVATE_TABLE: u8 = 0;
 /// The key of the row that holds the applied index, a big-endian u64.
-const APPLIED_INDEX_KEY: &str = "applied-index";
+pub(crate) const APPLIED_INDEX_KEY: &str = "applied-index";
 
 pub(crate) const STATE: DatabaseKind = DatabaseKind {
     file: "store.db",
@@ -233,7 +233,7 @@ impl Tables for StateTransaction<'_> {
     }
 }
 
-fn put(
+pub(crate) fn put(
     connection: &Connection,
     table: u8,
     key: &[u8],

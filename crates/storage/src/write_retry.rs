@@ -68,7 +68,12 @@ impl WriteRetry {
         self.waiting.subscribe()
     }
 
-    /// Stops retrying all current and future writes. This is called when the lane shuts down.
+    /// Undoes [`WriteRetry::give_up`].
+    pub fn resume(&self) {
+        self.given_up.store(false, Ordering::Release);
+    }
+
+    /// Stops retrying all current and future writes, for example because the lane is shutting down.
     pub fn give_up(&self) {
         self.given_up.store(true, Ordering::Release);
     }

@@ -1,0 +1,63 @@
+//! Epochs, which let one node continue the group without a quorum of the current voters.
+//!
+//! The founder of an epoch installs a snapshot of its own state in which it is the only voter. The snapshot's
+//! term and log index are the epoch's base (see [`Epoch`]), which is beyond anything in earlier epochs. The
+//! other nodes then catch up through an ordinary snapshot transfer, and lose the entries that the founder did
+//! not have. No node restarts.
+//!
+//! Invariant: a node starts elections only while its log belongs to the newest epoch that it knows of. A node
+//! that used a new term with an old log could depose the founder. Requests from earlier epochs are refused.
+
+use std::collections::BTreeSet;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use ledger::Epoch;
+use storage::StateDb;
+
+use crate::codec::decode;
+use crate::snapshots::MEMBERSHIP_KEY;
+use crate::types::StoredMembership;
+use crate::{ConsensusError, NodeId};
+
+/// Decides whether a node may start elections.
+pub struct ElectionGate(Mutex<GateState>);
+
+pub struct GateState {
+    /// The newest epoch that this node knows of.
+    pub newest: Epoch,
+    /// Whether the lane has allowed elections. See [`crate::ConsensusConfig::defer_elections`].
+    pub is_allowed: bool,
+}
+
+impl ElectionGate {
+    pub fn new(newest: Epoch, is_allowed: bool) -> ElectionGate {
+        ElectionGate(Mutex::new(GateState { newest, is_allowed }))
+    }
+
+    pub fn lock(&self) -> MutexGuard<'_, GateState> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether the log index or term `position` belongs to an epoch that has ended.
+    pub fn is_superseded(&self, position: u64) -> bool {
+        Epoch::of(position) < self.lock().newest
+    }
+}
+
+impl GateState {
+    pub fn may_elect(&self, applied: u64) -> bool {
+        let is_current = Epoch::of(applied) >= self.newest;
+        self.is_allowed && (is_current || failpoints::is("stale-log-starts-elections"))
+    }
+}
+
+/// Returns the voters as of the last entry this lane applied. The set is empty if the lane has never been in
+/// a group.
+pub fn read_voters(state: &StateDb) -> Result<BTreeSet<NodeId>, ConsensusError> {
+    let Some(bytes) = state.writer.read_private(MEMBERSHIP_KEY)? else {
+        return Ok(BTreeSet::new());
+    };
+    let membership: StoredMembership =
+        decode(&bytes).map_err(|error| ConsensusError::Other(error.to_string()))?;
+    Ok(membership.voter_ids().collect())
+}

@@ -1,0 +1,70 @@
+//! Disk space that is kept in reserve so that a lane can start on a full disk.
+//!
+//! SQLite cannot even read a database without creating its shared-memory file, and clients find a lane through
+//! small files that it writes at startup. These writes may borrow from the reserve. Journal entries never do,
+//! so the reserve lasts for many starts.
+
+use std::fs::{File, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+use std::sync::Mutex;
+
+use crate::journal::lock;
+
+const RESERVE_FILE: &str = "reserved-space";
+const RESERVE_BYTES: u64 = 1024 * 1024;
+/// The size of each write, which is the most that a nearly full disk leaves unreserved.
+const BLOCK_BYTES: usize = 4096;
+
+/// Held while the reserve is changed, so that one borrower cannot refill it while another needs the space.
+static CHANGING: Mutex<()> = Mutex::new(());
+
+/// Creates or refills the reserve in a data directory. If that fails, the reserve keeps the space that it got.
+pub fn fill_reserve(dir: &Path) -> io::Result<()> {
+    let _changing = lock(&CHANGING);
+    fill(&open(dir, true)?)
+}
+
+/// Runs `write`. If it fails, runs it again with the space of the directory's reserve, and then reserves the
+/// space that is left.
+pub fn borrow_reserve<T, E>(dir: &Path, mut write: impl FnMut() -> Result<T, E>) -> Result<T, E> {
+    write().or_else(|error| lend(dir, write).unwrap_or(Err(error)))
+}
+
+/// Runs `write` while the reserve is empty. Returns `None` if there is no reserve, or if it is already lent.
+pub(crate) fn lend<T>(dir: &Path, write: impl FnOnce() -> T) -> Option<T> {
+    let _changing = CHANGING.try_lock().ok()?;
+    let file = open(dir, false).ok()?;
+    file.set_len(0).ok()?;
+    let written = write();
+    if let Err(error) = fill(&file) {
+        tracing::warn!(%error, "the lane is using its reserved disk space");
+    }
+    Some(written)
+}
+
+fn open(dir: &Path, create: bool) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    options.append(true).create(create).mode(0o600);
+    options.open(dir.join(RESERVE_FILE))
+}
+
+fn fill(mut file: &File) -> io::Result<()> {
+    let missing = RESERVE_BYTES.saturating_sub(file.metadata()?.len());
+    (0..missing / BLOCK_BYTES as u64).try_for_each(|_| file.write_all(&[0; BLOCK_BYTES]))
+}
+
+/// Returns whether the disk that holds `dir` has less free space than the reserve would take.
+pub fn is_disk_full(dir: &Path) -> bool {
+    let path = dir.join(format!("{RESERVE_FILE}.probe"));
+    let filled = File::create(&path).and_then(|file| fill(&file));
+    // The file is missing if it could not be created.
+    let _ = std::fs::remove_file(path);
+    filled.is_err_and(|error| {
+        matches!(
+            error.kind(),
+            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
+        )
+    })
+}
