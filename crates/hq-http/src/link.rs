@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::BoxFuture;
-use ledger::StoreId;
+use ledger::{Entry, LaneId, Seq, StoreId};
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, RequestBuilder, Response, StatusCode, Url};
 use serde::de::DeserializeOwned;
@@ -15,16 +15,16 @@ use serde::{Deserialize, Serialize};
 use wire::{
     HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication,
     HqReceipt, HqReceiptResponse, HqReservationRequest, HqReservationResponse, MESSAGE_BYTES_MAX,
+    PackedEntries,
 };
 
 use sync::{HqLink, HqLinkError};
 
-/// The timeout for a request, including reading the response.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// The maximum size of a batch response, in bytes. The response contains only a cursor or a short error.
-const ACK_BYTES_MAX: usize = 64 * 1024;
+/// How long head office may take to start its response. The uploader sets its own timeout for batches.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a response may pause. Its total time is not limited, so that it can cross a slow line.
+const READ_TIMEOUT: Duration = Duration::from_secs(20);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum number of characters to show when an error response is not in head office's JSON format.
 const SHOWN_CHARS_MAX: usize = 200;
@@ -67,9 +67,7 @@ impl HttpHqLink {
         if !base.path().ends_with('/') {
             base.set_path(&format!("{}/", base.path()));
         }
-        let mut client = Client::builder()
-            .connect_timeout(CONNECT_TIMEOUT)
-            .timeout(REQUEST_TIMEOUT);
+        let mut client = Client::builder().connect_timeout(CONNECT_TIMEOUT);
         if is_loopback(&base) {
             client = client.no_proxy();
         }
@@ -90,9 +88,8 @@ impl HttpHqLink {
     }
 
     async fn send<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, HqLinkError> {
-        let result = request.bearer_auth(&self.token).send().await;
-        let response = result.map_err(|error| HqLinkError::Unreachable(error_chain(&error)))?;
-        self.read(response, MESSAGE_BYTES_MAX).await
+        let response = within(RESPONSE_TIMEOUT, request.bearer_auth(&self.token).send()).await?;
+        self.read(response).await
     }
 
     async fn post<T: DeserializeOwned>(
@@ -121,18 +118,15 @@ impl HttpHqLink {
         })
     }
 
-    /// Reads and decodes a response of at most `bytes_max` bytes.
-    async fn read<T: DeserializeOwned>(
-        &self,
-        response: Response,
-        bytes_max: usize,
-    ) -> Result<T, HqLinkError> {
+    fn invalid_response(&self, error: &wire::WireError) -> HqLinkError {
+        HqLinkError::Unreachable(format!("{} sent an invalid response: {error}", self.base))
+    }
+
+    async fn read<T: DeserializeOwned>(&self, response: Response) -> Result<T, HqLinkError> {
         let status = response.status();
-        let bytes = read_bounded(response, bytes_max).await?;
+        let bytes = read_bounded(response).await?;
         if status == StatusCode::OK {
-            return wire::decode(&bytes).map_err(|error| {
-                HqLinkError::Unreachable(format!("{} sent an invalid response: {error}", self.base))
-            });
+            return wire::decode_compressed(&bytes).map_err(|error| self.invalid_response(&error));
         }
         let problem = problem(status, &bytes);
         Err(if status.is_client_error() {
@@ -153,7 +147,8 @@ fn is_loopback(url: &Url) -> bool {
 impl HqLink for HttpHqLink {
     /// Reads the `Date` header, which every HTTP response has regardless of its status.
     async fn fetch_time_ms(&self) -> Option<u64> {
-        let response = self.client.head(self.base.clone()).send().await.ok()?;
+        let request = self.client.head(self.base.clone());
+        let response = within(RESPONSE_TIMEOUT, request.send()).await.ok()?;
         let date = response.headers().get(reqwest::header::DATE)?;
         let time = jiff::fmt::rfc2822::DateTimeParser::new()
             .parse_timestamp(date)
@@ -173,7 +168,19 @@ impl HqLink for HttpHqLink {
             .send()
             .await
             .map_err(|error| HqLinkError::Unreachable(error_chain(&error)))?;
-        self.read(response, ACK_BYTES_MAX).await
+        self.read(response).await
+    }
+
+    async fn fetch_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+    ) -> Result<Vec<Entry>, HqLinkError> {
+        let url = self.url(&format!("v1/stores/{store}/journals/{lane}/{from}"))?;
+        let page: PackedEntries = self.send(self.client.get(url)).await?;
+        page.unpack(store)
+            .map_err(|error| self.invalid_response(&error))
     }
 
     async fn next_publication(
@@ -205,6 +212,15 @@ impl HqLink for HttpHqLink {
             .await
     }
 
+    async fn witness(
+        &self,
+        store: StoreId,
+        request: ledger::WitnessRequest,
+    ) -> Result<ledger::WitnessRecord, HqLinkError> {
+        self.post(&format!("v1/stores/{store}/witness"), &request)
+            .await
+    }
+
     async fn request_reservations(
         &self,
         store: StoreId,
@@ -215,11 +231,20 @@ impl HqLink for HttpHqLink {
     }
 }
 
-async fn read_bounded(mut response: Response, bytes_max: usize) -> Result<Vec<u8>, HqLinkError> {
-    let unreachable = |error| HqLinkError::Unreachable(error_chain(&error));
+async fn within<T>(
+    limit: Duration,
+    step: impl Future<Output = reqwest::Result<T>>,
+) -> Result<T, HqLinkError> {
+    match tokio::time::timeout(limit, step).await {
+        Ok(result) => result.map_err(|error| HqLinkError::Unreachable(error_chain(&error))),
+        Err(_) => Err(HqLinkError::timed_out(limit)),
+    }
+}
+
+async fn read_bounded(mut response: Response) -> Result<Vec<u8>, HqLinkError> {
     let mut bytes = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(unreachable)? {
-        if bytes.len() + chunk.len() > bytes_max {
+    while let Some(chunk) = within(READ_TIMEOUT, response.chunk()).await? {
+        if bytes.len() + chunk.len() > MESSAGE_BYTES_MAX {
             let reason = "the response is too large to be from head office";
             return Err(HqLinkError::Unreachable(reason.to_owned()));
         }

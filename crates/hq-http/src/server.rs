@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use axum::body::Bytes;
 use axum::extract::rejection::{BytesRejection, QueryRejection};
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
-use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, WWW_AUTHENTICATE};
+use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Json, Response};
@@ -36,8 +36,10 @@ use wire::{
 
 use crate::token::{self, Token};
 
-/// The timeout for a request, including reading its body.
+/// The timeout for a request with a short body.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+/// A request gets one more second for each multiple of this size in its body, so that slow lines work.
+const BYTES_PER_SECOND_MIN: u64 = 1_000;
 
 /// How long in-flight requests may continue after shutdown starts.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -181,10 +183,15 @@ type Hq = State<Arc<dyn HqStore>>;
 fn router(store: Arc<dyn HqStore>, token: Token) -> Router {
     Router::new()
         .route("/v1/stores/{store}/batches", post(ingest_batch))
+        .route(
+            "/v1/stores/{store}/journals/{lane}/{from}",
+            get(packed_entries),
+        )
         .route("/v1/stores/{store}/publications", get(next_publication))
         .route("/v1/stores/{store}/receipts/{code}", get(receipt))
         .route("/v1/stores/{store}/returns", post(hold_return))
         .route("/v1/stores/{store}/reservations", post(reservations))
+        .route("/v1/stores/{store}/witness", post(witness))
         .route("/v1/stores/{store}/history", get(history))
         .route("/v1/publications", post(publish).get(publications))
         .route("/v1/stores", get(stores))
@@ -200,11 +207,15 @@ fn router(store: Arc<dyn HqStore>, token: Token) -> Router {
 }
 
 async fn enforce_timeout(request: Request, next: Next) -> Response {
-    match tokio::time::timeout(REQUEST_TIMEOUT, next.run(request)).await {
+    let length = request.headers().get(CONTENT_LENGTH);
+    let length: Option<u64> = length.and_then(|value| value.to_str().ok()?.parse().ok());
+    let length = length.unwrap_or(0).min(MESSAGE_BYTES_MAX as u64);
+    let limit = REQUEST_TIMEOUT + Duration::from_secs(length / BYTES_PER_SECOND_MIN);
+    match tokio::time::timeout(limit, next.run(request)).await {
         Ok(response) => response,
         Err(_) => error_response(
             StatusCode::REQUEST_TIMEOUT,
-            format!("The request took longer than {REQUEST_TIMEOUT:?}: send it again."),
+            format!("The request took longer than {limit:?}: send it again."),
         ),
     }
 }
@@ -263,8 +274,18 @@ async fn ingest_batch(
     cbor_response(&hq.ingest(batch, now_ms()).await?)
 }
 
+async fn packed_entries(
+    State(hq): Hq,
+    Path((store, lane, from)): Path<(String, String, u64)>,
+) -> Result<Response, Problem> {
+    cbor_response(
+        &hq.packed_entries(parse_id(&store)?, parse_id(&lane)?, from)
+            .await?,
+    )
+}
+
 fn cbor_response<T: Serialize>(message: &T) -> Result<Response, Problem> {
-    let body = wire::encode(message)
+    let body = wire::encode_compressed(message)
         .map_err(|error| Problem(StatusCode::INTERNAL_SERVER_ERROR, error.to_string()))?;
     Ok(([(CONTENT_TYPE, "application/cbor")], body).into_response())
 }
@@ -327,6 +348,19 @@ async fn hold_return(
         ))
     })?;
     cbor_response(&hq.hold_return(store, request, now_ms()).await?)
+}
+
+/// Handles a request about the vote of the store's last lane. See [`ledger::WitnessRecord`].
+async fn witness(
+    State(hq): Hq,
+    Path(store): Path<String>,
+    body: Result<Bytes, BytesRejection>,
+) -> Result<Response, Problem> {
+    let store: StoreId = parse_id(&store)?;
+    let body = body.map_err(|rejection| unreadable_body(&rejection))?;
+    let request = wire::decode(&body)
+        .map_err(|error| Problem::bad_request(format!("The request cannot be read ({error}).")))?;
+    cbor_response(&hq.witness(store, request).await?)
 }
 
 /// Handles a reservation request. An `Exchange` request is a long poll that responds as soon as the store has
@@ -440,6 +474,8 @@ struct EntriesQuery {
     store: String,
     from: Option<u64>,
     limit: Option<usize>,
+    /// Selects a fork instead of the main branch.
+    fork: Option<i64>,
 }
 
 async fn lane_entries(
@@ -454,7 +490,10 @@ async fn lane_entries(
         query.from.unwrap_or(1),
         query.limit.unwrap_or(PAGE_ENTRIES_MAX),
     );
-    let page = hq.lane_entries(store, lane, from, limit).await?;
+    let page = match query.fork {
+        Some(fork) => hq.fork_entries(store, lane, fork, from).await?,
+        None => hq.lane_entries(store, lane, from, limit).await?,
+    };
     Ok(Json(page).into_response())
 }
 
@@ -494,7 +533,6 @@ impl From<HqError> for Problem {
     fn from(error: HqError) -> Problem {
         let status = match &error {
             HqError::BadBatch(_) | HqError::BadPublication(_) => StatusCode::BAD_REQUEST,
-            HqError::StaleEpoch(_) => StatusCode::CONFLICT,
             HqError::UnknownStore(_) | HqError::UnknownLane { .. } => StatusCode::NOT_FOUND,
             HqError::Closed | HqError::Storage(StorageError::NotDurable { .. }) => {
                 StatusCode::SERVICE_UNAVAILABLE

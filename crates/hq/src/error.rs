@@ -13,12 +13,8 @@ pub enum HqError {
     /// A publication that no store could apply.
     #[error("nothing was published: {0}")]
     BadPublication(String),
-    /// A batch from a lane that did not take part in the store's recovery.
-    #[error(
-        "store {0} was recovered on another of its lanes and continues there: sales made \
-         here are saved and will be counted once this lane rejoins (`lanemesh join --again`)"
-    )]
-    StaleEpoch(StoreId),
+    #[error("head office cannot send the entries: {0}")]
+    Unpackable(wire::WireError),
     #[error("head office has no store {0}: check the id")]
     UnknownStore(StoreId),
     #[error("store {store} has no lane {lane}: check the id")]

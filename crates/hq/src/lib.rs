@@ -1,9 +1,9 @@
 //! The core of head office. It ingests batches of journal entries from the stores, saves each entry once, and
-//! acknowledges how far each store has uploaded. It also totals receipts by store, day and lane.
+//! answers with its head of each journal. It also totals receipts by store, day and lane.
 //!
 //! Invariants: acknowledged entries are on disk, and each lane's stored entries form a hash chain without
-//! gaps. An entry that breaks its chain is quarantined with a reason and does not block other lanes. Head
-//! office never modifies an entry or replicates one to a store.
+//! gaps. If a journal forks, one branch counts and the others are kept as evidence. An entry that belongs to
+//! no branch is quarantined with a reason. Neither blocks other lanes. Head office never modifies an entry.
 //!
 //! In the other direction, head office publishes reference data as a numbered list. Each publication targets
 //! all stores or specific ones. To request the next publication, a store sends the number of the last one
@@ -24,7 +24,7 @@ pub use error::HqError;
 pub use offline::OfflineHq;
 pub use sqlite::{OpenedStore, SqliteStore};
 pub use store::{
-    EntryPage, HqStore, LaneSummary, PAGE_ENTRIES_MAX, PUBLICATIONS_LISTED_MAX,
+    EntryPage, ForkSummary, HqStore, LaneSummary, PAGE_ENTRIES_MAX, PUBLICATIONS_LISTED_MAX,
     PublicationProgress, PublicationSummary, Publications, QuarantinedEntry, StoreSummary,
     StoredEntry, TotalRow, TotalsFilter,
 };

@@ -34,7 +34,7 @@ impl OfflineHq {
         Ok(self.database.check_integrity()?)
     }
 
-    /// Returns every known store with its lanes, cursor and counts, sorted by id.
+    /// Returns every known store with its lanes and counts, sorted by id.
     pub fn stores(&self) -> Result<Vec<StoreSummary>, HqError> {
         self.read(|reader| reader.stores())
     }

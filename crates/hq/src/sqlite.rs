@@ -3,11 +3,13 @@
 //! Invariant: a response is sent only after its commit is on disk. A database found damaged at startup is
 //! quarantined, never overwritten, and the stores then upload everything again.
 
+mod forks;
 mod ingest;
 mod publish;
 mod read;
 mod receipts;
 mod reservations;
+mod witness;
 
 use async_trait::async_trait;
 use ledger::{LaneId, Seq, StoreId};
@@ -44,11 +46,7 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
             id INTEGER PRIMARY KEY,
             store BLOB NOT NULL UNIQUE,
             name TEXT NOT NULL,
-            cursor INTEGER NOT NULL,
-            last_seen_ms INTEGER NOT NULL,
-            -- The latest ledger::Epoch seen for this store.
-            epoch INTEGER NOT NULL,
-            epoch_mark INTEGER NOT NULL
+            last_seen_ms INTEGER NOT NULL
         ) STRICT;
         CREATE TABLE lane (
             id INTEGER PRIMARY KEY,
@@ -64,10 +62,24 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
         CREATE TABLE entry (
             lane INTEGER NOT NULL REFERENCES lane (id),
             seq INTEGER NOT NULL,
-            global INTEGER NOT NULL,
             hash BLOB NOT NULL,
             bytes BLOB NOT NULL,
             PRIMARY KEY (lane, seq)
+        ) STRICT;
+        -- Branches of a journal other than the one in the entry table. See wire::HqFork.
+        CREATE TABLE fork (
+            id INTEGER PRIMARY KEY,
+            lane INTEGER NOT NULL REFERENCES lane (id),
+            is_displaced INTEGER NOT NULL
+        ) STRICT;
+        CREATE INDEX fork_by_lane ON fork (lane);
+        CREATE TABLE fork_entry (
+            fork INTEGER NOT NULL REFERENCES fork (id),
+            seq INTEGER NOT NULL,
+            hash BLOB NOT NULL,
+            is_sale INTEGER NOT NULL,
+            bytes BLOB NOT NULL,
+            PRIMARY KEY (fork, seq)
         ) STRICT;
         CREATE TABLE total (
             lane INTEGER NOT NULL REFERENCES lane (id),
@@ -80,7 +92,6 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
             id INTEGER PRIMARY KEY,
             lane INTEGER NOT NULL REFERENCES lane (id),
             seq INTEGER NOT NULL,
-            global INTEGER NOT NULL,
             hash BLOB NOT NULL,
             reason TEXT NOT NULL,
             is_stored INTEGER NOT NULL,
@@ -107,6 +118,11 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
             store BLOB PRIMARY KEY,
             number INTEGER NOT NULL,
             requested_ms INTEGER NOT NULL
+        ) STRICT, WITHOUT ROWID;
+        CREATE TABLE witness (
+            store BLOB PRIMARY KEY,
+            -- A ledger::WitnessRecord as CBOR.
+            record BLOB NOT NULL
         ) STRICT, WITHOUT ROWID;
         CREATE TABLE receipt (
             store INTEGER NOT NULL REFERENCES store (id),
@@ -261,20 +277,9 @@ async fn run_worker(state: WorkerState, mut queue: mpsc::Receiver<Job>) {
 #[async_trait]
 impl HqStore for SqliteStore {
     async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck, HqError> {
-        ingest::validate_batch(&batch)?;
-        self.run(move |state| {
-            transact(&state.database, &state.connection, |connection| {
-                let failed = |error| state.database.classify_error("write", &error);
-                let known = ingest::latest_epoch(connection, batch.store).map_err(failed)?;
-                if known.is_some_and(|known| ingest::is_stale_epoch(batch.epoch, known)) {
-                    return Err(HqError::StaleEpoch(batch.store));
-                }
-                let cursor = ingest::ingest(connection, &batch, now_ms).map_err(failed)?;
-                let published = publish::latest_number(connection, batch.store).map_err(failed)?;
-                Ok::<_, HqError>(HqAck { cursor, published })
-            })
-        })
-        .await
+        let entries = ingest::unpack_batch(&batch)?;
+        self.write(move |connection| ingest::ingest(connection, &batch, &entries, now_ms))
+            .await
     }
 
     async fn stores(&self) -> Result<Vec<StoreSummary>, HqError> {
@@ -293,6 +298,17 @@ impl HqStore for SqliteStore {
         limit: usize,
     ) -> Result<EntryPage, HqError> {
         self.read(move |reader| reader.lane_entries(store, lane, from, limit))
+            .await
+    }
+
+    async fn fork_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        fork: i64,
+        from: Seq,
+    ) -> Result<EntryPage, HqError> {
+        self.read(move |reader| reader.fork_entries(store, lane, fork, from))
             .await
     }
 
@@ -348,6 +364,15 @@ impl HqStore for SqliteStore {
             reservations::handle_request(connection, store, &request, now_ms)
         })
         .await
+    }
+
+    async fn witness(
+        &self,
+        store: StoreId,
+        request: ledger::WitnessRequest,
+    ) -> Result<ledger::WitnessRecord, HqError> {
+        self.write(move |connection| witness::handle_request(connection, store, request))
+            .await
     }
 
     async fn publication_after(

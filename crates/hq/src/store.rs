@@ -6,7 +6,7 @@ use model::BusinessDay;
 use serde::{Deserialize, Serialize};
 use wire::{
     HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublishRequest,
-    HqReceipt, HqReservationRequest, HqReservationResponse,
+    HqReceipt, HqReservationRequest, HqReservationResponse, PackedEntries,
 };
 
 use crate::{HqError, as_hex};
@@ -14,16 +14,20 @@ use crate::{HqError, as_hex};
 /// The maximum number of entries in one page of a lane's journal.
 pub const PAGE_ENTRIES_MAX: usize = 1_000;
 
+/// The size at which a page for a lane to download is cut, in bytes before compression.
+const PACKED_PAGE_BYTES_MAX: usize = 1024 * 1024;
+
 /// Head office's storage. It is currently implemented on embedded SQLite and is designed to allow a
 /// PostgreSQL backend.
 #[async_trait]
 pub trait HqStore: Send + Sync + 'static {
-    /// Atomically ingests a batch and returns the store's cursor. All entries up to the cursor are durable.
+    /// Atomically ingests a batch and returns the head of each of the store's journals. All entries up to
+    /// those heads are durable.
     ///
-    /// If the batch would leave a gap after the cursor, it is ignored and the current cursor is returned.
-    /// `now_ms` is head office's wall-clock time in Unix milliseconds.
+    /// Entries that would leave a gap in their journal are ignored. `now_ms` is head office's wall-clock time
+    /// in Unix milliseconds.
     ///
-    /// Fails with [`HqError::BadBatch`] if the entries are not in order.
+    /// Fails with [`HqError::BadBatch`] if the entries cannot be unpacked.
     async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck, HqError>;
     /// Returns every known store, sorted by id.
     async fn stores(&self) -> Result<Vec<StoreSummary>, HqError>;
@@ -40,6 +44,35 @@ pub trait HqStore: Send + Sync + 'static {
         from: Seq,
         limit: usize,
     ) -> Result<EntryPage, HqError>;
+    /// Like [`HqStore::lane_entries`], for the entries on the fork with the given [`ForkSummary::id`].
+    async fn fork_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        fork: i64,
+        from: Seq,
+    ) -> Result<EntryPage, HqError>;
+    /// Returns a compressed page of a journal for a lane to download. It is empty if head office has no
+    /// entries from `from` on.
+    async fn packed_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+    ) -> Result<PackedEntries, HqError> {
+        let page = match self.lane_entries(store, lane, from, PAGE_ENTRIES_MAX).await {
+            Err(HqError::UnknownStore(_) | HqError::UnknownLane { .. }) => Vec::new(),
+            page => page?.entries,
+        };
+        let mut bytes = 0;
+        let page = page.iter().take_while(|entry| {
+            let has_room = bytes < PACKED_PAGE_BYTES_MAX;
+            bytes += entry.bytes.len();
+            has_room
+        });
+        let entries: Vec<Entry> = page.map(|entry| entry.to_entry(lane)).collect();
+        PackedEntries::pack(store, &entries).map_err(HqError::Unpackable)
+    }
     /// Returns up to 1,000 quarantined entries, oldest first. If `store` is `None`, entries from all stores
     /// are included.
     async fn quarantined_entries(
@@ -81,6 +114,12 @@ pub trait HqStore: Send + Sync + 'static {
         request: HqReservationRequest,
         now_ms: u64,
     ) -> Result<(HqReservationResponse, Vec<StoreId>), HqError>;
+    /// Handles a request to the store's witness. The returned record is durable.
+    async fn witness(
+        &self,
+        store: StoreId,
+        request: ledger::WitnessRequest,
+    ) -> Result<ledger::WitnessRecord, HqError>;
     /// Like [`HqStore::next_publication`], but does not record the store's progress.
     async fn publication_after(
         &self,
@@ -131,8 +170,6 @@ pub struct PublicationProgress {
 pub struct StoreSummary {
     pub store: StoreId,
     pub name: String,
-    /// The global sequence number up to which head office has received all of the store's entries.
-    pub cursor: u64,
     /// The number of stored entries.
     pub entries: u64,
     /// The number of quarantined entries.
@@ -154,6 +191,18 @@ pub struct LaneSummary {
     /// The hash of the last stored entry.
     #[serde(with = "as_hex::hash")]
     pub hash: EntryHash,
+    /// The other branches of the lane's journal. They are kept as evidence and are not in the totals.
+    pub forks: Vec<ForkSummary>,
+}
+
+/// A branch of a journal that was written by a second machine with a copy of the lane's disk.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ForkSummary {
+    pub id: i64,
+    /// The first entry that differs from the main branch.
+    pub from: Seq,
+    pub entries: u64,
+    pub sales: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -177,8 +226,6 @@ pub struct TotalRow {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredEntry {
     pub seq: Seq,
-    /// The entry's global sequence number when it was first ingested.
-    pub global: u64,
     /// The BLAKE3 hash of `bytes`, computed when the entry was ingested.
     #[serde(with = "as_hex::hash")]
     pub hash: EntryHash,
@@ -211,7 +258,6 @@ pub struct QuarantinedEntry {
     pub store: StoreId,
     pub lane: LaneId,
     pub seq: Seq,
-    pub global: u64,
     pub reason: String,
     /// Whether the entry is also stored in its lane's journal. This is true if the entry continues the hash
     /// chain and was quarantined only because of its content.

@@ -1,9 +1,10 @@
-//! Downloads head office's publications and applies them to the store while this lane is the leader.
+//! Downloads head office's publications and applies them to the store while this lane is syncing.
 //!
 //! Invariants:
 //! - Each request asks for the next publication after the last one that the store applied. That position
-//!   always comes from the store's own state, never from what head office or a previous leader reported.
-//! - Only one operation is in flight at a time: a request, a proposal or a pause.
+//!   always comes from the store's own state, never from what head office or a peer reported.
+//! - Only one operation is in flight at a time: a request, a proposal or a pause. A request is completed
+//!   even if another lane takes over, because a slow download can itself make this lane's uploads time out.
 //! - Publications never delay the upload of sales, which runs in a separate task.
 //!
 //! This module does not decide how a publication is applied, and keeps no state on disk.
@@ -19,14 +20,18 @@ use providers::{SharedClock, SharedRandom, timeout};
 use tokio::sync::watch;
 use wire::HqPublication;
 
-use crate::uploader::backoff_delay;
+use crate::uploader::retry_delay;
 use crate::{CommittedStateError, HqLink, HqLinkError, UploadStatus};
 
 /// The interval for polling head office. Every batch acknowledgment also reports the latest publication, so
-/// polling matters only while nothing is being sold.
+/// polling is only a fallback.
 const POLL_INTERVAL: Duration = Duration::from_secs(20);
 
-/// The timeout for requesting or proposing a publication.
+/// The timeout for downloading a publication, which allows for a very slow line. The link detects a dead line
+/// much sooner.
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(20 * 60);
+
+/// The timeout for applying a publication.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// The downloader's access to the store's committed state on this lane.
@@ -49,24 +54,25 @@ pub struct DownloaderDeps {
     pub link: Arc<dyn HqLink>,
     pub clock: SharedClock,
     pub random: SharedRandom,
-    /// Whether this lane is the leader. The downloader stops when the sender is dropped.
-    pub is_leader: watch::Receiver<bool>,
+    /// Whether this lane is syncing for the store. The downloader stops when the sender is dropped.
+    pub is_syncing: watch::Receiver<bool>,
     /// The uploader's status, which includes head office's latest publication number. The downloader stops
     /// when the sender is dropped.
     pub upload_status: watch::Receiver<UploadStatus>,
 }
 
-/// The download task. It runs on every lane but is active only on the leader.
+/// The download task. It runs on every lane but is active only on the one that is syncing.
 pub struct Downloader {
     sink: Arc<dyn PublicationSink>,
     link: Arc<dyn HqLink>,
     clock: SharedClock,
     random: SharedRandom,
-    is_leader: watch::Receiver<bool>,
+    is_syncing: watch::Receiver<bool>,
     upload_status: watch::Receiver<UploadStatus>,
-    /// The operation in flight, or `None` while another lane is the leader.
+    /// The operation in flight, or `None` while this lane is not syncing.
     work: Option<BoxFuture<'static, Event>>,
-    leading: bool,
+    /// Whether the current operation is a pause.
+    is_paused: bool,
     /// Whether the current operation is a pause that a new publication may interrupt.
     is_idle: bool,
     /// The latest publication number that head office had announced at the time of the last request.
@@ -76,7 +82,7 @@ pub struct Downloader {
 }
 
 enum Event {
-    Leading(bool),
+    Syncing(bool),
     UploadStatusChanged,
     Responded {
         after: u64,
@@ -96,20 +102,19 @@ impl Downloader {
             link: deps.link,
             clock: deps.clock,
             random: deps.random,
-            is_leader: deps.is_leader,
+            is_syncing: deps.is_syncing,
             upload_status: deps.upload_status,
             work: None,
-            leading: false,
+            is_paused: false,
             is_idle: false,
             announced: 0,
             failures: 0,
         }
     }
 
-    /// Runs until the sender of `is_leader` or `upload_status` is dropped.
+    /// Runs until the sender of `is_syncing` or `upload_status` is dropped.
     pub async fn run(mut self) {
-        let leading = *self.is_leader.borrow_and_update();
-        self.apply(Event::Leading(leading));
+        self.request_next();
         while let Some(event) = self.select().await {
             self.apply(event);
         }
@@ -118,7 +123,7 @@ impl Downloader {
     /// Waits for the next event. Returns `None` once a sender has been dropped.
     async fn select(&mut self) -> Option<Event> {
         let Downloader {
-            is_leader,
+            is_syncing,
             upload_status,
             work,
             ..
@@ -131,8 +136,8 @@ impl Downloader {
         };
         tokio::select! {
             biased;
-            changed = is_leader.changed() => {
-                changed.ok().map(|()| Event::Leading(*is_leader.borrow_and_update()))
+            changed = is_syncing.changed() => {
+                changed.ok().map(|()| Event::Syncing(*is_syncing.borrow_and_update()))
             }
             event = work => Some(event),
             changed = upload_status.changed() => changed.ok().map(|()| Event::UploadStatusChanged),
@@ -141,7 +146,7 @@ impl Downloader {
 
     fn apply(&mut self, event: Event) {
         match event {
-            Event::Leading(leading) => self.set_leading(leading),
+            Event::Syncing(is_syncing) => self.on_role_change(is_syncing),
             Event::UploadStatusChanged => self.on_upload_status(),
             Event::Responded { after, response } => {
                 self.work = None;
@@ -163,22 +168,13 @@ impl Downloader {
                 self.request_next();
             }
         }
-        assert!(
-            self.leading == self.work.is_some(),
-            "an operation is in flight if and only if this lane is the leader"
-        );
     }
 
-    fn set_leading(&mut self, leading: bool) {
-        if leading == self.leading {
-            return;
-        }
-        // Drop any operation started before the leadership change, because its result is stale.
-        self.work = None;
-        self.leading = leading;
-        self.failures = 0;
-        self.announced = 0;
-        if leading {
+    /// Asks for a publication as soon as this lane starts syncing, which includes when its WAN returns.
+    fn on_role_change(&mut self, is_syncing: bool) {
+        if is_syncing && (self.is_paused || self.work.is_none()) {
+            self.work = None;
+            self.failures = 0;
             self.request_next();
         }
     }
@@ -187,7 +183,7 @@ impl Downloader {
     /// after a failure.
     fn on_upload_status(&mut self) {
         let published = self.upload_status.borrow_and_update().published;
-        if self.leading && self.is_idle && published > self.announced {
+        if self.is_idle && published > self.announced {
             self.work = None;
             self.request_next();
         }
@@ -195,19 +191,20 @@ impl Downloader {
 
     /// Requests the publication after the last one that the store applied.
     fn request_next(&mut self) {
+        if !*self.is_syncing.borrow() {
+            return;
+        }
         self.announced = self.announced.max(self.upload_status.borrow().published);
         let (store, after) = match self.sink.last_applied() {
             Ok(Some(taken)) => taken,
-            Ok(None) => return self.pause(POLL_INTERVAL),
+            Ok(None) => return self.pause(Duration::from_secs(1)),
             Err(error) => return self.on_failure(&error.to_string()),
         };
         let (link, clock) = (self.link.clone(), self.clock.clone());
         self.start_operation(async move {
             let request = link.next_publication(store, after);
-            let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, request).await;
-            let timeout_error =
-                || HqLinkError::Unreachable(format!("no response within {ATTEMPT_TIMEOUT:?}"));
-            let response = response.unwrap_or_else(|| Err(timeout_error()));
+            let response = timeout(clock.as_ref(), DOWNLOAD_TIMEOUT, request).await;
+            let response = response.unwrap_or(Err(HqLinkError::timed_out(DOWNLOAD_TIMEOUT)));
             Event::Responded { after, response }
         });
     }
@@ -262,7 +259,9 @@ impl Downloader {
             }
         }
         self.failures = self.failures.saturating_add(1);
-        let pause = backoff_delay(self.failures, self.random.next_u64()).min(POLL_INTERVAL);
+        let pause = retry_delay(self.failures, self.random.next_u64());
+        // Wait longer if it keeps failing, because each attempt may download a large publication.
+        let pause = (pause * self.failures.div_ceil(3)).min(POLL_INTERVAL);
         self.pause(pause);
         self.is_idle = false;
     }
@@ -273,7 +272,7 @@ impl Downloader {
             sleep.await;
             Event::PauseElapsed
         });
-        self.is_idle = true;
+        (self.is_paused, self.is_idle) = (true, true);
     }
 
     fn start_operation(&mut self, work: impl Future<Output = Event> + Send + 'static) {
@@ -281,7 +280,7 @@ impl Downloader {
             self.work.is_none(),
             "only one operation is in flight at a time"
         );
-        self.is_idle = false;
+        (self.is_paused, self.is_idle) = (false, false);
         self.work = Some(Box::pin(work));
     }
 }

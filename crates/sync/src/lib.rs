@@ -1,17 +1,25 @@
-//! The store's side of the head office protocol. It uploads committed entries in batches, advances the
-//! store's cursor as head office acknowledges them, and downloads head office's publications.
+//! The store's side of the head office protocol. It uploads the journals that a lane holds, committed or not,
+//! and downloads head office's publications. Neither needs a quorum.
 //!
-//! Only committed entries are uploaded, in the store's global order. It therefore does not matter which lane
-//! uploads them, or whether two lanes briefly do so at once: head office stores each entry once and responds
-//! with its cursor. This crate does not decide how head office processes an entry.
+//! Head office stores each entry once and responds with its head of each journal. It therefore does not
+//! matter which lane uploads, or whether several do so at once. Lanes only take turns to save bandwidth. This
+//! crate does not decide how head office processes an entry.
 
+mod backlog;
 mod downloader;
+mod line;
 mod link;
+mod status;
 mod uploader;
 
 pub use downloader::{Downloader, DownloaderDeps, PublicationSink};
 pub use link::{HqLink, HqLinkError};
+pub use status::{SyncProblem, UploadStatus};
 pub use uploader::{
-    BATCH_BYTES_MAX, CommittedState, CommittedStateError, StoreIdentity, UploadStatus, Uploader,
-    UploaderDeps,
+    PeerSyncReports, SyncRole, UploadSource, Uploader, UploaderDeps, UploaderHandle,
 };
+
+/// An error reading the lane's data or applying a publication.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct CommittedStateError(pub String);

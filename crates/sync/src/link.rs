@@ -1,7 +1,9 @@
 //! The interface for communicating with head office.
 
+use std::time::Duration;
+
 use async_trait::async_trait;
-use ledger::StoreId;
+use ledger::{Entry, LaneId, Seq, StoreId};
 use wire::{
     HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqReceipt,
     HqReservationRequest, HqReservationResponse,
@@ -16,8 +18,17 @@ pub trait HqLink: Send + Sync + 'static {
     }
 
     /// Delivers a batch and succeeds once head office has stored it durably. After an error the outcome is
-    /// unknown, and it is safe to retry.
+    /// unknown, and it is safe to retry. The caller sets the timeout, which depends on the line.
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError>;
+
+    /// Fetches a page of a journal's main branch, starting at entry `from`. The page is empty if head office
+    /// has no such entry. The caller must check that the entries continue its own copy.
+    async fn fetch_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+    ) -> Result<Vec<Entry>, HqLinkError>;
 
     /// Fetches the first publication for this store after number `after`, or `None` if there is none. This
     /// also tells head office that the store has applied all publications up to `after`.
@@ -43,6 +54,13 @@ pub trait HqLink: Send + Sync + 'static {
         request: HoldReturnRequest,
     ) -> Result<HoldReturnResponse, HqLinkError>;
 
+    /// Sends a request to the store's witness. After an error the outcome is unknown, and it is safe to retry.
+    async fn witness(
+        &self,
+        store: StoreId,
+        request: ledger::WitnessRequest,
+    ) -> Result<ledger::WitnessRecord, HqLinkError>;
+
     /// Sends a request about gift cards, points or coupons. [`HqReservationRequest::Exchange`] is a long poll
     /// and may take several seconds.
     async fn request_reservations(
@@ -59,4 +77,10 @@ pub enum HqLinkError {
     Unreachable(String),
     #[error("head office refused the store: {0}")]
     Refused(String),
+}
+
+impl HqLinkError {
+    pub fn timed_out(limit: Duration) -> HqLinkError {
+        HqLinkError::Unreachable(format!("no response within {} s", limit.as_secs()))
+    }
 }

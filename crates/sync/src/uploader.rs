@@ -1,453 +1,644 @@
-//! Uploads the store's committed entries to head office while this lane is the leader.
+//! Uploads this lane's journals to head office, and decides whether this lane is the one to do so.
+//!
+//! The leader always tries to sync. Any other lane tries unless a peer has recently reported that it is
+//! syncing successfully. If several lanes succeed, all but the leader or the one with the lowest id stop. A
+//! lane also takes a turn if entries that it holds make no progress, because the syncing lane may lack them.
 //!
 //! Invariants:
-//! - Each batch starts right after the cursor that head office last acknowledged. A new leader first sends an
-//!   empty batch to query that cursor. It cannot rely on the store's cursor, because the previous leader may
-//!   have died before committing it, and head office may have been restored from a backup.
-//! - The store's cursor follows what head office has acknowledged, never what was sent.
-//! - Only one operation is in flight at a time: a delivery, a cursor update or a pause.
-//!
-//! All committed entries are uploaded without filtering. The uploader keeps no state on disk.
+//! - Each batch starts at the heads that head office last reported, never at what was sent.
+//! - Only one batch with entries is in flight at a time.
+//! - After a failure, the lane sends empty batches until one is answered. These overlap, so that the lane
+//!   notices quickly when the line returns, and still tolerates a slow response.
 
-use std::future::Future;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use futures::StreamExt;
 use futures::future::BoxFuture;
-use ledger::{Entry, Epoch, StoreId};
+use futures::stream::FuturesUnordered;
+use ledger::{Entry, Head, LaneId, Seq, StoreId};
 use providers::{SharedClock, SharedRandom, timeout};
-use tokio::sync::watch;
-use wire::{HQ_BATCH_ENTRIES_MAX, HqAck, HqBatch, HqEntry, HqLane};
+use tokio::sync::{mpsc, oneshot, watch};
+use wire::{
+    Heads, HqAck, HqBatch, HqJournals, HqRoster, HqSyncReport, PackedEntries, journals_digest,
+};
 
-use crate::{HqLink, HqLinkError};
+use crate::backlog::Backlog;
+use crate::line::LineEstimate;
+use crate::{CommittedStateError, HqLink, HqLinkError, SyncProblem, UploadStatus};
 
-/// The maximum size of a batch's entries in bytes. A batch with a single entry may exceed it.
-pub const BATCH_BYTES_MAX: usize = 2 * 1024 * 1024;
-
-/// The number of entries read at a time while filling a batch.
-const READ_PAGE_SIZE: usize = 100;
-
-/// How long new entries accumulate before they are sent, so that a busy store sends a few batches per second
-/// instead of one per scan.
+/// How long new entries accumulate before they are looked at.
 const BATCH_DELAY: Duration = Duration::from_millis(250);
+/// The delay between pages while a long backlog is being counted.
+const COUNT_DELAY: Duration = Duration::from_millis(5);
+/// The longest time between two steps, and the interval between the syncing lane's reports to its peers.
+const STEP_INTERVAL: Duration = Duration::from_secs(1);
+/// The interval between the reports of a lane that is trying to sync without success.
+const FAILING_REPORT_INTERVAL: Duration = Duration::from_secs(5);
+/// How long a peer's report that it is syncing stays valid.
+const REPORT_LIFETIME: Duration = Duration::from_secs(3);
+/// How long entries may wait for the syncing peer before this lane uploads them itself.
+const PEER_PATIENCE: Duration = Duration::from_secs(4);
+/// The interval between empty batches while there is nothing to send. They detect a dead line, new
+/// publications, and a head office that was restored from a backup.
+const IDLE_INTERVAL: Duration = Duration::from_secs(8);
+/// The delay after the first failure. It doubles with each further failure, up to [`RETRY_DELAY_MAX`].
+const RETRY_DELAY_MIN: Duration = Duration::from_millis(250);
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(3);
+/// The timeout for an empty batch after a failure. Together with the retry delay, it bounds the number of
+/// requests in flight.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long the first request may go unanswered before head office is reported as unreachable.
+const FIRST_RESPONSE_TIME: Duration = Duration::from_secs(4);
+/// How often head office's heads are saved while they change.
+const SAVE_INTERVAL: Duration = Duration::from_secs(30);
+/// A flush fails after this many consecutive failures, or after this long without a response. The shorter
+/// time applies if head office was already unreachable.
+const FLUSH_FAILURES_MAX: u32 = 3;
+const FLUSH_PATIENCE: Duration = Duration::from_secs(8);
+const FLUSH_PATIENCE_SHORT: Duration = Duration::from_secs(1);
+const FLUSHES_MAX: usize = 16;
 
-/// The timeout for a delivery or a cursor update.
-const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(12);
-
-/// The delay after the first failure. It doubles with each further failure.
-const BACKOFF_MIN: Duration = Duration::from_millis(500);
-const BACKOFF_MAX: Duration = Duration::from_secs(30);
-
-/// The identity of the store whose entries are uploaded.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StoreIdentity {
-    pub id: StoreId,
-    pub name: String,
-    /// The store's current epoch. A recovered store reuses global sequence numbers, so head office's cursor
-    /// may be ahead of the store's entries.
-    pub epoch: Epoch,
-}
-
-/// The uploader's access to the store's committed state on this lane.
-#[async_trait]
-pub trait CommittedState: Send + Sync + 'static {
-    /// Returns the store's identity, or `None` if this lane does not know it yet.
-    fn store_identity(&self) -> Result<Option<StoreIdentity>, CommittedStateError>;
-    /// Returns every lane ever admitted.
-    fn lanes(&self) -> Result<Vec<HqLane>, CommittedStateError>;
-    /// Returns the committed cursor. Head office is known to have all entries up to this point.
-    fn hq_cursor(&self) -> Result<u64, CommittedStateError>;
-    /// Returns up to `limit` applied entries after the global sequence number `after`, in order.
-    fn entries_after(
+/// The uploader's access to its lane.
+pub trait UploadSource: Send + Sync + 'static {
+    /// Returns the durable head of every journal on this lane.
+    fn heads(&self) -> Heads;
+    /// Reads a journal starting at `from`. The first entry is returned even if it exceeds `bytes_max`.
+    fn read(
         &self,
-        after: u64,
-        limit: usize,
-    ) -> Result<Vec<(u64, Entry)>, CommittedStateError>;
-    /// Proposes `ledger::Proposal::HqCursor` and waits until it is applied on this lane. Returns an error if
-    /// the store refuses the cursor.
-    async fn advance_cursor(&self, cursor: u64) -> Result<(), CommittedStateError>;
+        lane: LaneId,
+        from: Seq,
+        entries_max: usize,
+        bytes_max: usize,
+    ) -> Result<Vec<Entry>, CommittedStateError>;
+    /// Returns the head of a journal in the committed state, if it is known.
+    fn committed_head(&self, lane: LaneId) -> Option<Head>;
+    fn roster(&self) -> HqRoster;
+    fn role(&self) -> SyncRole;
+    /// Saves head office's heads, so that the lane can tell what is missing if it restarts without a WAN.
+    fn save(&self, journals: &HqJournals);
 }
 
-/// An error reading the committed state or proposing a change to it.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct CommittedStateError(pub String);
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SyncRole {
+    /// The leader of a quorum.
+    Leader,
+    Member,
+    /// The process is a clone, or its journal has forked from the store's. It uploads nothing.
+    Excluded,
+}
+
+/// The latest report from each peer, with the monotonic time at which it arrived.
+pub type PeerSyncReports = BTreeMap<LaneId, (Duration, HqSyncReport)>;
 
 pub struct UploaderDeps {
-    pub committed: Arc<dyn CommittedState>,
+    pub store: StoreId,
+    pub lane: LaneId,
+    pub source: Arc<dyn UploadSource>,
+    /// The value last passed to [`UploadSource::save`].
+    pub saved: HqJournals,
     pub link: Arc<dyn HqLink>,
     pub clock: SharedClock,
     pub random: SharedRandom,
-    /// Whether this lane is the leader. The uploader stops when the sender is dropped.
-    pub is_leader: watch::Receiver<bool>,
-    /// A value that changes whenever entries are applied, such as the applied index. The uploader stops when
-    /// the sender is dropped.
-    pub applied: watch::Receiver<u64>,
+    /// A value that changes whenever a local journal does. The uploader stops when the sender is dropped.
+    pub commits: watch::Receiver<u64>,
+    pub peers: watch::Receiver<PeerSyncReports>,
 }
 
-/// The status of this lane's uploader.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct UploadStatus {
-    /// The cursor that head office last acknowledged. It is `None` before the first response and while
-    /// another lane is the leader.
-    pub acknowledged: Option<u64>,
-    /// The number of head office's latest publication for this store, or 0 if it has not reported one.
-    pub published: u64,
-    /// A human-readable reason why the last attempt failed, or `None` if it succeeded.
-    pub problem: Option<String>,
+/// The outputs of a running [`Uploader`].
+#[derive(Clone)]
+pub struct UploaderHandle {
+    pub status: watch::Receiver<UploadStatus>,
+    /// Whether this lane is syncing for the store and reaches head office.
+    pub is_syncing: watch::Receiver<bool>,
+    /// Each new value must be sent to all peers.
+    pub report: watch::Receiver<HqSyncReport>,
+    flushes: mpsc::Sender<oneshot::Sender<bool>>,
 }
 
-/// The upload task. It runs on every lane but is active only on the leader.
+impl UploaderHandle {
+    /// Uploads now, whatever this lane's role. Returns `true` once head office has confirmed that it counts
+    /// every local entry, and `false` if it is unreachable or a journal is forked or stuck.
+    pub fn flush(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async move {
+            let (reply, outcome) = oneshot::channel();
+            self.flushes.send(reply).await.is_ok() && outcome.await.unwrap_or(false)
+        })
+    }
+}
+
+/// The upload task, which runs on every lane.
 pub struct Uploader {
-    committed: Arc<dyn CommittedState>,
-    link: Arc<dyn HqLink>,
-    clock: SharedClock,
-    random: SharedRandom,
-    is_leader: watch::Receiver<bool>,
-    applied: watch::Receiver<u64>,
+    deps: UploaderDeps,
     status: watch::Sender<UploadStatus>,
-    /// The operation in flight. It is `None` while another lane is the leader or there is nothing to send.
-    work: Option<BoxFuture<'static, Event>>,
-    leading: bool,
-    /// Whether to send the next batch immediately, because the last one was full or only queried the cursor.
-    more: bool,
-    /// The number of consecutive attempts that failed or made no progress.
+    is_syncing: watch::Sender<bool>,
+    report: watch::Sender<HqSyncReport>,
+    flush_requests: mpsc::Receiver<oneshot::Sender<bool>>,
+    flushes: Vec<Flush>,
+    backlog: Backlog,
+    line: LineEstimate,
+    in_flight: FuturesUnordered<BoxFuture<'static, (Sent, Result<HqAck, HqLinkError>)>>,
+    contact: Contact,
+    /// When head office reported the heads in `backlog`, in monotonic milliseconds. It is negative if a peer
+    /// heard them before this process started, and `None` if they were loaded from disk.
+    heard_ms: Option<i128>,
+    /// The roster that head office is known to have.
+    roster: Option<HqRoster>,
+    published: u64,
+    /// Whether this lane is taking a turn although a peer is syncing.
+    is_helping: bool,
+    started_at: Duration,
+    next_step: Duration,
+    next_report: Duration,
+    next_save: Duration,
+}
+
+/// This lane's own contact with head office. It is reset when the lane stops trying.
+#[derive(Default)]
+struct Contact {
+    /// Whether the last request was answered.
+    is_up: bool,
+    error: Option<HqLinkError>,
+    /// Whether a batch with entries failed. In that case, the response to a query does not clear `error`.
+    has_lost_entries: bool,
+    is_draining: bool,
+    /// The number of queries since the last successful batch.
+    queries: u32,
+    first_query: Option<Duration>,
+    /// The earliest time for the next request.
+    not_before: Duration,
+    /// The time for the next request if there is nothing to send.
+    idle_until: Duration,
+}
+
+/// A batch in flight.
+#[derive(Default)]
+struct Sent {
+    at: Duration,
+    is_query: bool,
+    packed_bytes: usize,
+    is_full: bool,
+    roster: Option<HqRoster>,
+    expected: HqJournals,
+    /// The first entry of each journal in the batch.
+    first: BTreeMap<LaneId, Seq>,
+    /// The head of each journal that was probed.
+    probed: Heads,
+}
+
+struct Flush {
+    reply: oneshot::Sender<bool>,
+    since: Duration,
+    give_up_at: Duration,
     failures: u32,
 }
 
 enum Event {
-    Leading(bool),
-    Applied,
-    Delivered {
-        /// The number of entries in the batch.
-        sent: usize,
-        /// The global sequence number of the batch's last entry, or 0 if it was empty.
-        last: u64,
-        response: Result<HqAck, HqLinkError>,
-    },
-    CursorMoved(Result<(), CommittedStateError>),
-    PauseElapsed,
+    Tick,
+    Committed,
+    Flush(oneshot::Sender<bool>),
+    Responded(Box<(Sent, Result<HqAck, HqLinkError>)>),
+}
+
+fn millis(time: Duration) -> i128 {
+    time.as_millis() as i128
 }
 
 impl Uploader {
-    pub fn new(deps: UploaderDeps) -> (Uploader, watch::Receiver<UploadStatus>) {
-        let (status, watched) = watch::channel(UploadStatus::default());
-        let uploader = Uploader {
-            committed: deps.committed,
-            link: deps.link,
-            clock: deps.clock,
-            random: deps.random,
-            is_leader: deps.is_leader,
-            applied: deps.applied,
-            status,
-            work: None,
-            leading: false,
-            more: false,
-            failures: 0,
+    pub fn new(deps: UploaderDeps) -> (Uploader, UploaderHandle) {
+        let now = deps.clock.monotonic_time();
+        let (flushes, flush_requests) = mpsc::channel(FLUSHES_MAX);
+        let mut uploader = Uploader {
+            status: watch::Sender::default(),
+            is_syncing: watch::Sender::new(false),
+            report: watch::Sender::default(),
+            flush_requests,
+            flushes: Vec::new(),
+            backlog: Backlog::new(deps.lane, deps.saved.clone()),
+            line: LineEstimate::new(),
+            in_flight: FuturesUnordered::new(),
+            contact: Contact::default(),
+            heard_ms: None,
+            roster: None,
+            published: 0,
+            is_helping: false,
+            started_at: now,
+            next_step: now,
+            next_report: now,
+            next_save: now,
+            deps,
         };
-        (uploader, watched)
+        uploader.backlog.refresh(uploader.deps.source.as_ref(), now);
+        uploader.publish_status(None);
+        let handle = UploaderHandle {
+            status: uploader.status.subscribe(),
+            is_syncing: uploader.is_syncing.subscribe(),
+            report: uploader.report.subscribe(),
+            flushes,
+        };
+        (uploader, handle)
     }
 
-    /// Runs until the sender of `is_leader` or `applied` is dropped.
+    /// Runs until the sender of `commits` is dropped.
     pub async fn run(mut self) {
-        let leading = *self.is_leader.borrow_and_update();
-        self.apply(Event::Leading(leading));
         while let Some(event) = self.select().await {
             self.apply(event);
         }
     }
 
-    /// Waits for the next event. Returns `None` once a sender has been dropped.
     async fn select(&mut self) -> Option<Event> {
-        let Uploader {
-            is_leader,
-            applied,
-            work,
-            ..
-        } = self;
-        let work = async {
-            match work {
-                Some(work) => work.await,
-                None => std::future::pending().await,
-            }
-        };
+        let pause = self
+            .next_step
+            .saturating_sub(self.deps.clock.monotonic_time());
         tokio::select! {
             biased;
-            changed = is_leader.changed() => {
-                changed.ok().map(|()| Event::Leading(*is_leader.borrow_and_update()))
+            Some(done) = self.in_flight.next() => Some(Event::Responded(Box::new(done))),
+            Some(reply) = self.flush_requests.recv() => Some(Event::Flush(reply)),
+            () = self.deps.clock.sleep(pause) => Some(Event::Tick),
+            Ok(()) = self.deps.peers.changed() => Some(Event::Tick),
+            // There is no need to wake up for a commit if the next step is near.
+            changed = self.deps.commits.changed(), if pause > BATCH_DELAY => {
+                changed.ok().map(|()| Event::Committed)
             }
-            event = work => Some(event),
-            changed = applied.changed() => changed.ok().map(|()| Event::Applied),
         }
     }
 
     fn apply(&mut self, event: Event) {
+        let now = self.deps.clock.monotonic_time();
         match event {
-            Event::Leading(leading) => self.set_leading(leading),
-            // If an operation is already in flight, do nothing: new entries are picked up when it completes.
-            Event::Applied if self.leading && self.work.is_none() => self.pause(BATCH_DELAY),
-            Event::Applied => {}
-            Event::Delivered {
-                sent,
-                last,
-                response,
-            } => {
-                self.work = None;
-                match response {
-                    Ok(ack) => self.on_ack(sent, last, ack),
-                    Err(_) if sent > 0 && failpoints::is("cursor-moved-too-early") => {
-                        let before = self.status.borrow().acknowledged.unwrap_or(0);
-                        let cursor = before + sent as u64;
-                        let published = 0;
-                        self.on_ack(sent, last, HqAck { cursor, published });
-                    }
-                    Err(error) => self.on_failure(error.to_string()),
-                }
+            Event::Committed => {
+                self.next_step = self.next_step.min(now + BATCH_DELAY);
+                return;
             }
-            Event::CursorMoved(response) => {
-                self.work = None;
-                match response {
-                    Ok(()) => self.on_progress(),
-                    Err(error) => self.on_failure(error.to_string()),
-                }
-            }
-            Event::PauseElapsed => {
-                self.work = None;
-                self.upload();
-            }
+            Event::Tick => {}
+            Event::Flush(reply) => self.start_flush(reply, now),
+            Event::Responded(done) => match *done {
+                (sent, Ok(ack)) => self.on_ack(sent, ack, now),
+                (sent, Err(error)) => self.on_failure(sent, error, now),
+            },
         }
-        assert!(
-            self.leading || self.work.is_none(),
-            "only the leader uploads"
-        );
+        self.step(now);
     }
 
-    fn set_leading(&mut self, leading: bool) {
-        if leading == self.leading {
+    fn step(&mut self, now: Duration) {
+        self.deps.commits.mark_unchanged();
+        self.learn_from_peers();
+        let is_counting = self.backlog.refresh(self.deps.source.as_ref(), now);
+        self.next_step = now
+            + if is_counting {
+                COUNT_DELAY
+            } else {
+                STEP_INTERVAL
+            };
+        let (role, peer) = (self.deps.source.role(), self.syncing_peer(now));
+        let is_my_turn = self.is_my_turn(role, peer, now);
+        let is_overdue = self.backlog.longest_wait(now) >= PEER_PATIENCE;
+        let is_stalled = peer.is_some_and(|peer| !peer.is_draining) && is_overdue;
+        self.is_helping =
+            !is_my_turn && (is_stalled || (self.is_helping && self.contact.is_draining));
+        let has_failed = self.contact.error.is_some();
+        let ended = self.flushes.extract_if(.., |flush| {
+            let is_hopeless =
+                flush.failures >= FLUSH_FAILURES_MAX || (has_failed && now >= flush.give_up_at);
+            is_hopeless || role == SyncRole::Excluded || flush.reply.is_closed()
+        });
+        ended.for_each(|flush| flush.finish(false));
+        let is_needed = is_my_turn || self.is_helping || !self.flushes.is_empty();
+        // A lane that has just finished a turn still has news for its peers.
+        let has_news = is_needed || self.contact.is_up;
+        if is_needed && role != SyncRole::Excluded {
+            self.send_if_due(now);
+        } else {
+            self.in_flight.clear();
+            self.contact = Contact::default();
+        }
+        let is_syncing = is_my_turn && self.contact.is_up && self.contact.error.is_none();
+        let has_changed = self
+            .is_syncing
+            .send_if_modified(|was| std::mem::replace(was, is_syncing) != is_syncing);
+        if has_changed {
+            tracing::info!(
+                is_syncing,
+                "this lane's role in syncing with head office changed"
+            );
+        }
+        if has_changed || (has_news && now >= self.next_report) {
+            self.publish_report(role, now);
+        }
+        self.publish_status(
+            is_syncing
+                .then_some(self.deps.lane)
+                .or(peer.map(|peer| peer.lane)),
+        );
+        if now >= self.next_save || self.status.borrow().syncing_lane.is_none() {
+            self.save(now);
+        }
+    }
+
+    /// Adopts head office's heads from a peer that heard them more recently.
+    fn learn_from_peers(&mut self) {
+        let reports = self.deps.peers.borrow_and_update();
+        let total = |journals: &HqJournals| {
+            let ends = journals.values().map(|journal| journal.head.next_seq);
+            ends.fold(0, u64::saturating_add)
+        };
+        for (arrived, report) in reports.values() {
+            let heard_ms = report.age_ms.map(|age| millis(*arrived) - i128::from(age));
+            let is_newer = match (heard_ms, self.heard_ms) {
+                (None, None) => total(&report.journals) > total(&self.backlog.remote),
+                (theirs, mine) => theirs > mine,
+            };
+            // A lane that is in contact itself ignores what may be an echo of its own earlier report.
+            let is_echo =
+                self.contact.is_up && total(&report.journals) < total(&self.backlog.remote);
+            if is_newer && !is_echo {
+                self.heard_ms = heard_ms;
+                self.backlog.remote.clone_from(&report.journals);
+            }
+        }
+    }
+
+    /// Returns the peer with the best claim among those that are syncing.
+    fn syncing_peer(&self, now: Duration) -> Option<SyncingPeer> {
+        let reports = self.deps.peers.borrow();
+        reports
+            .iter()
+            .filter(|(_, (arrived, report))| report.is_syncing && now < *arrived + REPORT_LIFETIME)
+            .map(|(lane, (_, report))| SyncingPeer {
+                is_follower: !report.is_leader,
+                lane: *lane,
+                is_draining: report.is_draining,
+            })
+            .min()
+    }
+
+    fn is_my_turn(&self, role: SyncRole, peer: Option<SyncingPeer>, now: Duration) -> bool {
+        match (role, peer) {
+            (SyncRole::Excluded, _) => false,
+            (SyncRole::Leader, _) => true,
+            // A new process first listens for a syncing peer, and for the verdict that it is a clone.
+            (SyncRole::Member, None) => now >= self.started_at + REPORT_LIFETIME,
+            (SyncRole::Member, Some(peer)) => {
+                *self.is_syncing.borrow() && peer.is_follower && self.deps.lane < peer.lane
+            }
+        }
+    }
+
+    fn send_if_due(&mut self, now: Duration) {
+        let contact = &mut self.contact;
+        if !contact.is_up && now >= *contact.first_query.get_or_insert(now) + FIRST_RESPONSE_TIME {
+            contact
+                .error
+                .get_or_insert(HqLinkError::timed_out(FIRST_RESPONSE_TIME));
+        }
+        if now >= contact.not_before && !contact.is_up {
+            contact.queries += 1;
+            contact.not_before =
+                now + retry_delay(contact.queries + 1, self.deps.random.next_u64());
+            let sent = Sent {
+                is_query: true,
+                expected: self.backlog.remote.clone(),
+                ..Sent::default()
+            };
+            self.send(HqBatch::empty(self.deps.store), sent, now);
+        } else if now >= contact.not_before && self.in_flight.is_empty() {
+            let is_forced = self.is_helping || !self.flushes.is_empty() || contact.error.is_some();
+            if is_forced || now >= contact.idle_until || self.backlog.has_work(now, false) {
+                self.send_batch(now);
+            }
+        }
+        if now < self.contact.not_before {
+            self.next_step = self.next_step.min(self.contact.not_before);
+        }
+    }
+
+    fn send_batch(&mut self, now: Duration) {
+        let (source, is_flushing) = (self.deps.source.clone(), !self.flushes.is_empty());
+        let bytes_max = self.line.plain_bytes();
+        let (mut entries, has_more) =
+            self.backlog
+                .next_entries(source.as_ref(), now, is_flushing, bytes_max);
+        let count = entries.len();
+        let batch = HqBatch {
+            entries: self.pack(&mut entries, now),
+            probes: self.backlog.probes(source.as_ref(), now),
+            committed: self.backlog.committed_heads(source.as_ref()),
+            ..HqBatch::empty(self.deps.store)
+        };
+        let mut sent = Sent {
+            packed_bytes: batch.entries.len(),
+            is_full: has_more || entries.len() < count,
+            expected: self.backlog.remote_after(&entries),
+            ..Sent::default()
+        };
+        for entry in &entries {
+            sent.first.entry(entry.lane).or_insert(entry.seq);
+        }
+        for (lane, head) in &batch.probes {
+            sent.probed.entry(*lane).or_insert(*head);
+        }
+        if sent.is_full && !entries.is_empty() {
+            let plain_bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
+            self.line.record_ratio(plain_bytes, sent.packed_bytes);
+        }
+        self.contact.is_draining |= sent.is_full;
+        self.send(batch, sent, now);
+    }
+
+    /// Packs `entries`, dropping the newest ones if they compress much worse than expected.
+    fn pack(&mut self, entries: &mut Vec<Entry>, now: Duration) -> PackedEntries {
+        loop {
+            match PackedEntries::pack(self.deps.store, entries) {
+                Ok(packed)
+                    if entries.len() <= 1 || packed.len() <= 2 * self.line.packed_bytes() =>
+                {
+                    return packed;
+                }
+                Err(error) if entries.len() == 1 => {
+                    self.backlog.skip(entries[0].lane, error.to_string(), now)
+                }
+                _ => {}
+            }
+            entries.truncate(entries.len() / 2);
+        }
+    }
+
+    fn send(&mut self, mut batch: HqBatch, mut sent: Sent, now: Duration) {
+        let roster = Some(self.deps.source.roster());
+        sent.roster = roster.filter(|roster| Some(roster) != self.roster.as_ref());
+        sent.at = now;
+        batch.roster = sent.roster.clone();
+        batch.expected = Some(journals_digest(&sent.expected));
+        let limit = if sent.is_query {
+            QUERY_TIMEOUT
+        } else {
+            self.line.timeout(sent.packed_bytes)
+        };
+        let (link, clock) = (self.deps.link.clone(), self.deps.clock.clone());
+        self.in_flight.push(Box::pin(async move {
+            let response = timeout(clock.as_ref(), limit, link.deliver(batch)).await;
+            (sent, response.unwrap_or(Err(HqLinkError::timed_out(limit))))
+        }));
+    }
+
+    fn on_ack(&mut self, sent: Sent, ack: HqAck, now: Duration) {
+        // Only other queries can be in flight, and they are no longer needed.
+        self.in_flight.clear();
+        self.line
+            .record_success(sent.packed_bytes, sent.is_full, now.saturating_sub(sent.at));
+        // Unexpected heads may mean that head office was restored from a backup.
+        let known_roster = self.roster.take().filter(|_| ack.journals.is_none());
+        self.roster = sent.roster.or(known_roster);
+        self.backlog.remote = ack.journals.unwrap_or(sent.expected);
+        self.backlog
+            .record_found(&sent.probed, &sent.first, &ack.found);
+        self.backlog.refresh(self.deps.source.as_ref(), now);
+        self.backlog.check_progress(&sent.first, now);
+        (self.heard_ms, self.published, self.next_report) = (Some(millis(now)), ack.published, now);
+        let contact = &mut self.contact;
+        (contact.is_up, contact.first_query, contact.idle_until) =
+            (true, None, now + IDLE_INTERVAL);
+        if !(sent.is_query && contact.has_lost_entries) {
+            if contact.error.take().is_some() {
+                tracing::info!("head office is reachable again");
+            }
+            (
+                contact.has_lost_entries,
+                contact.queries,
+                contact.not_before,
+            ) = (false, 0, now);
+        }
+        if !sent.is_query {
+            contact.is_draining = sent.is_full;
+            self.backlog.restart_waits();
+        } else if self.flushes.is_empty() && self.deps.source.role() != SyncRole::Leader {
+            // Other lanes may have reached head office at the same moment. Give their reports time to arrive.
+            contact.not_before = contact.not_before.max(now + BATCH_DELAY);
+        }
+        self.advance_flushes(sent.at, now);
+    }
+
+    fn on_failure(&mut self, sent: Sent, error: HqLinkError, now: Duration) {
+        if self.contact.error.is_none() {
+            tracing::warn!("upload to head office failed: {error}");
+        }
+        if sent.packed_bytes > 0 {
+            self.line.record_failure();
+            self.contact.has_lost_entries = true;
+            if failpoints::is("upload-assumed-delivered") {
+                self.backlog.remote = sent.expected;
+            }
+        }
+        let contact = &mut self.contact;
+        if !sent.is_query {
+            contact.not_before =
+                now + retry_delay(contact.queries + 1, self.deps.random.next_u64());
+        }
+        (contact.is_up, contact.is_draining, contact.error) = (false, false, Some(error));
+        self.roster = None;
+        for flush in &mut self.flushes {
+            flush.failures += u32::from(sent.at >= flush.since);
+        }
+    }
+
+    fn start_flush(&mut self, reply: oneshot::Sender<bool>, now: Duration) {
+        let is_down = self.contact.error.is_some() && self.status.borrow().syncing_lane.is_none();
+        let patience = if is_down {
+            FLUSH_PATIENCE_SHORT
+        } else {
+            FLUSH_PATIENCE
+        };
+        (self.contact.not_before, self.contact.queries) = (now, 0);
+        self.flushes.push(Flush {
+            reply,
+            since: now,
+            give_up_at: now + patience,
+            failures: 0,
+        });
+    }
+
+    /// Updates the flushes after a response to a request that was sent at `sent_at`.
+    fn advance_flushes(&mut self, sent_at: Duration, now: Duration) {
+        for flush in &mut self.flushes {
+            (flush.give_up_at, flush.failures) = (now + FLUSH_PATIENCE, 0);
+        }
+        if self.flushes.is_empty() || self.backlog.has_work(now, true) {
             return;
         }
-        // Drop any operation started before the leadership change, because its result is stale.
-        self.work = None;
-        self.leading = leading;
-        self.failures = 0;
-        self.status.send_replace(UploadStatus::default());
-        if leading {
-            self.upload();
-        }
+        self.save(now);
+        let is_complete = self.backlog.problem().is_none();
+        let done = self.flushes.extract_if(.., |flush| sent_at >= flush.since);
+        done.for_each(|flush| flush.finish(is_complete));
     }
 
-    /// Starts the next step, if any: querying head office's cursor, committing that cursor, or sending the
-    /// entries after it.
-    fn upload(&mut self) {
-        if let Err(error) = self.try_upload() {
-            self.on_failure(error.to_string());
-        }
-    }
-
-    fn try_upload(&mut self) -> Result<(), CommittedStateError> {
-        let Some(store) = self.committed.store_identity()? else {
-            return Ok(());
-        };
-        let acknowledged = self.status.borrow().acknowledged;
-        let Some(acknowledged) = acknowledged else {
-            self.deliver(store, Vec::new(), true)?;
-            return Ok(());
-        };
-        if acknowledged > self.committed.hq_cursor()? {
-            self.move_cursor(acknowledged);
-            return Ok(());
-        }
-        let (entries, more) = self.next_batch(acknowledged)?;
-        if !entries.is_empty() {
-            self.deliver(store, entries, more)?;
-        }
-        Ok(())
-    }
-
-    fn deliver(
-        &mut self,
-        store: StoreIdentity,
-        entries: Vec<HqEntry>,
-        more: bool,
-    ) -> Result<(), CommittedStateError> {
-        let mut lanes = self.committed.lanes()?;
-        lanes.retain(|lane| entries.iter().any(|e| e.entry.lane == lane.lane));
-        self.more = more;
-        let sent = entries.len();
-        let last = entries.last().map_or(0, |entry| entry.global);
-        let batch = HqBatch {
-            store: store.id,
-            store_name: store.name,
-            epoch: store.epoch,
-            lanes,
-            entries,
-        };
-        let (link, clock) = (self.link.clone(), self.clock.clone());
-        self.start_operation(async move {
-            let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, link.deliver(batch)).await;
-            let timeout_error =
-                || HqLinkError::Unreachable(format!("no response within {ATTEMPT_TIMEOUT:?}"));
-            let response = response.unwrap_or_else(|| Err(timeout_error()));
-            Event::Delivered {
-                sent,
-                last,
-                response,
-            }
-        });
-        Ok(())
-    }
-
-    /// Returns the highest global sequence number that head office is known to have stored, along with all
-    /// earlier entries.
-    fn confirmed_cursor(
-        &self,
-        sent: usize,
-        last: u64,
-        cursor: u64,
-    ) -> Result<u64, CommittedStateError> {
-        let store = self.committed.store_identity()?;
-        if store.is_none_or(|store| store.epoch.is_first()) {
-            return Ok(cursor);
-        }
-        // After a recovery, head office's cursor may count entries from an earlier epoch. Cap it at the end
-        // of the batch just delivered, or at the store's committed cursor if the batch was empty. This may
-        // resend entries, which head office ignores.
-        let known = match sent {
-            0 => self.committed.hq_cursor()?,
-            _ => last,
-        };
-        Ok(cursor.min(known))
-    }
-
-    fn on_ack(&mut self, sent: usize, last: u64, ack: HqAck) {
-        let before = self.status.borrow().acknowledged;
-        let held = match self.confirmed_cursor(sent, last, ack.cursor) {
-            Ok(held) => held,
-            Err(error) => return self.on_failure(error.to_string()),
-        };
-        self.status.send_modify(|status| {
-            status.acknowledged = Some(held);
-            status.published = ack.published;
-        });
-        // The cursor did not advance. This is expected once after head office is restored from a backup. Back
-        // off anyway, to avoid a tight loop if it keeps happening.
-        if sent > 0 && before.is_some_and(|before| held <= before) {
-            return self.on_failure(format!(
-                "head office has the store's entries up to {} and did not accept the {sent} \
-                 that were sent; they will be sent again",
-                held
-            ));
-        }
-        self.on_progress();
-    }
-
-    fn move_cursor(&mut self, cursor: u64) {
-        let (committed, clock) = (self.committed.clone(), self.clock.clone());
-        self.start_operation(async move {
-            let moved = committed.advance_cursor(cursor);
-            let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, moved).await;
-            let timeout_error = || {
-                CommittedStateError(format!(
-                    "no response from the store within {ATTEMPT_TIMEOUT:?}"
-                ))
+    fn publish_report(&mut self, role: SyncRole, now: Duration) {
+        let is_syncing = *self.is_syncing.borrow();
+        // Steps come a little early or late, so allow for that instead of skipping a whole step.
+        self.next_report = now
+            + if is_syncing {
+                STEP_INTERVAL / 2
+            } else {
+                FAILING_REPORT_INTERVAL
             };
-            Event::CursorMoved(response.unwrap_or_else(|| Err(timeout_error())))
+        let age_ms = self.heard_ms.map(|heard| (millis(now) - heard).max(0));
+        self.report.send_replace(HqSyncReport {
+            is_syncing,
+            is_leader: role == SyncRole::Leader,
+            is_draining: self.contact.is_draining,
+            journals: self.backlog.remote.clone(),
+            age_ms: age_ms.map(|age| u64::try_from(age).unwrap_or(u64::MAX)),
         });
     }
 
-    fn on_progress(&mut self) {
-        self.failures = 0;
+    fn publish_status(&mut self, syncing_lane: Option<LaneId>) {
+        let error = self.contact.error.clone().map(SyncProblem::Link);
+        let problem = match syncing_lane {
+            None => {
+                let journal = self.backlog.problem().filter(|_| self.heard_ms.is_some());
+                error.or(journal).or(Some(SyncProblem::NotContacted))
+            }
+            Some(_) => self.backlog.problem().or(error.filter(|_| self.is_helping)),
+        };
+        let status = UploadStatus {
+            syncing_lane,
+            problem,
+            published: self.published,
+            ..self.backlog.status()
+        };
         self.status
-            .send_if_modified(|status| status.problem.take().is_some());
-        let cursor_is_behind = self.committed.hq_cursor().is_ok_and(|known| {
-            let acknowledged = self.status.borrow().acknowledged;
-            acknowledged > Some(known)
-        });
-        if cursor_is_behind || self.more {
-            self.upload();
-        } else {
-            self.pause(BATCH_DELAY);
+            .send_if_modified(|old| std::mem::replace(old, status) != *old);
+    }
+
+    fn save(&mut self, now: Duration) {
+        if self.deps.saved != self.backlog.remote {
+            self.deps.saved.clone_from(&self.backlog.remote);
+            self.deps.source.save(&self.deps.saved);
+            self.next_save = now + SAVE_INTERVAL;
         }
     }
+}
 
-    fn on_failure(&mut self, problem: String) {
-        tracing::warn!("upload to head office failed: {problem}");
-        self.failures = self.failures.saturating_add(1);
-        self.status
-            .send_modify(|status| status.problem = Some(problem));
-        let pause = backoff_delay(self.failures, self.random.next_u64());
-        self.pause(pause);
-    }
+/// A peer that is syncing. The smallest value has the best claim.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct SyncingPeer {
+    is_follower: bool,
+    lane: LaneId,
+    is_draining: bool,
+}
 
-    fn pause(&mut self, pause: Duration) {
-        let sleep = self.clock.sleep(pause);
-        self.start_operation(async move {
-            sleep.await;
-            Event::PauseElapsed
-        });
-    }
-
-    fn start_operation(&mut self, work: impl Future<Output = Event> + Send + 'static) {
-        assert!(
-            self.work.is_none(),
-            "only one operation is in flight at a time"
-        );
-        self.work = Some(Box::pin(work));
-    }
-
-    /// Returns as many entries after `after` as fit in one batch, and whether the batch is full.
-    fn next_batch(&self, after: u64) -> Result<(Vec<HqEntry>, bool), CommittedStateError> {
-        let mut entries: Vec<HqEntry> = Vec::new();
-        let mut bytes = 0;
-        loop {
-            let last = entries.last().map_or(after, |e| e.global);
-            let page = self.committed.entries_after(last, READ_PAGE_SIZE)?;
-            let page_is_last = page.len() < READ_PAGE_SIZE;
-            for (global, entry) in page {
-                if failpoints::is("uploader-skips-an-entry") && global.is_multiple_of(20) {
-                    continue;
-                }
-                bytes += entry.bytes.len();
-                let over = bytes > BATCH_BYTES_MAX && !entries.is_empty();
-                if over || entries.len() == HQ_BATCH_ENTRIES_MAX {
-                    return Ok((entries, true));
-                }
-                entries.push(HqEntry { global, entry });
-            }
-            if page_is_last {
-                return Ok((entries, false));
-            }
-        }
+impl Flush {
+    fn finish(self, is_complete: bool) {
+        // The caller may have stopped waiting.
+        let _ = self.reply.send(is_complete);
     }
 }
 
 /// Returns the delay after `failures` consecutive failures. It uses capped exponential backoff with jitter
 /// between 50% and 100%, so that the stores of a chain do not all retry at once.
-pub(crate) fn backoff_delay(failures: u32, random: u64) -> Duration {
+pub(crate) fn retry_delay(failures: u32, random: u64) -> Duration {
     let doublings = failures.saturating_sub(1).min(16);
-    let whole = (BACKOFF_MIN * 2_u32.pow(doublings)).min(BACKOFF_MAX);
+    let whole = (RETRY_DELAY_MIN * 2_u32.pow(doublings)).min(RETRY_DELAY_MAX);
     let half_ms = u64::try_from(whole.as_millis() / 2).unwrap_or(u64::MAX);
     Duration::from_millis(half_ms + random % (half_ms + 1))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn backoff_doubles_up_to_thirty_seconds() {
-        let check = |failures, random, expected_ms: u64| {
-            let pause = backoff_delay(failures, random);
-            assert_eq!(pause, Duration::from_millis(expected_ms), "{failures}");
-        };
-        check(1, 0, 250);
-        check(1, 250, 500);
-        check(2, 0, 500);
-        check(2, 500, 1000);
-        check(6, 0, 8_000);
-        check(7, 0, 15_000);
-        check(7, 15_000, 30_000);
-        check(u32::MAX, 15_000, 30_000);
-    }
 }

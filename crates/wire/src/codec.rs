@@ -6,6 +6,13 @@ use serde::de::DeserializeOwned;
 /// The format version, which is the first byte of every message.
 pub const WIRE_FORMAT: u8 = 1;
 
+/// Replaces the format byte in a message that is compressed. The rest is a zstd frame that holds the message.
+const COMPRESSED_FORMAT: u8 = 0x80 | WIRE_FORMAT;
+/// Smaller messages are not worth compressing.
+const COMPRESSED_BYTES_MIN: usize = 512;
+/// The zstd level. Higher levels save about 5% and are much slower.
+const COMPRESSION_LEVEL: i32 = 9;
+
 /// The maximum size of a message in bytes, including the format byte.
 pub const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
@@ -39,4 +46,45 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, WireError> {
         Some((&found, _)) => Err(WireError::UnknownFormat { found }),
         None => Err(WireError::Unreadable("it is empty".to_owned())),
     }
+}
+
+/// Like [`encode`], but compresses a large message. Use this for messages that cross the WAN.
+pub fn encode_compressed<T: Serialize>(message: &T) -> Result<Vec<u8>, WireError> {
+    let plain = encode(message)?;
+    if plain.len() < COMPRESSED_BYTES_MIN {
+        return Ok(plain);
+    }
+    let compressed = [&[COMPRESSED_FORMAT], &compress(&plain, &[])?[..]].concat();
+    Ok(std::cmp::min_by_key(plain, compressed, Vec::len))
+}
+
+/// Decodes the output of [`encode`] or [`encode_compressed`].
+pub fn decode_compressed<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, WireError> {
+    match bytes.split_first() {
+        Some((&COMPRESSED_FORMAT, frame)) => decode(&decompress(frame, &[])?),
+        _ => decode(bytes),
+    }
+}
+
+pub(crate) fn compress(plain: &[u8], dictionary: &[u8]) -> Result<Vec<u8>, WireError> {
+    if plain.len() > MESSAGE_BYTES_MAX {
+        return Err(WireError::TooLarge { bytes: plain.len() });
+    }
+    zstd::bulk::Compressor::with_dictionary(COMPRESSION_LEVEL, dictionary)
+        .and_then(|mut compressor| compressor.compress(plain))
+        .map_err(|error| WireError::Unreadable(error.to_string()))
+}
+
+/// Decompresses a zstd frame. It never allocates more than [`MESSAGE_BYTES_MAX`] for the output.
+pub(crate) fn decompress(frame: &[u8], dictionary: &[u8]) -> Result<Vec<u8>, WireError> {
+    let Ok(Some(size)) = zstd::zstd_safe::get_frame_content_size(frame) else {
+        return Err(WireError::Unreadable("it is not a zstd frame".to_owned()));
+    };
+    let bytes = usize::try_from(size).unwrap_or(usize::MAX);
+    if bytes > MESSAGE_BYTES_MAX {
+        return Err(WireError::TooLarge { bytes });
+    }
+    zstd::bulk::Decompressor::with_dictionary(dictionary)
+        .and_then(|mut decompressor| decompressor.decompress(frame, bytes))
+        .map_err(|error| WireError::Unreadable(error.to_string()))
 }

@@ -1,55 +1,15 @@
-//! Messages between a store and head office. The store uploads batches of committed entries, and downloads
-//! cursors and publications. It can also look up receipts, so that items sold in one store can be returned in
+//! Messages between a store and head office, other than uploads. The store downloads publications and
+//! transfers balances. It can also look up receipts, so that items sold in one store can be returned in
 //! another.
 
 use std::collections::BTreeMap;
 
 use catalog::Record;
-use ledger::{CartId, Entry, Epoch, LaneId, Seq, StoreId, Transfer};
+use ledger::{CartId, Entry, LaneId, Seq, StoreId, Transfer};
 use model::ReturnedQuantity;
 use serde::{Deserialize, Serialize};
 
 use crate::{WireError, decode, encode};
-
-/// The maximum number of entries in one batch.
-pub const HQ_BATCH_ENTRIES_MAX: usize = 2_000;
-
-/// A lane's id, number and name, for head office reports.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HqLane {
-    pub lane: LaneId,
-    pub number: u32,
-    pub name: String,
-}
-
-/// A committed entry with its global sequence number. These numbers start at 1 and have no gaps.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HqEntry {
-    pub global: u64,
-    pub entry: Entry,
-}
-
-/// A batch of entries in global order. An empty batch queries the cursor.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HqBatch {
-    pub store: StoreId,
-    pub store_name: String,
-    /// The store's epoch as known to the uploading lane.
-    pub epoch: Epoch,
-    /// Every lane that occurs in `entries`.
-    pub lanes: Vec<HqLane>,
-    pub entries: Vec<HqEntry>,
-}
-
-/// Acknowledges that head office has durably stored all of the store's entries up to `cursor`. The next batch
-/// starts after that cursor.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HqAck {
-    pub cursor: u64,
-    /// The number of the latest publication for this store, or 0 if there is none. This lets the store notice
-    /// new publications without polling.
-    pub published: u64,
-}
 
 /// The maximum number of records in one publication. Larger changes are split into several publications.
 pub const HQ_PUBLICATION_RECORDS_MAX: usize = 500;

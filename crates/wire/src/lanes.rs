@@ -7,7 +7,7 @@ use model::{ApprovalRequest, Approver};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
-use crate::{WireError, decode, encode};
+use crate::{HqSyncReport, WireError, decode, encode};
 
 /// The head of each journal that a lane holds.
 pub type Heads = BTreeMap<LaneId, Head>;
@@ -63,7 +63,7 @@ pub enum LaneRequest {
     },
     Join(JoinRequest),
     /// Identifies the sender and asks whether it is still a member. This is the first request on every stream
-    /// between members. If the sender has left the store or is in another epoch, this is the only request
+    /// between members. If the sender has left the store, this is the only request
     /// that gets a response.
     Hello(Hello),
     /// Asks which incarnation of `lane` the peer considers active.
@@ -84,6 +84,44 @@ pub enum LaneRequest {
         lane: LaneId,
         from: Seq,
     },
+    /// Tells the peer what head office holds and whether the sender is syncing.
+    HqSync(Box<HqSyncReport>),
+    /// Asks the leader whether the sender, which has closed, no longer votes and can stop.
+    ReleaseVote,
+    /// Asks the peer never to claim the vote that the sender left at head office with the closing record at
+    /// this log index.
+    ReclaimVote {
+        index: u64,
+    },
+    Relay(Box<RelayedRequest>),
+}
+
+/// A request that travels through other lanes, because its sender cannot reach its recipient directly.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RelayedRequest {
+    pub lane: LaneId,
+    pub incarnation: Incarnation,
+    /// The peer ids of the sender and of each lane that has forwarded the request.
+    pub path: Vec<String>,
+    /// The recipient's peer id.
+    pub to: String,
+    /// How long the sender waits for the response.
+    pub timeout_ms: u32,
+    pub request: LaneRequest,
+}
+
+/// What a lane knows about the store's voters and about the routes to its members.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterReport {
+    /// The newest epoch that the lane knows of.
+    pub epoch: Epoch,
+    /// The lane numbers of the voters, or `None` if the lane is part of a quorum.
+    pub voters: Option<Vec<u32>>,
+    /// Whether the lane left the store's vote at head office and has not been able to take it back.
+    pub is_vote_unconfirmed: bool,
+    /// The members that the lane cannot reach directly, by peer id, each with the number of links on the
+    /// shortest detour, or `None` if there is no detour.
+    pub detours: BTreeMap<String, Option<u8>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -123,6 +161,9 @@ pub enum LaneResponse {
     /// response.
     PrintJobQueued,
     Entries(Vec<Entry>),
+    /// The answer to [`LaneRequest::ReleaseVote`] or [`LaneRequest::ReclaimVote`].
+    Agreed(bool),
+    HqSyncNoted,
 }
 
 /// A print job that one lane forwards to another because its own printer cannot print it.
@@ -152,7 +193,6 @@ pub struct SeenIncarnation {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
     pub lane: LaneId,
-    pub epoch: Epoch,
     pub incarnation: Incarnation,
     /// The nonce from the recipient's last response, or 0 if there was none. Echoing it proves that the
     /// sending process was still running after that response.
@@ -165,6 +205,14 @@ pub struct Hello {
     /// Peers use it to detect a process that started from an old disk image while another machine continued
     /// the journal.
     pub started: Option<Head>,
+    /// How long this incarnation has been running, or 0 if the sender does not say. Of two incarnations that
+    /// started from the same journal position, peers accept the one that has been running longer.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub uptime_ms: u64,
+}
+
+fn is_zero(value: &u64) -> bool {
+    *value == 0
 }
 
 /// A lane's estimate of the current time.
@@ -180,7 +228,7 @@ pub struct TimeReport {
 pub struct HelloResponse {
     /// The responding lane.
     pub lane: LaneId,
-    pub epoch: Epoch,
+    pub cluster: ClusterReport,
     pub verdict: MembershipVerdict,
     /// A value to echo in the next [`Hello`]. An incarnation never issues the same nonce twice.
     pub nonce: u64,
@@ -240,7 +288,6 @@ pub struct JoinRequest {
 pub struct JoinWelcome {
     pub store: StoreId,
     pub store_name: String,
-    pub epoch: Epoch,
     /// The new lane's Raft node id.
     pub node: u64,
     pub number: u32,

@@ -9,18 +9,26 @@
 mod codec;
 mod hq;
 mod lanes;
+mod packed;
+mod upload;
 
-pub use codec::{MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, encode};
+pub use codec::{
+    MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, decode_compressed, encode, encode_compressed,
+};
 pub use hq::{
-    HQ_AUTHOR_CHARS_MAX, HQ_BATCH_ENTRIES_MAX, HQ_LONG_POLL_TIMEOUT, HQ_PUBLICATION_BYTES_MAX,
+    HQ_AUTHOR_CHARS_MAX, HQ_LONG_POLL_TIMEOUT, HQ_PUBLICATION_BYTES_MAX,
     HQ_PUBLICATION_RECORDS_MAX, HQ_TARGET_STORES_MAX, HQ_TRANSFERS_MAX, HoldReturnRequest,
-    HoldReturnResponse, HqAck, HqBatch, HqEntry, HqLane, HqNextPublication, HqPublication,
-    HqPublishRequest, HqReceipt, HqReceiptResponse, HqRecord, HqReservationRequest,
-    HqReservationResponse,
+    HoldReturnResponse, HqNextPublication, HqPublication, HqPublishRequest, HqReceipt,
+    HqReceiptResponse, HqRecord, HqReservationRequest, HqReservationResponse,
 };
 pub use lanes::{
-    ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest, JoinWelcome,
-    LaneContact, LaneRequest, LaneResponse, MembershipVerdict, SeenIncarnation, TimeReport,
-    peek_request_id,
+    ClusterReport, ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest,
+    JoinWelcome, LaneContact, LaneRequest, LaneResponse, MembershipVerdict, RelayedRequest,
+    SeenIncarnation, TimeReport, peek_request_id,
 };
 pub use model::ReturnedQuantity;
+pub use packed::PackedEntries;
+pub use upload::{
+    HQ_BATCH_ENTRIES_MAX, HQ_PROBES_MAX, HqAck, HqBatch, HqFork, HqJournal, HqJournals, HqLane,
+    HqRoster, HqSyncReport, journals_digest,
+};

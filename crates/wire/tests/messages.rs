@@ -15,23 +15,24 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use testkit::golden::{assert_all_variants, format_line, variant_name};
 use wire::{
-    ForwardedPrintJob, Frame, HQ_BATCH_ENTRIES_MAX, Hello, HelloResponse, HoldReturnRequest,
-    HoldReturnResponse, HqAck, HqBatch, HqEntry, HqLane, HqNextPublication, HqPublication,
-    HqPublishRequest, HqReceipt, HqReceiptResponse, HqRecord, JoinRefusal, JoinRequest,
-    JoinWelcome, LaneContact, LaneRequest, LaneResponse, MESSAGE_BYTES_MAX, MembershipVerdict,
-    ReturnedQuantity, SeenIncarnation, WIRE_FORMAT, WireError, decode, encode, peek_request_id,
+    ForwardedPrintJob, Frame, Hello, HelloResponse, HoldReturnRequest, HoldReturnResponse, HqAck,
+    HqBatch, HqFork, HqJournal, HqJournals, HqLane, HqNextPublication, HqPublication,
+    HqPublishRequest, HqReceipt, HqReceiptResponse, HqRecord, HqRoster, HqSyncReport, JoinRefusal,
+    JoinRequest, JoinWelcome, LaneContact, LaneRequest, LaneResponse, MESSAGE_BYTES_MAX,
+    MembershipVerdict, PackedEntries, ReturnedQuantity, SeenIncarnation, WIRE_FORMAT, WireError,
+    decode, encode, peek_request_id,
 };
 
 const LANE: LaneId = LaneId([0xa0; 16]);
 const STORE: StoreId = StoreId([0x5a; 16]);
-const EPOCH: Epoch = Epoch {
-    number: 2,
-    mark: 0xfeed_f00d,
-};
 const TIMESTAMP: Hlc = Hlc {
     wall_ms: 1_795_773_600_000,
     counter: 3,
 };
+
+fn epoch() -> Epoch {
+    Epoch::FIRST.next(2)
+}
 
 fn entry() -> Entry {
     Entry {
@@ -58,11 +59,11 @@ fn requests() -> Vec<LaneRequest> {
     };
     let hello = Hello {
         lane: LANE,
-        epoch: EPOCH,
         incarnation: Incarnation(u64::MAX),
         nonce: 4711,
         timestamp: TIMESTAMP,
         started: Some(HEAD),
+        uptime_ms: 1_500,
     };
     let approver = Approver {
         employee: "102".into(),
@@ -91,6 +92,7 @@ fn requests() -> Vec<LaneRequest> {
         // A hello from a lane that is only probing.
         LaneRequest::Hello(Hello {
             started: None,
+            uptime_ms: 0,
             ..hello
         }),
         LaneRequest::WhichIncarnation { lane: LANE },
@@ -105,7 +107,37 @@ fn requests() -> Vec<LaneRequest> {
             lane: LANE,
             from: 300,
         },
+        LaneRequest::HqSync(Box::new(HqSyncReport {
+            is_syncing: true,
+            is_leader: false,
+            is_draining: true,
+            journals: journals(),
+            age_ms: Some(250),
+        })),
+        LaneRequest::ReleaseVote,
+        LaneRequest::ReclaimVote { index: 90_000 },
+        LaneRequest::Relay(Box::new(relayed())),
     ]
+}
+
+fn relayed() -> wire::RelayedRequest {
+    wire::RelayedRequest {
+        lane: LANE,
+        incarnation: Incarnation(42),
+        path: vec!["12D3KooW".to_owned()],
+        to: "12D3KooX".to_owned(),
+        timeout_ms: 170,
+        request: LaneRequest::ReleaseVote,
+    }
+}
+
+fn cluster_report() -> wire::ClusterReport {
+    wire::ClusterReport {
+        epoch: epoch(),
+        voters: Some(vec![2]),
+        is_vote_unconfirmed: true,
+        detours: [("12D3KooX".to_owned(), Some(2))].into(),
+    }
 }
 
 fn approval() -> ApprovalRequest {
@@ -145,7 +177,6 @@ fn responses() -> Vec<LaneResponse> {
     let welcome = JoinWelcome {
         store: STORE,
         store_name: "Corner shop".to_owned(),
-        epoch: Epoch::FIRST,
         node: 17,
         number: 2,
         members: vec![contact()],
@@ -155,7 +186,7 @@ fn responses() -> Vec<LaneResponse> {
     let hello_response = |verdict| {
         LaneResponse::Hello(HelloResponse {
             lane: LANE,
-            epoch: EPOCH,
+            cluster: cluster_report(),
             verdict,
             nonce: 4712,
             applied: 90_000,
@@ -200,6 +231,8 @@ fn responses() -> Vec<LaneResponse> {
         },
         LaneResponse::PrintJobQueued,
         LaneResponse::Entries(vec![entry()]),
+        LaneResponse::HqSyncNoted,
+        LaneResponse::Agreed(true),
     ];
     responses.extend(verdicts().into_iter().map(hello_response));
     responses
@@ -219,20 +252,31 @@ fn frames() -> Vec<(String, Frame)> {
     request_frames.chain(response_frames).collect()
 }
 
+fn journals() -> HqJournals {
+    let forks = vec![HqFork {
+        first: HEAD,
+        head: HEAD,
+        is_displaced: true,
+    }];
+    [(LANE, HqJournal { head: HEAD, forks })].into()
+}
+
 fn batch() -> HqBatch {
+    let lane = HqLane {
+        lane: LANE,
+        number: 2,
+        name: "Lane 2".to_owned(),
+    };
     HqBatch {
         store: STORE,
-        store_name: "Corner shop".to_owned(),
-        epoch: EPOCH,
-        lanes: vec![HqLane {
-            lane: LANE,
-            number: 2,
-            name: "Lane 2".to_owned(),
-        }],
-        entries: vec![HqEntry {
-            global: 70_000,
-            entry: entry(),
-        }],
+        roster: Some(HqRoster {
+            store_name: "Corner shop".to_owned(),
+            lanes: vec![lane],
+        }),
+        entries: PackedEntries::pack(STORE, &[entry()]).unwrap(),
+        probes: vec![(LANE, HEAD)],
+        committed: [(LANE, HEAD)].into(),
+        expected: Some(wire::journals_digest(&journals())),
     }
 }
 
@@ -264,7 +308,8 @@ fn items(milli: i64) -> Vec<ReturnedQuantity> {
 /// Returns the golden lines for head office messages.
 fn hq_lines() -> [String; 7] {
     let ack = HqAck {
-        cursor: 70_000,
+        journals: Some(journals()),
+        found: [(LANE, HEAD)].into(),
         published: 7,
     };
     let publish = HqPublishRequest {
@@ -337,6 +382,41 @@ fn reservation_lines() -> Vec<String> {
     lines.chain([golden_line("HqRights", &response)]).collect()
 }
 
+fn witness_lines() -> Vec<String> {
+    use ledger::{ClosingRecord, WitnessRecord, WitnessRequest};
+    let index = 90_000;
+    let record = ClosingRecord {
+        index,
+        heads: [(LANE, HEAD)].into(),
+        members: [LANE].into(),
+        ..ClosingRecord::default()
+    };
+    let response = WitnessRecord {
+        index,
+        voters: vec![2],
+        closing: Some(record.clone()),
+    };
+    let requests = [
+        WitnessRequest::Report {
+            index,
+            voters: vec![2],
+        },
+        WitnessRequest::Deposit { record, voter: 2 },
+        WitnessRequest::Claim {
+            index,
+            epoch: epoch(),
+        },
+    ];
+    assert_all_variants(&requests);
+    let name = |request| format!("WitnessRequest.{}", variant_name(request));
+    let lines = requests
+        .iter()
+        .map(|request| golden_line(&name(request), request));
+    lines
+        .chain([golden_line("WitnessRecord", &response)])
+        .collect()
+}
+
 fn golden_line<T: Serialize + DeserializeOwned + PartialEq + Debug>(
     name: &str,
     message: &T,
@@ -352,6 +432,7 @@ fn messages() {
     assert_all_variants(&verdicts());
     let frames = frames();
     let lines = frames.iter().map(|(name, frame)| golden_line(name, frame));
+    let lines = lines.chain(witness_lines());
     let text: String = lines.chain(hq_lines()).chain(reservation_lines()).collect();
     expect_file!["golden/messages.txt"].assert_eq(&text);
 }
@@ -405,28 +486,12 @@ fn oversized_messages_are_neither_encoded_nor_decoded() {
     assert_eq!(read, Err(WireError::TooLarge { bytes }));
 }
 
-#[test]
-fn a_full_batch_of_ordinary_entries_fits() {
-    let mut full = batch();
-    full.entries = (1..=HQ_BATCH_ENTRIES_MAX as u64)
-        .map(|global| HqEntry {
-            global,
-            entry: Entry {
-                bytes: vec![0xff; 1_000],
-                ..entry()
-            },
-        })
-        .collect();
-    assert_eq!(decode::<HqBatch>(&encode(&full).unwrap()).unwrap(), full);
-}
-
 /// Messages as a later release might define them.
 mod later {
     use serde::Serialize;
 
     #[derive(Serialize)]
     pub struct HqAck {
-        pub cursor: u64,
         pub published: u64,
         pub load_percent: u8,
         pub notices: Vec<String>,
@@ -453,16 +518,15 @@ mod later {
 #[test]
 fn ignores_fields_from_a_later_release() {
     let bytes = encode(&later::HqAck {
-        cursor: 5,
-        published: 0,
+        published: 5,
         load_percent: 80,
         notices: vec!["closed on Sunday".to_owned()],
     });
     assert_eq!(
         decode(&bytes.unwrap()),
         Ok(HqAck {
-            cursor: 5,
-            published: 0
+            published: 5,
+            ..HqAck::default()
         })
     );
 }

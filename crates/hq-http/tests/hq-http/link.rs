@@ -9,7 +9,7 @@ use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use hq_http::HttpHqLink;
-use ledger::{CartId, Epoch, LaneId, StoreId};
+use ledger::{CartId, LaneId, StoreId};
 use sync::{HqLink, HqLinkError};
 use wire::{
     HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication,
@@ -17,12 +17,13 @@ use wire::{
 };
 
 fn empty_batch() -> HqBatch {
-    HqBatch {
-        store: StoreId([0xab; 16]),
-        store_name: "Corner shop".to_owned(),
-        epoch: Epoch::FIRST,
-        lanes: Vec::new(),
-        entries: Vec::new(),
+    HqBatch::empty(StoreId([0xab; 16]))
+}
+
+fn ack() -> HqAck {
+    HqAck {
+        published: 42,
+        ..HqAck::default()
     }
 }
 
@@ -39,38 +40,21 @@ async fn deliver_to(url: &str) -> Result<HqAck, HqLinkError> {
 }
 
 #[tokio::test]
-async fn delivers_a_batch_and_returns_the_cursor() {
+async fn delivers_a_batch_and_returns_the_response() {
     async fn take(Path(store): Path<String>, headers: HeaderMap, body: Bytes) -> Response {
         assert_eq!(store, "ab".repeat(16));
         assert_eq!(headers["authorization"], "Bearer secret");
         assert_eq!(headers["content-type"], "application/cbor");
         assert_eq!(wire::decode::<HqBatch>(&body).unwrap(), empty_batch());
-        wire::encode(&HqAck {
-            cursor: 42,
-            published: 0,
-        })
-        .unwrap()
-        .into_response()
+        wire::encode(&ack()).unwrap().into_response()
     }
     let routes = Router::new().route("/v1/stores/{store}/batches", post(take));
     let plain = serve(routes.clone()).await;
-    assert_eq!(
-        deliver_to(&plain).await,
-        Ok(HqAck {
-            cursor: 42,
-            published: 0
-        })
-    );
+    assert_eq!(deliver_to(&plain).await, Ok(ack()));
     // Head office may be served under a path prefix on a shared server.
     let nested = serve(Router::new().nest("/lanemesh", routes)).await;
     for url in [format!("{nested}/lanemesh"), format!("{nested}/lanemesh/")] {
-        assert_eq!(
-            deliver_to(&url).await,
-            Ok(HqAck {
-                cursor: 42,
-                published: 0
-            })
-        );
+        assert_eq!(deliver_to(&url).await, Ok(ack()));
     }
 }
 
@@ -111,7 +95,7 @@ async fn error_responses_become_readable_messages() {
     .await;
     check(
         200,
-        vec![1; 100_000],
+        vec![1; wire::MESSAGE_BYTES_MAX + 1],
         &format!("{unreachable} the response is too large"),
     )
     .await;

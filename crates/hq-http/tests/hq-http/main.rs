@@ -1,23 +1,25 @@
 //! End-to-end tests of head office with a real server, database and sockets.
 
+mod forks;
 mod link;
 mod office;
 mod publications;
 mod receipts;
 mod test_store;
+mod witness;
 
 use std::fs;
 use std::sync::Arc;
 
 use hq::{OfflineHq, TotalsFilter};
 use hq_http::{HttpHqLink, ServeError, serve};
-use ledger::{DayTotal, Epoch, Fact, LaneId, StoreId};
+use ledger::{DayTotal, Fact, LaneId, StoreId};
 use money::Currency;
 use office::{Office, config};
 use reqwest::StatusCode;
 use sync::{HqLink, HqLinkError as LinkError};
 use test_store::{DAY, TestStore};
-use wire::{HqAck, HqBatch, HqEntry, MESSAGE_BYTES_MAX};
+use wire::MESSAGE_BYTES_MAX;
 
 /// Asserts that head office holds exactly the store's journals.
 async fn assert_holds(office: &Office, fixture: &TestStore, lanes: usize) {
@@ -27,7 +29,6 @@ async fn assert_holds(office: &Office, fixture: &TestStore, lanes: usize) {
     }
     let stores = office.stores().await;
     let store = stores.iter().find(|s| s.store == fixture.store).unwrap();
-    assert_eq!(store.cursor, fixture.committed.len() as u64);
     assert_eq!(store.entries, fixture.committed.len() as u64);
 }
 
@@ -56,9 +57,9 @@ async fn ingesting_batches_is_idempotent() {
         ((1, 30), 30),
         ((31, 40), 30),
     ];
-    for ((from, to), cursor) in steps {
+    for ((from, to), held) in steps {
         let got = office.deliver(&store.batch(from, to)).await;
-        assert_eq!(got, cursor, "after {from} to {to}");
+        assert_eq!(got, held, "after {from} to {to}");
     }
     assert_holds(&office, &store, 3).await;
     assert!(office.quarantined().await.is_empty());
@@ -68,20 +69,20 @@ async fn ingesting_batches_is_idempotent() {
 }
 
 #[tokio::test]
-async fn a_batch_after_a_gap_is_ignored_and_returns_the_cursor() {
+async fn entries_after_a_gap_are_ignored_without_blocking_other_journals() {
     let office = Office::open().await;
     let mut store = TestStore::new(1, 2);
     store.sell_some(10);
-    assert_eq!(office.deliver(&store.batch(2, 10)).await, 0);
+    assert_eq!(office.deliver(&store.batch(3, 10)).await, 0);
     assert_eq!(office.deliver(&store.batch(1, 4)).await, 4);
-    assert_eq!(office.deliver(&store.batch(6, 10)).await, 4);
-    assert_eq!(office.stores().await[0].entries, 4);
+    assert_eq!(office.deliver(&store.batch(6, 10)).await, 7);
+    assert!(office.quarantined().await.is_empty());
     assert_eq!(office.deliver(&store.batch(5, 10)).await, 10);
     assert_holds(&office, &store, 2).await;
 }
 
 #[tokio::test]
-async fn a_restart_keeps_the_cursor_the_token_and_the_data() {
+async fn a_restart_keeps_the_heads_the_token_and_the_data() {
     let office = Office::open().await;
     let token = office.running.token().to_owned();
     let mut store = TestStore::new(1, 2);
@@ -150,12 +151,11 @@ async fn two_stores_never_mix() {
     assert_holds(&office, &first, 2).await;
     assert_holds(&office, &second, 2).await;
     // A batch that claims to be from one store but contains another store's entries is not accepted.
-    let mut foreign = first.full_batch();
-    foreign.store = StoreId([3; 16]);
-    assert_eq!(office.deliver(&foreign).await, 8);
+    let foreign = TestStore::new(3, 2).batch_of(&first.committed);
+    assert_eq!(office.deliver(&foreign).await, 0);
     let stores = office.stores().await;
     let third = &stores[2];
-    assert_eq!((third.entries, third.quarantined), (0, 8));
+    assert_eq!((third.entries, third.quarantined), (0, 2));
     assert!(office.quarantined().await[0].reason.contains("belongs to"));
 }
 
@@ -164,22 +164,23 @@ async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
     let office = Office::open().await;
     let mut store = TestStore::new(1, 3);
     store.sell_some(9);
-    let mut batch = store.full_batch();
+    let mut entries = store.committed.clone();
     // Lane 2's second entry is corrupted, and lane 3's third entry is labeled with the wrong lane.
-    batch.entries[4].entry.bytes[40] ^= 1;
-    batch.entries[8].entry.lane = LaneId([9; 16]);
-    assert_eq!(office.deliver(&batch).await, 9);
+    entries[4].bytes[40] ^= 1;
+    entries[8].lane = LaneId([9; 16]);
+    let batch = store.batch_of(&entries);
+    assert_eq!(office.deliver(&batch).await, 6);
     assert_eq!(office.journal(store.store, store.lane(0), 9).await.len(), 3);
     assert_eq!(office.journal(store.store, store.lane(1), 9).await.len(), 1);
     assert_eq!(office.journal(store.store, store.lane(2), 9).await.len(), 2);
     let quarantined = || async {
         let rows = office.quarantined().await;
         rows.iter()
-            .map(|e| (e.global, e.lane.0[0], e.seq, e.stored))
+            .map(|e| (e.lane.0[0], e.seq, e.stored))
             .collect::<Vec<_>>()
     };
-    // Lane 2's third entry is also quarantined, because its predecessor is missing.
-    let expected = [(5, 2, 2, false), (8, 2, 3, false), (9, 9, 3, false)];
+    // The entries that follow a gap are left for the store to send again.
+    let expected = [(2, 2, false)];
     assert_eq!(quarantined().await, expected);
     office.deliver(&batch).await;
     assert_eq!(
@@ -200,56 +201,23 @@ async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
 }
 
 #[tokio::test]
-async fn quarantines_a_different_entry_with_a_known_number() {
+async fn a_lane_downloads_a_journal_page_by_page() {
     let office = Office::open().await;
-    let (mut store, mut forger) = (TestStore::new(1, 1), TestStore::new(1, 1));
-    store.sell_some(3);
-    forger.sell(0, DAY, 999_999);
+    let mut store = TestStore::new(1, 1);
+    let link = HttpHqLink::new(&office.url(""), office.running.token()).unwrap();
+    let (id, lane) = (store.store, store.lane(0));
+    assert_eq!(link.fetch_entries(id, lane, 1).await, Ok(Vec::new()));
+    (0..1_100).for_each(|_| store.commit(0, Fact::LaneClosed));
     office.deliver(&store.full_batch()).await;
-    office.deliver(&forger.full_batch()).await;
-    assert_holds(&office, &store, 1).await;
-    let quarantined = office.quarantined().await;
-    assert_eq!(quarantined.len(), 1);
-    assert_eq!(
-        quarantined[0].reason,
-        "a different entry with the same number is already stored"
-    );
-}
-
-fn epoch(number: u32, mark: u32) -> Epoch {
-    Epoch { number, mark }
-}
-
-#[tokio::test]
-async fn refuses_batches_from_a_stale_epoch() {
-    let office = Office::open().await;
-    let mut store = TestStore::new(1, 2);
-    store.sell_some(10);
-    assert_eq!(office.deliver(&store.full_batch()).await, 10);
-    let batch = |epoch, from, to| HqBatch {
-        epoch,
-        ..store.batch(from, to)
-    };
-    assert_eq!(office.deliver(&batch(epoch(2, 7), 9, 10)).await, 10);
-    // Batches from stale epochs must be refused. The lanes left out of the recovery may still form a quorum
-    // and reuse the same sequence numbers.
-    for stale in [Epoch::FIRST, epoch(2, 8), epoch(1, 9)] {
-        let body = wire::encode(&batch(stale, 10, 10)).unwrap();
-        let request = office.post(store.store, body);
-        let response = request.bearer_auth(office.running.token()).send().await;
-        let response = response.unwrap();
-        assert_eq!(response.status(), StatusCode::CONFLICT, "{stale:?}");
-        let reason = response.text().await.unwrap();
-        assert!(
-            reason.contains("recovered on another of its lanes"),
-            "{reason}"
-        );
+    for (from, range) in [
+        (1, 0..1_000),
+        (1_001, 1_000..1_100),
+        (1_101, 0..0),
+        (u64::MAX, 0..0),
+    ] {
+        let page = link.fetch_entries(id, lane, from).await.unwrap();
+        assert_eq!(page, store.committed[range]);
     }
-    assert!(office.quarantined().await.is_empty());
-    for newer in [epoch(2, 7), epoch(3, 1)] {
-        assert_eq!(office.deliver(&batch(newer, 10, 10)).await, 10);
-    }
-    assert_holds(&office, &store, 2).await;
 }
 
 #[tokio::test]
@@ -294,13 +262,11 @@ async fn concurrent_batches_of_one_store_are_serialized() {
     for size in [1, 2, 3, 5, 7, 11] {
         let (office, store) = (office.clone(), store.clone());
         uploaders.spawn(async move {
-            let mut cursor = 0;
-            while cursor < 60 {
-                let after = office
-                    .deliver(&store.batch(cursor + 1, cursor + size))
-                    .await;
-                assert!(after > cursor, "every response advances the cursor");
-                cursor = after;
+            let mut held = 0;
+            while held < 60 {
+                let after = office.deliver(&store.batch(held + 1, held + size)).await;
+                assert!(after > held, "every response advances a head");
+                held = after;
             }
         });
     }
@@ -316,14 +282,16 @@ async fn the_http_link_works_against_the_server() {
     let mut store = TestStore::new(1, 1);
     store.sell_some(3);
     let link = HttpHqLink::new(&office.url(""), office.running.token()).unwrap();
-    let ack = link.deliver(store.full_batch()).await;
-    assert_eq!(
-        ack,
-        Ok(HqAck {
-            cursor: 3,
-            published: 0
-        })
-    );
+    let journals = link
+        .deliver(store.full_batch())
+        .await
+        .unwrap()
+        .journals
+        .unwrap();
+    assert_eq!(journals[&store.lane(0)].head, store.lanes[0].1);
+    let mut again = store.batch(1, 0);
+    again.expected = Some(wire::journals_digest(&journals));
+    assert_eq!(link.deliver(again).await.unwrap().journals, None);
     let stranger = HttpHqLink::new(&office.url(""), "not-the-token").unwrap();
     let refusal = stranger.deliver(store.full_batch()).await;
     assert!(
@@ -398,26 +366,8 @@ async fn invalid_requests_get_descriptive_errors() {
         "The batch belongs to store",
     )
     .await;
-    let mut hole = fixture.full_batch();
-    hole.entries.remove(1);
-    check(
-        wire::encode(&hole).unwrap(),
-        400,
-        "entry 3 directly follows entry 1",
-    )
-    .await;
-    let mut zero = fixture.full_batch();
-    zero.entries[0].global = 0;
-    zero.entries.truncate(1);
-    check(wire::encode(&zero).unwrap(), 400, "numbered from 1").await;
-    let mut crowd = fixture.full_batch();
-    crowd.entries = (1..=2_001)
-        .map(|global| HqEntry {
-            global,
-            entry: fixture.committed[0].clone(),
-        })
-        .collect();
-    check(wire::encode(&crowd).unwrap(), 400, "2001 entries").await;
+    let crowd = fixture.batch_of(&vec![fixture.committed[0].clone(); 2_001]);
+    check(wire::encode(&crowd).unwrap(), 400, "more than 2000 entries").await;
 
     let id = "00".repeat(16);
     let lane = format!("/v1/lanes/{}/entries", fixture.lane(0));
@@ -499,7 +449,7 @@ async fn the_database_can_be_read_whether_or_not_the_server_is_running() {
         let database = OfflineHq::open(dir).unwrap();
         let stores = database.stores().unwrap();
         assert_eq!(stores.len(), 1);
-        assert_eq!((stores[0].cursor, stores[0].entries), (10, 10));
+        assert_eq!(stores[0].entries, 10);
         assert_eq!(stores[0].lanes.len(), 2);
         for (lane, summary) in stores[0].lanes.iter().enumerate() {
             let page = database

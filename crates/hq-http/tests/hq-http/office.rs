@@ -55,7 +55,7 @@ impl Office {
         self.client.post(url).body(body)
     }
 
-    /// Delivers a batch and returns the acknowledged cursor.
+    /// Delivers a batch and returns the number of entries up to the acknowledged heads.
     pub async fn deliver(&self, batch: &HqBatch) -> u64 {
         let body = wire::encode(batch).unwrap();
         let request = self.post(batch.store, body);
@@ -63,7 +63,12 @@ impl Office {
         let response = response.unwrap();
         assert_eq!(response.status(), StatusCode::OK);
         let bytes = response.bytes().await.unwrap();
-        wire::decode::<HqAck>(&bytes).unwrap().cursor
+        let ack: HqAck = wire::decode_compressed(&bytes).unwrap();
+        let journals = ack.journals.unwrap();
+        journals
+            .values()
+            .map(|journal| journal.head.next_seq - 1)
+            .sum()
     }
 
     pub fn get(&self, path: &str) -> RequestBuilder {

@@ -1,17 +1,18 @@
 //! A test fixture that generates a store's journal entries.
 
 use catalog::{BookVersion, EmployeeId};
-use ledger::{Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, StoreId};
+use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId};
 use model::{CartId, Event, LocalTime, Receipt, SaleEvent, Tender, Totals};
 use money::{Currency, Money};
-use wire::{HqBatch, HqEntry, HqLane};
+use wire::{HqBatch, HqLane, HqRoster, PackedEntries};
 
 pub const DAY: &str = "2026-11-27";
 
 /// A test store, with its lanes and its committed entries in global order.
+#[derive(Clone)]
 pub struct TestStore {
     pub store: StoreId,
-    lanes: Vec<(HqLane, Head)>,
+    pub lanes: Vec<(HqLane, Head)>,
     pub committed: Vec<Entry>,
 }
 
@@ -94,7 +95,7 @@ impl TestStore {
             lane: lane.lane,
             seq: head.next_seq,
             prev: head.hash,
-            hlc: Hlc::default(),
+            hlc: Hlc::default().tick(1_795_773_600_000 + self.committed.len() as u64),
             fact,
         });
         *head = entry.check_follows(self.store, head).unwrap();
@@ -127,18 +128,18 @@ impl TestStore {
     /// Returns a batch of the committed entries with the global sequence numbers `from..=to`.
     pub fn batch(&self, from: u64, to: u64) -> HqBatch {
         let numbered = (1..).zip(&self.committed);
+        let selected = numbered.filter(|(global, _)| (from..=to).contains(global));
+        self.batch_of(&Vec::from_iter(selected.map(|(_, entry)| entry.clone())))
+    }
+
+    pub fn batch_of(&self, entries: &[Entry]) -> HqBatch {
         HqBatch {
-            store: self.store,
-            store_name: format!("Shop {}", self.store.short()),
-            epoch: Epoch::FIRST,
-            lanes: self.lanes.iter().map(|(lane, _)| lane.clone()).collect(),
-            entries: numbered
-                .filter(|(global, _)| (from..=to).contains(global))
-                .map(|(global, entry)| HqEntry {
-                    global,
-                    entry: entry.clone(),
-                })
-                .collect(),
+            roster: Some(HqRoster {
+                store_name: format!("Shop {}", self.store.short()),
+                lanes: self.lanes.iter().map(|(lane, _)| lane.clone()).collect(),
+            }),
+            entries: PackedEntries::pack(self.store, entries).unwrap(),
+            ..HqBatch::empty(self.store)
         }
     }
 

@@ -1,118 +1,109 @@
-//! Ingests a batch. Each entry is stored, quarantined, or skipped as a duplicate.
+//! Ingests a batch. Each entry is stored in its journal or on a fork, quarantined, or skipped because it is a
+//! duplicate or follows a gap.
 
-use std::collections::{BTreeMap, btree_map};
+use std::collections::{BTreeMap, BTreeSet, btree_map};
 
-use ledger::{DayTotal, Entry, EntryHash, Epoch, Fact, Head, LaneId, StoreId};
+use ledger::{DayTotal, Entry, EntryHash, Fact, Head, Hlc, LaneId, Seq, StoreId};
 use model::{BusinessDay, Event, Receipt, SaleEvent};
 use rusqlite::{Connection, OptionalExtension, params};
-use wire::{HQ_BATCH_ENTRIES_MAX, HqBatch, HqEntry};
+use wire::{HQ_PROBES_MAX, Heads, HqAck, HqBatch, HqJournal, HqJournals, journals_digest};
 
 use super::read::{day_total, hash_column};
-use super::{receipts, reservations};
+use super::{forks, publish, receipts, reservations};
 use crate::HqError;
 
 /// The largest integer that SQLite can store.
 pub const SQLITE_INT_MAX: u64 = i64::MAX as u64;
 
-/// Checks that a batch is within the size limit and that its entries are numbered consecutively.
-pub fn validate_batch(batch: &HqBatch) -> Result<(), HqError> {
-    let bad = |reason: String| Err(HqError::BadBatch(reason));
-    if batch.entries.len() > HQ_BATCH_ENTRIES_MAX {
-        return bad(format!(
-            "it has {} entries, more than {HQ_BATCH_ENTRIES_MAX}",
-            batch.entries.len()
-        ));
+/// Checks a batch's limits and returns its entries. The journals are merged by timestamp, so that a return
+/// follows the sale that it refers to.
+pub fn unpack_batch(batch: &HqBatch) -> Result<Vec<Entry>, HqError> {
+    if batch.probes.len().max(batch.committed.len()) > HQ_PROBES_MAX {
+        let reason = format!("it asks about more than {HQ_PROBES_MAX} positions");
+        return Err(HqError::BadBatch(reason));
     }
-    for pair in batch.entries.windows(2) {
-        if pair[0].global.checked_add(1) != Some(pair[1].global) {
-            return bad(format!(
-                "entry {} directly follows entry {}",
-                pair[1].global, pair[0].global
-            ));
-        }
-    }
-    match (batch.entries.first(), batch.entries.last()) {
-        (Some(first), _) if first.global == 0 => bad("entries are numbered from 1".to_owned()),
-        (_, Some(last)) if last.global > SQLITE_INT_MAX => {
-            bad(format!("the entry number {} is too large", last.global))
-        }
-        _ => Ok(()),
-    }
+    let entries = batch.entries.unpack(batch.store);
+    let entries = entries.map_err(|error| HqError::BadBatch(error.to_string()))?;
+    // Use each lane's latest timestamp so far, so that a wrong timestamp cannot reorder a journal.
+    let mut latest: BTreeMap<LaneId, Hlc> = BTreeMap::new();
+    let mut timed = Vec::from_iter(entries.into_iter().map(|entry| {
+        let time = latest.entry(entry.lane).or_default();
+        *time = entry.timestamp().unwrap_or_default().max(*time);
+        (*time, entry)
+    }));
+    timed.sort_by_key(|(time, _)| *time);
+    Ok(timed.into_iter().map(|(_, entry)| entry).collect())
 }
 
-/// Returns the latest epoch seen for a store, or `None` if the store is unknown.
-pub fn latest_epoch(connection: &Connection, store: StoreId) -> rusqlite::Result<Option<Epoch>> {
-    connection
-        .prepare_cached("SELECT epoch, epoch_mark FROM store WHERE store = ?1")?
-        .query_row(params![store.0], |row| {
-            Ok(Epoch {
-                number: row.get(0)?,
-                mark: row.get(1)?,
-            })
-        })
-        .optional()
-}
-
-/// Returns whether the sender's `epoch` is stale compared with the `known` one. If two recoveries produced
-/// the same epoch number, the one that head office saw first wins.
-///
-/// Stale batches must be refused, because each epoch numbers its entries independently.
-pub fn is_stale_epoch(epoch: Epoch, known: Epoch) -> bool {
-    epoch.number < known.number || (epoch.number == known.number && epoch.mark != known.mark)
-}
-
-/// Ingests a batch and returns the new cursor. Must be called in a transaction.
-pub fn ingest(connection: &Connection, batch: &HqBatch, now_ms: u64) -> rusqlite::Result<u64> {
-    let (store, cursor) = upsert_store(connection, batch, now_ms)?;
-    if batch.entries.first().is_some_and(|e| e.global > cursor + 1) {
-        return Ok(cursor);
-    }
+/// Ingests a batch with its unpacked entries. Must be called in a transaction.
+pub fn ingest(
+    connection: &Connection,
+    batch: &HqBatch,
+    entries: &[Entry],
+    now_ms: u64,
+) -> rusqlite::Result<HqAck> {
+    let store = upsert_store(connection, batch, now_ms)?;
     let mut ingestion = Ingestion {
         connection,
         store,
         store_id: batch.store,
         lanes: BTreeMap::new(),
         totals: BTreeMap::new(),
+        found: Heads::new(),
     };
-    for lane in &batch.lanes {
+    for lane in batch.roster.iter().flat_map(|roster| &roster.lanes) {
         ingestion.upsert_lane(lane.lane, lane.number, &lane.name)?;
     }
-    for entry in &batch.entries {
+    for entry in entries {
         ingestion.ingest_entry(entry)?;
     }
+    for (lane, head) in &batch.committed {
+        ingestion.switch_branch(*lane, *head)?;
+    }
+    for (lane, head) in &batch.probes {
+        if let Some(stored) = ingestion.stored_lane(*lane)? {
+            ingestion.look_up(*lane, stored.row, *head)?;
+        }
+    }
+    let found = std::mem::take(&mut ingestion.found);
     ingestion.finish()?;
-    let last = batch.entries.last().map_or(0, |e| e.global);
-    let cursor = cursor.max(last);
-    connection
-        .prepare_cached("UPDATE store SET cursor = ?2 WHERE id = ?1")?
-        .execute(params![store, cursor])?;
-    Ok(cursor)
+    let journals = journals(connection, store)?;
+    Ok(HqAck {
+        journals: (batch.expected != Some(journals_digest(&journals))).then_some(journals),
+        found,
+        published: publish::latest_number(connection, batch.store)?,
+    })
 }
 
-/// Records that a store has contacted head office, and returns the store's row id and cursor.
-fn upsert_store(
-    connection: &Connection,
-    batch: &HqBatch,
-    now_ms: u64,
-) -> rusqlite::Result<(i64, u64)> {
+/// Records that a store has contacted head office, and returns the store's row id.
+fn upsert_store(connection: &Connection, batch: &HqBatch, now_ms: u64) -> rusqlite::Result<i64> {
+    let name = batch.roster.as_ref().map(|roster| &roster.store_name);
     connection
         .prepare_cached(
-            "INSERT INTO store (store, name, cursor, last_seen_ms, epoch, epoch_mark)
-             VALUES (?1, ?2, 0, ?3, ?4, ?5)
-             ON CONFLICT (store) DO UPDATE
-             SET name = ?2, last_seen_ms = ?3, epoch = ?4, epoch_mark = ?5
-             RETURNING id, cursor",
+            "INSERT INTO store (store, name, last_seen_ms) VALUES (?1, coalesce(?2, ''), ?3)
+             ON CONFLICT (store) DO UPDATE SET name = coalesce(?2, name), last_seen_ms = ?3
+             RETURNING id",
         )?
         .query_row(
-            params![
-                batch.store.0,
-                batch.store_name,
-                now_ms.min(SQLITE_INT_MAX),
-                batch.epoch.number,
-                batch.epoch.mark
-            ],
-            |row| Ok((row.get(0)?, row.get(1)?)),
+            params![batch.store.0, name, now_ms.min(SQLITE_INT_MAX)],
+            |row| row.get(0),
         )
+}
+
+fn journals(connection: &Connection, store: i64) -> rusqlite::Result<HqJournals> {
+    connection
+        .prepare_cached(
+            "SELECT lane, next_seq, hash, id FROM lane WHERE store = ?1 AND next_seq > 1",
+        )?
+        .query_map([store], |row| {
+            let head = Head {
+                next_seq: row.get(1)?,
+                hash: hash_column(row, 2)?,
+            };
+            let forks = forks::positions(connection, row.get(3)?)?;
+            Ok((LaneId(row.get(0)?), HqJournal { head, forks }))
+        })?
+        .collect()
 }
 
 /// A lane's row id, and the head of its hash chain after the entries processed so far.
@@ -127,6 +118,8 @@ struct Ingestion<'a> {
     store_id: StoreId,
     lanes: BTreeMap<LaneId, Lane>,
     totals: BTreeMap<(i64, BusinessDay), DayTotal>,
+    /// See [`HqAck::found`].
+    found: Heads,
 }
 
 impl Ingestion<'_> {
@@ -180,62 +173,119 @@ impl Ingestion<'_> {
             .optional()
     }
 
-    fn ingest_entry(&mut self, sent: &HqEntry) -> rusqlite::Result<()> {
-        let store = self.store_id;
-        let entry = &sent.entry;
+    fn ingest_entry(&mut self, entry: &Entry) -> rusqlite::Result<()> {
+        let (connection, store) = (self.connection, self.store_id);
         let lane = self.lane(entry.lane)?;
-        let row = lane.row;
-        if entry.seq < lane.head.next_seq {
-            return self.check_duplicate(row, sent);
-        }
-        match entry.check_follows(store, &lane.head) {
-            Err(error) => self.quarantine(row, sent, &error.to_string(), false),
+        let (row, end) = (lane.row, lane.head);
+        let error = match entry.check_follows(store, &end) {
             Ok(head) => {
                 lane.head = head;
                 if !failpoints::every(60, "hq-forgets-an-entry") {
-                    self.insert_entry(row, sent, head.hash)?;
+                    self.insert_entry(row, entry, head.hash)?;
                 }
-                self.apply_entry(row, sent)
+                return self.apply_entry(row, entry);
             }
-        }
-    }
-
-    fn check_duplicate(&mut self, lane: i64, sent: &HqEntry) -> rusqlite::Result<()> {
-        let stored: Option<[u8; 32]> = self
-            .connection
-            .prepare_cached("SELECT hash FROM entry WHERE lane = ?1 AND seq = ?2")?
-            .query_row(params![lane, sent.entry.seq], |row| row.get(0))
-            .optional()?;
-        if stored == Some(sent.entry.hash().0) {
+            Err(error) => error,
+        };
+        let head = Head {
+            next_seq: entry.seq.saturating_add(1),
+            hash: entry.hash(),
+        };
+        if self.look_up(entry.lane, row, head)? {
             if failpoints::is("hq-counts-twice") {
-                return self.apply_entry(lane, sent);
+                return self.apply_entry(row, entry);
             }
             return Ok(());
         }
-        let reason = "a different entry with the same number is already stored";
-        self.quarantine(lane, sent, reason, false)
+        // After a gap, the store resends the entry once it has seen the head.
+        if forks::append(connection, store, row, entry)? || entry.seq > end.next_seq {
+            return Ok(());
+        }
+        let reason = match entry.store_id() {
+            Ok(id) if id == store && entry.seq < end.next_seq => {
+                "a different entry with the same number is already stored".to_owned()
+            }
+            _ => error.to_string(),
+        };
+        self.quarantine(row, entry, &reason, false)
     }
 
-    fn insert_entry(&self, lane: i64, sent: &HqEntry, hash: EntryHash) -> rusqlite::Result<()> {
+    /// Returns whether any branch of a journal contains `head`. If so, records it for the response.
+    fn look_up(&mut self, lane: LaneId, row: i64, head: Head) -> rusqlite::Result<bool> {
+        let is_held = forks::main_position(self.connection, row, head.next_seq)? == Some(head)
+            || forks::containing(self.connection, row, head)?.is_some();
+        if is_held {
+            let found = self.found.entry(lane).or_default();
+            *found = std::cmp::max_by_key(*found, head, |head| head.next_seq);
+        }
+        Ok(is_held)
+    }
+
+    /// Makes the fork that contains `committed` the main branch, and keeps the old main branch as a fork.
+    ///
+    /// Returns and coupons on the old branch stay recorded, because those customers did get their money.
+    fn switch_branch(&mut self, lane: LaneId, committed: Head) -> rusqlite::Result<()> {
+        let (connection, store) = (self.connection, self.store_id);
+        let row = self.lane(lane)?.row;
+        let Some((fork, base)) = forks::candidate(connection, store, (lane, row), committed)?
+        else {
+            return Ok(());
+        };
+        tracing::warn!(
+            "store {store} committed another branch of the journal of lane {lane}: switching to it"
+        );
+        let days = forks::displace(connection, (lane, row), base.next_seq)?;
+        self.recount(lane, row, &days)?;
+        self.lane(lane)?.head = base;
+        let mut seq: Seq = base.next_seq;
+        while let Some(entry) = forks::entry(connection, fork, lane, seq)? {
+            self.ingest_entry(&entry)?;
+            seq += 1;
+        }
+        forks::delete(connection, fork)
+    }
+
+    /// Recomputes a lane's totals for `days` from its main branch.
+    fn recount(
+        &mut self,
+        lane: LaneId,
+        row: i64,
+        days: &BTreeSet<BusinessDay>,
+    ) -> rusqlite::Result<()> {
+        if days.is_empty() {
+            return Ok(());
+        }
+        for day in days {
+            self.totals.remove(&(row, *day));
+            self.connection
+                .prepare_cached("DELETE FROM total WHERE lane = ?1 AND day = ?2")?
+                .execute(params![row, day.to_string()])?;
+        }
+        forks::for_each_entry(self.connection, (lane, row), 1, |entry| {
+            if let Ok(Some(receipt)) = decode_receipt(entry)
+                && days.contains(&receipt.day)
+            {
+                let zero = || DayTotal::zero(receipt.totals.total.currency());
+                let total = self.totals.entry((row, receipt.day)).or_insert_with(zero);
+                // A receipt that cannot be added was quarantined when it arrived.
+                let _ = total.add_receipt(&receipt);
+            }
+            Ok(())
+        })
+    }
+
+    fn insert_entry(&self, lane: i64, entry: &Entry, hash: EntryHash) -> rusqlite::Result<()> {
         self.connection
-            .prepare_cached(
-                "INSERT INTO entry (lane, seq, global, hash, bytes) VALUES (?1, ?2, ?3, ?4, ?5)",
-            )?
-            .execute(params![
-                lane,
-                sent.entry.seq,
-                sent.global,
-                hash.0,
-                sent.entry.bytes
-            ])?;
+            .prepare_cached("INSERT INTO entry (lane, seq, hash, bytes) VALUES (?1, ?2, ?3, ?4)")?
+            .execute(params![lane, entry.seq, hash.0, entry.bytes])?;
         Ok(())
     }
 
-    fn apply_entry(&mut self, lane: i64, sent: &HqEntry) -> rusqlite::Result<()> {
-        let event = match decode_event(&sent.entry) {
+    fn apply_entry(&mut self, lane: i64, entry: &Entry) -> rusqlite::Result<()> {
+        let event = match decode_event(entry) {
             Ok(Some(event)) => event,
             Ok(None) => return Ok(()),
-            Err(reason) => return self.quarantine(lane, sent, &reason, true),
+            Err(reason) => return self.quarantine(lane, entry, &reason, true),
         };
         if let Some(cart) = receipts::ended_cart(&event) {
             receipts::release_holds(self.connection, self.store_id, cart)?;
@@ -244,12 +294,12 @@ impl Ingestion<'_> {
             return Ok(());
         };
         let from = (self.store, self.store_id);
-        receipts::index_receipt(self.connection, from, (lane, sent.entry.seq), &receipt)?;
+        receipts::index_receipt(self.connection, from, (lane, entry.seq), &receipt)?;
         let returned = receipts::detect_over_return(self.connection, self.store_id, &receipt)?;
         let coupon = reservations::record_receipt(self.connection, self.store_id, &receipt)?;
         let reasons = Vec::from_iter(returned.into_iter().chain(coupon));
         if !reasons.is_empty() {
-            self.quarantine(lane, sent, &reasons.join("; "), true)?;
+            self.quarantine(lane, entry, &reasons.join("; "), true)?;
         }
         let total = match self.totals.entry((lane, receipt.day)) {
             btree_map::Entry::Occupied(known) => known.into_mut(),
@@ -263,7 +313,7 @@ impl Ingestion<'_> {
             Ok(()) => Ok(()),
             Err(error) => {
                 let reason = format!("receipt {} is not in the totals: {error}", receipt.id);
-                self.quarantine(lane, sent, &reason, true)
+                self.quarantine(lane, entry, &reason, true)
             }
         }
     }
@@ -271,29 +321,28 @@ impl Ingestion<'_> {
     fn quarantine(
         &self,
         lane: i64,
-        sent: &HqEntry,
+        entry: &Entry,
         reason: &str,
         stored: bool,
     ) -> rusqlite::Result<()> {
         tracing::warn!(
             "quarantined {:?} of store {}: {reason}",
-            sent.entry,
+            entry,
             self.store_id
         );
         self.connection
             .prepare_cached(
-                "INSERT INTO quarantine (lane, seq, global, hash, reason, is_stored, bytes)
-                 VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
+                "INSERT INTO quarantine (lane, seq, hash, reason, is_stored, bytes)
+                 VALUES (?1, ?2, ?3, ?4, ?5, ?6)
                  ON CONFLICT (lane, seq, hash) DO NOTHING",
             )?
             .execute(params![
                 lane,
-                sent.entry.seq.min(SQLITE_INT_MAX),
-                sent.global,
-                sent.entry.hash().0,
+                entry.seq.min(SQLITE_INT_MAX),
+                entry.hash().0,
                 reason,
                 stored,
-                sent.entry.bytes
+                entry.bytes
             ])?;
         Ok(())
     }
@@ -333,7 +382,13 @@ pub fn decode_event(entry: &Entry) -> Result<Option<Event>, String> {
         Fact::Register { event, .. } => Some(event),
         Fact::LaneStarted { .. }
         | Fact::LaneClosed
+        | Fact::Decided(_)
+        | Fact::Rejoined { .. }
+        | Fact::StatusChanged { .. }
         | Fact::Audit { .. }
+        | Fact::ChangePart(_)
+        | Fact::ChangeSet(_)
+        | Fact::ChangeSetDue { .. }
         | Fact::SellingResumed { .. }
         | Fact::SharesReturned { .. }
         | Fact::ClockCorrected { .. }

@@ -7,8 +7,9 @@ use rusqlite::{Connection, OptionalExtension, Row, params};
 use storage::StorageError;
 use wire::HqReceipt;
 
+use super::ingest::SQLITE_INT_MAX;
 use super::publish::list_publications;
-use super::receipts;
+use super::{forks, receipts};
 use crate::{
     EntryPage, HqError, LaneSummary, PAGE_ENTRIES_MAX, Publications, QuarantinedEntry,
     StoreSummary, StoredEntry, TotalRow, TotalsFilter,
@@ -46,12 +47,39 @@ impl Reader<'_> {
         from: Seq,
         limit: usize,
     ) -> Result<EntryPage, HqError> {
+        let select =
+            "SELECT seq, hash, bytes FROM entry WHERE lane = ?1 AND seq >= ?2 ORDER BY seq";
+        let (row, limit) = (
+            self.lane_row(store, lane)?,
+            limit.clamp(1, PAGE_ENTRIES_MAX),
+        );
+        self.map_error(page(
+            self.connection,
+            select,
+            params![row, from.min(SQLITE_INT_MAX)],
+            limit,
+        ))
+    }
+
+    pub fn fork_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        fork: i64,
+        from: Seq,
+    ) -> Result<EntryPage, HqError> {
+        let select =
+            "SELECT seq, hash, bytes FROM fork_entry JOIN fork ON fork_entry.fork = fork.id
+                      WHERE lane = ?1 AND fork.id = ?2 AND seq >= ?3 ORDER BY seq";
+        let values = params![self.lane_row(store, lane)?, fork, from.min(SQLITE_INT_MAX)];
+        self.map_error(page(self.connection, select, values, PAGE_ENTRIES_MAX))
+    }
+
+    fn lane_row(&self, store: StoreId, lane: LaneId) -> Result<i64, HqError> {
         let row = self.map_error(store_row(self.connection, store))?;
         let row = row.ok_or(HqError::UnknownStore(store))?;
         let row = self.map_error(lane_row(self.connection, row, lane))?;
-        let row = row.ok_or(HqError::UnknownLane { store, lane })?;
-        let limit = limit.clamp(1, PAGE_ENTRIES_MAX);
-        self.map_error(lane_entries(self.connection, row, from, limit))
+        row.ok_or(HqError::UnknownLane { store, lane })
     }
 
     pub fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError> {
@@ -72,7 +100,7 @@ impl Reader<'_> {
 
 fn stores(connection: &Connection) -> rusqlite::Result<Vec<StoreSummary>> {
     let mut statement = connection.prepare_cached(
-        "SELECT id, store, name, cursor, last_seen_ms,
+        "SELECT id, store, name, last_seen_ms,
                 (SELECT count(*) FROM quarantine JOIN lane ON quarantine.lane = lane.id
                  WHERE lane.store = store.id)
          FROM store ORDER BY store",
@@ -81,10 +109,9 @@ fn stores(connection: &Connection) -> rusqlite::Result<Vec<StoreSummary>> {
         let summary = StoreSummary {
             store: StoreId(row.get(1)?),
             name: row.get(2)?,
-            cursor: row.get(3)?,
             entries: 0,
-            quarantined: row.get(5)?,
-            last_seen_ms: row.get(4)?,
+            quarantined: row.get(4)?,
+            last_seen_ms: row.get(3)?,
             lanes: Vec::new(),
         };
         Ok((row.get(0)?, summary))
@@ -101,7 +128,7 @@ fn stores(connection: &Connection) -> rusqlite::Result<Vec<StoreSummary>> {
 fn lanes(connection: &Connection, store: i64) -> rusqlite::Result<Vec<LaneSummary>> {
     connection
         .prepare_cached(
-            "SELECT lane, number, name, next_seq - 1, hash FROM lane
+            "SELECT lane, number, name, next_seq - 1, hash, id FROM lane
              WHERE store = ?1 ORDER BY number, lane",
         )?
         .query_map([store], |row| {
@@ -111,6 +138,7 @@ fn lanes(connection: &Connection, store: i64) -> rusqlite::Result<Vec<LaneSummar
                 name: row.get(2)?,
                 entries: row.get(3)?,
                 hash: hash_column(row, 4)?,
+                forks: forks::summaries(connection, row.get(5)?)?,
             })
         })?
         .collect()
@@ -161,30 +189,22 @@ fn lane_row(connection: &Connection, store: i64, lane: LaneId) -> rusqlite::Resu
         .optional()
 }
 
-fn lane_entries(
+/// Runs a query that selects `seq`, `hash` and `bytes`.
+fn page(
     connection: &Connection,
-    lane: i64,
-    from: Seq,
+    select: &str,
+    values: impl rusqlite::Params,
     limit: usize,
 ) -> rusqlite::Result<EntryPage> {
-    let Ok(from) = i64::try_from(from) else {
-        return Ok(EntryPage {
-            entries: Vec::new(),
-            next: None,
-        });
-    };
-    let mut statement = connection.prepare_cached(
-        "SELECT seq, global, hash, bytes FROM entry WHERE lane = ?1 AND seq >= ?2 ORDER BY seq",
-    )?;
-    let mut rows = statement.query(params![lane, from])?;
+    let mut statement = connection.prepare_cached(select)?;
+    let mut rows = statement.query(values)?;
     let mut entries: Vec<StoredEntry> = Vec::new();
     let mut bytes = 0;
     while let Some(row) = rows.next()? {
         let entry = StoredEntry {
             seq: row.get(0)?,
-            global: row.get(1)?,
-            hash: hash_column(row, 2)?,
-            bytes: row.get(3)?,
+            hash: hash_column(row, 1)?,
+            bytes: row.get(2)?,
         };
         bytes += entry.bytes.len();
         let over = bytes > PAGE_BYTES_MAX && !entries.is_empty();
@@ -206,8 +226,7 @@ fn quarantined(
 ) -> rusqlite::Result<Vec<QuarantinedEntry>> {
     connection
         .prepare_cached(
-            "SELECT store.store, lane.lane, quarantine.seq, quarantine.global, quarantine.reason,
-                    quarantine.is_stored
+            "SELECT store.store, lane.lane, quarantine.seq, quarantine.reason, quarantine.is_stored
              FROM quarantine JOIN lane ON quarantine.lane = lane.id
                             JOIN store ON lane.store = store.id
              WHERE ?1 IS NULL OR store.store = ?1
@@ -220,9 +239,8 @@ fn quarantined(
                     store: StoreId(row.get(0)?),
                     lane: LaneId(row.get(1)?),
                     seq: row.get(2)?,
-                    global: row.get(3)?,
-                    reason: row.get(4)?,
-                    stored: row.get(5)?,
+                    reason: row.get(3)?,
+                    stored: row.get(4)?,
                 })
             },
         )?

@@ -1,5 +1,5 @@
 //! Tests that every publication reaches the store exactly once and in order. Publications arrive promptly
-//! while the store is selling, and by slow polling while it is idle.
+//! while the store is selling, and within seconds while it is idle.
 
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ fn a_leader_applies_all_publications_and_then_polls() {
     world.run_for(10 * MINUTE);
     assert_eq!(request_count(&world), 4 + 30, "every 20 seconds");
     publish(&world, [6]);
-    world.run_for(20 * SECOND);
+    world.run_for(10 * SECOND);
     assert_eq!(applied(&world), [1, 2, 5, 6]);
 }
 
@@ -59,17 +59,19 @@ fn a_batch_acknowledgment_triggers_a_download() {
 }
 
 #[test]
-fn a_follower_sends_no_requests() {
-    let mut world = World::new(2);
+fn one_lane_downloads_if_there_is_no_leader_or_it_has_no_wan() {
+    let mut world = World::new(3);
     publish(&world, [1]);
-    world.run_for(MINUTE);
-    assert_eq!(request_count(&world), 0);
-    world.set_leader(1, true);
-    world.run_for(SECOND);
-    world.set_leader(1, false);
+    world.run_for(5 * SECOND);
+    assert_eq!(applied(&world), [1]);
     let before = request_count(&world);
     world.run_for(MINUTE);
-    assert_eq!((applied(&world), request_count(&world)), (vec![1], before));
+    assert_eq!(request_count(&world), before + 3);
+    world.set_leader(0, true);
+    world.hq().offline = [0, 1].into();
+    publish(&world, [2]);
+    world.run_for(15 * SECOND);
+    assert_eq!(applied(&world), [1, 2]);
 }
 
 #[test]

@@ -1,351 +1,237 @@
-//! Tests that every committed entry reaches head office exactly once and in order, despite message loss and
-//! leader changes.
+//! Tests the uploader and the downloader against a fake head office, in virtual time. Forks are tested
+//! against the real head office, in `hq-http`.
 
 mod downloader;
 mod world;
 
 use std::time::Duration;
 
+use ledger::Fact;
+use model::{CartEvent, CartId, Event};
 use proptest::prelude::*;
-use world::{Fault, World};
+use sync::SyncProblem;
+use world::{Fault, World, lane_id};
 
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
 
-fn world_with_leader(entries: usize) -> World {
-    let mut world = World::new(1);
-    world.append(entries);
-    world.set_leader(0, true);
+/// Returns a store of three lanes in which the last lane is the leader and has uploaded everything.
+fn synced_store() -> World {
+    let mut world = World::new(3);
+    world.set_leader(2, true);
+    world.append(9);
+    world.run_for(5 * SECOND);
+    world.assert_in_sync();
+    world.hq().senders.clear();
     world
 }
 
 #[test]
-fn a_leader_queries_the_cursor_and_then_uploads_full_batches() {
-    let check = |entries: usize, bytes: usize, expected: &[usize]| {
-        let mut world = World::new(1);
-        world.append_sized(entries, bytes);
-        world.set_leader(0, true);
-        world.run_for(MINUTE);
-        assert_eq!(
-            world.attempted_batch_sizes(),
-            expected,
-            "{entries} of {bytes} bytes"
-        );
-        world.assert_in_sync();
-        let acknowledged = world.status[0].borrow().acknowledged;
-        assert_eq!(acknowledged, Some(entries as u64));
-    };
-    check(0, 10, &[0]);
-    check(1, 10, &[0, 1]);
-    check(2_000, 10, &[0, 2_000]);
-    check(4_500, 10, &[0, 2_000, 2_000, 500]);
-    check(5, 1024 * 1024, &[0, 2, 2, 1]);
-    check(3, 3 * 1024 * 1024, &[0, 1, 1, 1]);
-}
-
-#[test]
-fn batches_new_entries_and_sends_nothing_when_idle() {
-    let mut world = world_with_leader(1);
-    world.run_for(SECOND);
-    for _ in 0..10 {
-        world.append(1);
-        world.run_for(SECOND / 100);
-    }
-    world.run_for(SECOND);
-    assert_eq!(world.attempted_batch_sizes(), [0, 1, 10]);
-    world.run_for(60 * MINUTE);
-    assert_eq!(
-        world.attempted_batch_sizes(),
-        [0, 1, 10],
-        "nothing new, nothing sent"
-    );
-    world.assert_in_sync();
-}
-
-#[test]
-fn a_recovered_store_uploads_entries_whose_numbers_were_reused() {
-    let mut world = World::new(1);
-    world.append(5);
-    {
-        let mut store = world.store.lock().unwrap();
-        store.recovered = true;
-        store.cursor = 3;
-        let mut hq = world.hq.lock().unwrap();
-        hq.held = (1..).zip(store.entries[..3].iter().cloned()).collect();
-        // Head office's cursor also counts seven entries from lanes that the store has since lost.
-        hq.reported_cursor = Some(10);
-    }
-    world.set_leader(0, true);
-    world.run_for(MINUTE);
-    assert_eq!(world.attempted_batch_sizes(), [0, 2]);
-    world.append(1);
-    world.run_for(MINUTE);
-    assert_eq!(world.attempted_batch_sizes(), [0, 2, 1]);
-    world.assert_in_sync();
-}
-
-#[test]
-fn a_follower_uploads_nothing() {
-    let mut world = World::new(2);
-    world.append(5);
-    world.run_for(MINUTE);
-    assert!(world.attempted_batch_sizes().is_empty());
-    world.set_leader(1, true);
-    world.run_for(MINUTE);
-    world.assert_in_sync();
-    assert_eq!(world.status[0].borrow().acknowledged, None);
-    assert_eq!(world.status[1].borrow().acknowledged, Some(5));
-}
-
-#[test]
-fn failures_leave_no_gap_and_no_duplicate() {
-    use Fault::*;
-    let check = |faults: &[Fault]| {
-        let mut world = world_with_leader(10);
-        world.inject_faults(faults);
-        world.run_for(SECOND);
-        world.append(10);
-        world.run_for(10 * MINUTE);
-        world.assert_in_sync();
-        assert_eq!(world.problem(0), None, "{faults:?}");
-    };
-    check(&[Lost]);
-    check(&[Hangs]);
-    check(&[Arrives, Lost]);
-    check(&[Arrives, AckLost]);
-    check(&[Arrives, Hangs, AckLost, Refused]);
-    check(&[AckLost, Arrives, AckLost, AckLost, Lost, AckLost]);
-    check(&[Lost; 12]);
-}
-
-#[test]
-fn resends_a_batch_after_a_lost_acknowledgment() {
-    let mut world = world_with_leader(10);
-    world.inject_faults(&[Fault::Arrives, Fault::AckLost]);
-    world.run_for(MINUTE);
-    assert_eq!(world.attempted_batch_sizes(), [0, 10, 10]);
-    world.assert_in_sync();
-}
-
-#[test]
-fn reports_a_failure_until_it_clears_and_retries_with_backoff() {
-    let check = |fault: Fault, expected: &str| {
-        let mut world = world_with_leader(1);
-        world.inject_faults(&[fault; 100]);
-        world.run_for(10 * MINUTE);
-        assert_eq!(world.problem(0).as_deref(), Some(expected));
-        // The delay starts at half a second and doubles until it reaches its cap of 15 to 30 seconds. In ten
-        // minutes, that gives about 6 attempts before the cap and 20 to 40 after it.
-        let tried = world.attempted_batch_sizes().len();
-        assert!((20..=46).contains(&tried), "{tried} tries in ten minutes");
-        world.hq.lock().unwrap().faults.clear();
-        world.run_for(MINUTE);
-        assert_eq!(world.problem(0), None);
-        world.assert_in_sync();
-    };
-    check(
-        Fault::Lost,
-        "head office cannot be reached: the line is down",
-    );
-    check(
-        Fault::Refused,
-        "head office refused the store: the token is wrong",
-    );
-}
-
-#[test]
-fn a_new_leader_commits_the_cursor_that_the_old_leader_did_not() {
-    let mut world = World::new(2);
-    world.append(8);
-    world.store.lock().unwrap().cursor_failures = 1;
-    world.set_leader(0, true);
-    world.run_for(SECOND / 10);
-    assert_eq!(world.hq.lock().unwrap().cursor(), 8);
-    assert_eq!(world.store.lock().unwrap().cursor, 0);
-    world.set_leader(0, false);
-    world.set_leader(1, true);
-    world.run_for(MINUTE);
-    assert_eq!(
-        world.attempted_batch_sizes(),
-        [0, 8, 0],
-        "nothing is sent a second time"
-    );
-    world.assert_in_sync();
-}
-
-#[test]
-fn a_cursor_that_could_not_be_committed_is_committed_later() {
-    let mut world = world_with_leader(8);
-    world.store.lock().unwrap().cursor_failures = 3;
-    world.run_for(SECOND / 10);
-    assert_eq!(world.problem(0).as_deref(), Some("no quorum"));
-    world.run_for(MINUTE);
-    assert_eq!(world.attempted_batch_sizes(), [0, 8]);
-    assert_eq!(world.problem(0), None);
-    world.assert_in_sync();
-}
-
-#[test]
-fn a_late_delivery_from_an_old_leader_is_harmless() {
-    let check = |arrives_before_the_new_leaders: bool| {
-        let mut world = World::new(2);
-        world.append(6);
-        world.inject_faults(&[Fault::Arrives, Fault::Held]);
-        world.set_leader(0, true);
-        world.run_for(SECOND);
-        world.set_leader(0, false);
-        world.append(3);
-        if arrives_before_the_new_leaders {
-            world.release_held();
-        }
-        world.set_leader(1, true);
-        world.run_for(MINUTE);
-        world.release_held();
+fn only_the_leader_uploads_and_every_lane_knows_it() {
+    let mut world = synced_store();
+    for _ in 0..30 {
         world.append(2);
-        world.run_for(MINUTE);
+        world.run_for(SECOND);
         world.assert_in_sync();
-    };
-    check(true);
-    check(false);
-}
-
-#[test]
-fn two_concurrent_leaders_are_harmless() {
-    let mut world = World::new(2);
-    world.set_leader(0, true);
-    world.set_leader(1, true);
-    for _ in 0..50 {
-        world.append(7);
-        world.run_for(SECOND / 3);
     }
-    world.run_for(MINUTE);
-    world.assert_in_sync();
+    assert_eq!(world.senders(), [2]);
+    for lane in 0..3 {
+        let status = world.status(lane);
+        assert_eq!(
+            (status.syncing_lane, status.problem),
+            (Some(lane_id(2)), None)
+        );
+    }
+    assert_eq!(world.hq().duplicates, 0);
 }
 
 #[test]
-fn a_head_office_restored_from_a_backup_gets_everything_again() {
-    let mut world = world_with_leader(10);
-    world.run_for(MINUTE);
-    world.hq.lock().unwrap().held.truncate(3);
-    // The next upload reveals that head office's cursor has moved back.
-    world.append(1);
-    world.run_for(MINUTE);
-    let gaps = std::mem::take(&mut world.hq.lock().unwrap().gaps);
-    assert_eq!(gaps, 1);
-    assert_eq!(world.attempted_batch_sizes(), [0, 10, 1, 8]);
-    assert_eq!(world.problem(0), None);
-    world.assert_in_sync();
-
-    world.set_leader(0, false);
+fn an_open_sale_waits_for_its_end_or_for_a_pause() {
+    let mut world = synced_store();
+    let scan = |world: &mut World| {
+        let (cart, request) = (
+            CartId {
+                lane: lane_id(0),
+                number: 1,
+            },
+            None,
+        );
+        let event = Event::Cart(CartEvent::LineVoided { cart, line: 1 });
+        world.write(0, Fact::Register { event, request }, None);
+        world.run_for(3 * SECOND);
+    };
+    (0..5).for_each(|_| scan(&mut world));
+    world.write(1, Fact::LaneClosed, None);
     world.run_for(SECOND);
-    world.hq.lock().unwrap().held.clear();
-    world.set_leader(0, true);
-    world.run_for(MINUTE);
-    assert_eq!(world.attempted_batch_sizes(), [0, 10, 1, 8, 0, 11]);
+    assert_eq!(
+        world.missing(),
+        5,
+        "another lane's entry does not take them along"
+    );
+    world.write(0, Fact::LaneClosed, None);
+    world.run_for(SECOND);
+    world.assert_in_sync();
+    scan(&mut world);
+    world.run_for(9 * SECOND);
     world.assert_in_sync();
 }
 
 #[test]
-fn reports_a_head_office_cursor_beyond_the_stores_entries() {
-    let mut world = world_with_leader(5);
-    world.hq.lock().unwrap().reported_cursor = Some(99);
-    world.run_for(MINUTE);
-    assert!(
+fn any_single_lane_with_a_wan_takes_over_within_ten_seconds() {
+    for (online, has_leader) in [(0, true), (1, true), (0, false), (1, false), (2, false)] {
+        let mut world = synced_store();
+        world.set_leader(2, has_leader);
+        world.hq().offline = (0..3).filter(|lane| *lane != online).collect();
+        world.append(3);
+        world.run_for(10 * SECOND);
+        world.assert_in_sync();
+        assert_eq!(world.status(2).syncing_lane, Some(lane_id(online)));
+        world.hq().offline.clear();
+        world.set_leader(2, true);
+        world.run_for(10 * SECOND);
+        assert_eq!(world.status(online).syncing_lane, Some(lane_id(2)));
+    }
+}
+
+#[test]
+fn every_lane_reports_an_outage_and_one_uploads_when_it_ends() {
+    for seconds in [20, 21, 22, 600] {
+        let mut world = synced_store();
+        world.set_leader(2, false);
+        world.hq().offline = [0, 1, 2].into();
+        world.append(6);
+        world.run_for(seconds * SECOND);
+        world.restart(1);
+        assert_eq!(world.status(1).problem, Some(SyncProblem::NotContacted));
+        assert_eq!(world.reported_missing(1), 6, "the heads were saved");
+        world.run_for(10 * SECOND);
+        for lane in 0..3 {
+            let status = world.status(lane);
+            assert!(
+                matches!(status.problem, Some(SyncProblem::Link(_))),
+                "{status:?}"
+            );
+            assert_eq!(
+                (world.reported_missing(lane), status.since_ms),
+                (6, Some(world::START_MS + 5_000))
+            );
+        }
+        world.hq().offline.clear();
+        world.run_for(4 * SECOND);
+        world.assert_in_sync();
+        assert_eq!((world.senders().len(), world.hq().duplicates), (1, 0));
+    }
+}
+
+#[test]
+fn a_lane_uploads_entries_that_the_syncing_lane_lacks() {
+    let mut world = synced_store();
+    world.write(0, Fact::LaneClosed, Some(0));
+    world.run_for(7 * SECOND);
+    world.assert_in_sync();
+    assert_eq!(world.senders(), [0]);
+}
+
+#[test]
+fn a_head_office_restored_from_a_backup_heals_within_ten_seconds() {
+    let mut world = synced_store();
+    for length in [2, 0] {
         world
-            .attempted_batch_sizes()
-            .iter()
-            .all(|entries| *entries == 0)
-    );
+            .hq()
+            .held
+            .values_mut()
+            .for_each(|journal| journal.truncate(length));
+        world.run_for(10 * SECOND);
+        world.assert_in_sync();
+    }
+}
+
+#[test]
+fn a_refused_journal_is_reported_and_blocks_no_other() {
+    let mut world = synced_store();
+    world.hq().refused = Some(lane_id(0));
+    world.append(9);
+    world.run_for(MINUTE);
+    assert_eq!(world.missing(), 3);
+    assert!(world.hq().senders.len() < 30, "retries are spaced out");
+    for lane in 0..3 {
+        assert!(matches!(
+            world.status(lane).problem,
+            Some(SyncProblem::Stuck { .. })
+        ));
+    }
+    assert!(!world.flush(2).0);
+    world.hq().refused = None;
+    world.run_for(25 * SECOND);
+    world.assert_in_sync();
     assert_eq!(
-        world.problem(0).as_deref(),
-        Some("not an entry of this store")
+        (world.status(0).problem, world.status(2).problem),
+        (None, None)
     );
 }
 
 #[test]
-fn backs_off_when_head_office_accepts_nothing() {
-    let mut world = world_with_leader(5);
-    world.hq.lock().unwrap().accepts_nothing = true;
-    world.run_for(10 * MINUTE);
-    let tried = world.attempted_batch_sizes().len();
-    assert!((20..=47).contains(&tried), "{tried} tries in ten minutes");
-    assert_eq!(
-        world.problem(0).as_deref(),
-        Some(
-            "head office has the store's entries up to 0 and did not accept the 5 that were \
-             sent; they will be sent again"
-        )
-    );
+fn a_backlog_uses_most_of_any_line() {
+    // Each case is the bytes per second, the round trip, the size of an entry and the least utilization.
+    for (rate, round_trip_ms, entry_bytes, percent_min) in [
+        (8_000, 20, 2_000, 95),
+        (8_000, 700, 2_000, 85),
+        (1_200, 300, 2_000, 80),
+        (8_000, 20, 400_000, 40),
+    ] {
+        let mut world = World::new(1);
+        world.hq().line = Some((rate, Duration::from_millis(round_trip_ms)));
+        for _ in 0..rate * 240 / entry_bytes {
+            world.write_noise(0, entry_bytes);
+        }
+        world.set_leader(0, true);
+        let mut seconds = 0;
+        while world.missing() > 0 {
+            world.run_for(SECOND);
+            seconds += 1;
+            assert!(seconds < 600, "the backlog never drains at {rate} B/s");
+        }
+        let percent = 100 * world.hq().bytes / (rate * seconds);
+        assert!(
+            percent >= percent_min,
+            "{percent}% of {rate} B/s, {round_trip_ms} ms"
+        );
+    }
 }
 
 #[test]
-fn the_uploader_and_downloader_stop_with_their_lane() {
-    let mut world = world_with_leader(5);
-    world.inject_faults(&[Fault::Hangs]);
-    world.run_for(SECOND);
-    assert_eq!(world.close(), 2);
-}
-
-/// One step of a random history.
-#[derive(Clone, Debug)]
-enum Step {
-    Append(usize),
-    Fail(Fault),
-    FailCursor,
-    Lead(usize, bool),
-    Restore(usize),
-    ReleaseHeld,
-    Run(u64),
-}
-
-fn step() -> impl Strategy<Value = Step> {
-    let fault = prop_oneof![
-        Just(Fault::Arrives),
-        Just(Fault::Lost),
-        Just(Fault::AckLost),
-        Just(Fault::Hangs),
-        Just(Fault::Held),
-        Just(Fault::Refused),
-    ];
-    prop_oneof![
-        3 => (1..50_usize).prop_map(Step::Append),
-        4 => fault.prop_map(Step::Fail),
-        1 => Just(Step::FailCursor),
-        3 => (0..3_usize, any::<bool>()).prop_map(|(lane, leads)| Step::Lead(lane, leads)),
-        1 => (0..50_usize).prop_map(Step::Restore),
-        1 => Just(Step::ReleaseHeld),
-        4 => (1..20_000_u64).prop_map(Step::Run),
-    ]
+fn any_lane_can_flush_and_fails_quickly_without_a_wan() {
+    let mut world = synced_store();
+    world.write(0, Fact::LaneClosed, Some(0));
+    assert_eq!(world.flush(0), (true, 0));
+    world.assert_in_sync();
+    // A flush asks head office, even if nothing seems to be missing.
+    world.hq().held.clear();
+    assert_eq!(world.flush(0), (true, 0));
+    world.assert_in_sync();
+    world.hq().offline = [0, 1, 2].into();
+    assert_eq!(world.flush(0), (false, 8));
+    world.run_for(MINUTE);
+    assert_eq!(world.flush(0), (false, 1));
 }
 
 proptest! {
-    /// After any history, the store and head office converge once there is a single leader and no more
-    /// failures. Gaps are tolerated, because head office may have been restored from a backup.
+    #![proptest_config(ProptestConfig::with_cases(32))]
     #[test]
-    fn any_history_converges(steps in prop::collection::vec(step(), 0..60)) {
-        let mut world = World::new(3);
-        for step in steps {
-            match step {
-                Step::Append(count) => world.append(count),
-                Step::Fail(fault) => world.inject_faults(&[fault]),
-                Step::FailCursor => world.store.lock().unwrap().cursor_failures += 1,
-                Step::Lead(lane, leads) => world.set_leader(lane, leads),
-                Step::Restore(held) => world.hq.lock().unwrap().held.truncate(held),
-                Step::ReleaseHeld => world.release_held(),
-                Step::Run(ms) => world.run_for(Duration::from_millis(ms)),
-            }
+    fn failures_leave_no_gap_and_never_hide_the_lag(
+        steps in prop::collection::vec((0..5_usize, 0..4_usize, 0..4_usize), 1..20),
+    ) {
+        let mut world = synced_store();
+        for (fault, leader, count) in steps {
+            let faults = [Fault::Lost, Fault::AckLost, Fault::Hangs, Fault::Refused];
+            world.hq().faults.extend(faults.get(fault));
+            (0..3).for_each(|lane| world.set_leader(lane, lane == leader));
+            world.append(count);
+            world.run_for(SECOND);
+            prop_assert!((0..3).all(|lane| world.reported_missing(lane) >= world.missing()));
         }
-        world.hq.lock().unwrap().faults.clear();
-        world.store.lock().unwrap().cursor_failures = 0;
-        world.set_leader(1, false);
-        world.set_leader(2, false);
-        world.set_leader(0, true);
-        world.append(1);
         world.run_for(2 * MINUTE);
-        world.release_held();
-        world.append(1);
-        world.run_for(2 * MINUTE);
-        world.hq.lock().unwrap().gaps = 0;
         world.assert_in_sync();
+        prop_assert!((0..3).all(|lane| world.reported_missing(lane) == 0));
     }
 }

@@ -1,28 +1,42 @@
 //! A single-threaded simulation of a store, its lanes and head office, in virtual time.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::FutureExt;
 use futures::channel::oneshot;
-use futures::executor::{LocalPool, LocalSpawner};
-use futures::future::BoxFuture;
+use futures::executor::LocalPool;
+use futures::future::{BoxFuture, RemoteHandle, join3};
 use futures::task::LocalSpawnExt;
-use ledger::{Entry, Epoch, LaneId, StoreId};
+use ledger::{Entry, EntryBody, EntryHash, Fact, Head, Hlc, LaneId, Seq, StoreId};
 use providers::{Clock, Random};
 use sync::{
-    CommittedState, CommittedStateError, Downloader, DownloaderDeps, HqLink, HqLinkError,
-    PublicationSink, StoreIdentity, UploadStatus, Uploader, UploaderDeps,
+    CommittedStateError, Downloader, DownloaderDeps, HqLink, HqLinkError, PeerSyncReports,
+    PublicationSink, SyncRole, UploadSource, UploadStatus, Uploader, UploaderDeps, UploaderHandle,
 };
 use tokio::sync::watch;
 use wire::{
-    HQ_BATCH_ENTRIES_MAX, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqLane,
-    HqPublication, HqReceipt,
+    Heads, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqJournal, HqJournals,
+    HqPublication, HqReceipt, HqRoster, journals_digest,
 };
 
-pub const STORE: StoreId = StoreId([7; 16]);
+const STORE: StoreId = StoreId([7; 16]);
+pub const START_MS: u64 = 1_795_773_600_000;
+
+type Journals = BTreeMap<LaneId, Vec<Entry>>;
+
+pub fn lane_id(lane: usize) -> LaneId {
+    LaneId([lane as u8 + 1; 16])
+}
+
+fn head_of(journal: &[Entry]) -> Head {
+    journal.last().map_or(Head::default(), |last| Head {
+        next_seq: last.seq + 1,
+        hash: last.hash(),
+    })
+}
 
 /// A clock that advances only when all tasks are waiting.
 #[derive(Default)]
@@ -37,7 +51,7 @@ struct Timers {
 
 impl Clock for VirtualClock {
     fn wall_ms(&self) -> u64 {
-        self.monotonic_time().as_millis() as u64
+        START_MS + self.monotonic_time().as_millis() as u64
     }
 
     fn monotonic_time(&self) -> Duration {
@@ -88,73 +102,80 @@ impl Random for CountingRandom {
 /// The fault to inject into one delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// No fault: both the batch and the response arrive.
-    Arrives,
     /// The batch is lost.
     Lost,
     /// The batch arrives, but the response is lost.
     AckLost,
     /// The batch is lost, and the request never completes.
     Hangs,
-    /// The batch arrives when the test releases it, even if the sender has given up.
-    Held,
     Refused,
 }
 
-/// A fake head office. Like the real one, it accepts only entries that continue from its cursor.
+/// A fake head office and the line to it. Like the real one, it stores only entries that continue a journal.
 #[derive(Default)]
 pub struct FakeHq {
-    pub held: Vec<(u64, Entry)>,
+    pub held: Journals,
     pub faults: VecDeque<Fault>,
-    /// The number of entries in each attempted delivery, in order.
-    pub tried: Vec<usize>,
-    /// The number of batches that left a gap after head office's cursor.
-    pub gaps: u64,
-    /// Overrides the cursor that head office reports.
-    pub reported_cursor: Option<u64>,
-    /// If set, head office stores nothing and reports an unchanged cursor.
-    pub accepts_nothing: bool,
+    /// The lanes whose requests are never answered.
+    pub offline: BTreeSet<usize>,
+    /// The line's bytes per second and round trip.
+    pub line: Option<(usize, Duration)>,
+    /// A journal whose entries are not stored.
+    pub refused: Option<LaneId>,
+    /// The sender of each batch with entries that arrived, and the total size of those entries.
+    pub senders: Vec<usize>,
+    pub bytes: usize,
+    pub duplicates: u64,
     /// The numbers of all publications, in order.
     pub published: Vec<u64>,
     /// The number of upcoming publication requests that will fail.
     pub requests_to_lose: u32,
     /// The `after` argument of each publication request.
     pub requests: Vec<u64>,
-    in_flight: VecDeque<(HqBatch, oneshot::Sender<HqAck>)>,
 }
 
 impl FakeHq {
-    pub fn cursor(&self) -> u64 {
-        self.reported_cursor.unwrap_or(self.held.len() as u64)
-    }
-
-    fn ingest(&mut self, batch: HqBatch) -> HqAck {
-        assert_eq!(batch.store, STORE);
-        assert!(batch.entries.len() <= HQ_BATCH_ENTRIES_MAX);
-        for entry in &batch.entries {
-            assert!(batch.lanes.iter().any(|l| l.lane == entry.entry.lane));
-        }
-        if !self.accepts_nothing {
-            let cursor = self.held.len() as u64;
-            if batch.entries.first().is_some_and(|e| e.global > cursor + 1) {
-                self.gaps += 1;
-            } else {
-                let new = batch.entries.into_iter().filter(|e| e.global > cursor);
-                self.held.extend(new.map(|e| (e.global, e.entry)));
+    fn ingest(&mut self, sender: usize, batch: HqBatch) -> HqAck {
+        self.senders
+            .extend((!batch.entries.is_empty()).then_some(sender));
+        self.bytes += batch.entries.len();
+        for entry in batch.entries.unpack(STORE).unwrap() {
+            let journal = self.held.entry(entry.lane).or_default();
+            self.duplicates += u64::from(entry.seq <= journal.len() as u64);
+            if entry.seq == journal.len() as u64 + 1 && self.refused != Some(entry.lane) {
+                journal.push(entry);
             }
         }
+        let held = self.held.iter().filter(|(_, journal)| !journal.is_empty());
+        let journals = HqJournals::from_iter(held.map(|(lane, journal)| {
+            let (head, forks) = (head_of(journal), Vec::new());
+            (*lane, HqJournal { head, forks })
+        }));
+        // No journal forks here, so head office holds every probe.
         HqAck {
-            cursor: self.cursor(),
+            journals: (batch.expected != Some(journals_digest(&journals))).then_some(journals),
+            found: batch.probes.into_iter().rev().collect(),
             published: self.published.last().copied().unwrap_or(0),
         }
     }
 }
 
-#[derive(Clone, Default)]
-struct FakeLink(Arc<Mutex<FakeHq>>);
+struct FakeLink {
+    hq: Arc<Mutex<FakeHq>>,
+    lane: usize,
+    clock: Arc<VirtualClock>,
+}
 
 #[async_trait]
 impl HqLink for FakeLink {
+    async fn witness(
+        &self,
+        _: StoreId,
+        _: ledger::WitnessRequest,
+    ) -> Result<ledger::WitnessRecord, HqLinkError> {
+        unreachable!("neither the uploader nor the downloader asks the witness")
+    }
+
     async fn request_reservations(
         &self,
         _: StoreId,
@@ -164,32 +185,35 @@ impl HqLink for FakeLink {
     }
 
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
-        let unreachable = || HqLinkError::Unreachable("the line is down".to_owned());
-        let late = {
-            let mut hq = self.0.lock().unwrap();
-            hq.tried.push(batch.entries.len());
-            match hq.faults.pop_front().unwrap_or(Fault::Arrives) {
-                Fault::Arrives => return Ok(hq.ingest(batch)),
-                Fault::Lost => return Err(unreachable()),
-                Fault::Refused => {
-                    return Err(HqLinkError::Refused("the token is wrong".to_owned()));
-                }
-                Fault::AckLost => {
-                    hq.ingest(batch);
-                    return Err(unreachable());
-                }
-                Fault::Hangs => None,
-                Fault::Held => {
-                    let (sender, receiver) = oneshot::channel();
-                    hq.in_flight.push_back((batch, sender));
-                    Some(receiver)
-                }
-            }
+        let (fault, line) = {
+            let mut hq = self.hq.lock().unwrap();
+            let offline = hq.offline.contains(&self.lane).then_some(Fault::Hangs);
+            (offline.or_else(|| hq.faults.pop_front()), hq.line)
         };
-        match late {
-            Some(receiver) => receiver.await.map_err(|_| unreachable()),
-            None => std::future::pending().await,
+        if let Some((rate, round_trip)) = line {
+            let transfer = Duration::from_secs_f64(batch.entries.len() as f64 / rate as f64);
+            self.clock.sleep(round_trip + transfer).await;
         }
+        let unreachable = HqLinkError::Unreachable("the line is down".to_owned());
+        match fault {
+            None => Ok(self.hq.lock().unwrap().ingest(self.lane, batch)),
+            Some(Fault::Lost) => Err(unreachable),
+            Some(Fault::Refused) => Err(HqLinkError::Refused("the token is wrong".to_owned())),
+            Some(Fault::AckLost) => {
+                self.hq.lock().unwrap().ingest(self.lane, batch);
+                Err(unreachable)
+            }
+            Some(Fault::Hangs) => std::future::pending().await,
+        }
+    }
+
+    async fn fetch_entries(
+        &self,
+        _: StoreId,
+        _: LaneId,
+        _: Seq,
+    ) -> Result<Vec<Entry>, HqLinkError> {
+        unreachable!("neither the uploader nor the downloader fetches entries")
     }
 
     async fn next_publication(
@@ -198,7 +222,7 @@ impl HqLink for FakeLink {
         after: u64,
     ) -> Result<Option<HqPublication>, HqLinkError> {
         assert_eq!(store, STORE);
-        let mut hq = self.0.lock().unwrap();
+        let mut hq = self.hq.lock().unwrap();
         hq.requests.push(after);
         let next = hq.published.iter().find(|number| **number > after);
         let next = next.map(|number| HqPublication {
@@ -230,10 +254,6 @@ impl HqLink for FakeLink {
 /// The store's committed state, the same for every lane.
 #[derive(Default)]
 pub struct FakeStore {
-    pub entries: Vec<Entry>,
-    pub cursor: u64,
-    pub cursor_failures: u32,
-    pub recovered: bool,
     /// The numbers of the applied publications, in order.
     pub publications: Vec<u64>,
     /// Whether the lanes do not know their store yet, because they have not applied its creation.
@@ -241,62 +261,10 @@ pub struct FakeStore {
     pub apply_failures: u32,
     /// The number of attempts to apply a publication out of order.
     pub refused: u32,
-    applied: Option<watch::Sender<u64>>,
 }
 
 #[derive(Clone)]
 struct FakeCommitted(Arc<Mutex<FakeStore>>);
-
-#[async_trait]
-impl CommittedState for FakeCommitted {
-    fn store_identity(&self) -> Result<Option<StoreIdentity>, CommittedStateError> {
-        let recovered = Epoch { number: 2, mark: 7 };
-        Ok(Some(StoreIdentity {
-            id: STORE,
-            name: "Corner shop".to_owned(),
-            epoch: if self.0.lock().unwrap().recovered {
-                recovered
-            } else {
-                Epoch::FIRST
-            },
-        }))
-    }
-
-    fn lanes(&self) -> Result<Vec<HqLane>, CommittedStateError> {
-        Ok((1..=3).map(hq_lane).collect())
-    }
-
-    fn hq_cursor(&self) -> Result<u64, CommittedStateError> {
-        Ok(self.0.lock().unwrap().cursor)
-    }
-
-    fn entries_after(
-        &self,
-        after: u64,
-        limit: usize,
-    ) -> Result<Vec<(u64, Entry)>, CommittedStateError> {
-        let store = self.0.lock().unwrap();
-        let numbered = (1..).zip(store.entries.iter().cloned());
-        Ok(numbered
-            .filter(|(global, _)| *global > after)
-            .take(limit)
-            .collect())
-    }
-
-    async fn advance_cursor(&self, cursor: u64) -> Result<(), CommittedStateError> {
-        let mut store = self.0.lock().unwrap();
-        if store.cursor_failures > 0 {
-            store.cursor_failures -= 1;
-            return Err(CommittedStateError("no quorum".to_owned()));
-        }
-        if cursor > store.entries.len() as u64 {
-            return Err(CommittedStateError("not an entry of this store".to_owned()));
-        }
-        store.cursor = store.cursor.max(cursor);
-        store.applied.as_ref().unwrap().send_modify(|n| *n += 1);
-        Ok(())
-    }
-}
 
 #[async_trait]
 impl PublicationSink for FakeCommitted {
@@ -325,104 +293,183 @@ impl PublicationSink for FakeCommitted {
     }
 }
 
-fn hq_lane(number: u8) -> HqLane {
-    HqLane {
-        lane: LaneId([number; 16]),
-        number: u32::from(number),
-        name: format!("Lane {number}"),
+/// A lane's disk and role, and the channels into its uploader.
+#[derive(Default)]
+struct FakeLane {
+    journals: Mutex<Journals>,
+    saved: Mutex<HqJournals>,
+    is_leader: Mutex<bool>,
+    commits: watch::Sender<u64>,
+    peers: watch::Sender<PeerSyncReports>,
+}
+
+impl UploadSource for FakeLane {
+    fn heads(&self) -> Heads {
+        let journals = self.journals.lock().unwrap();
+        journals
+            .iter()
+            .map(|(lane, journal)| (*lane, head_of(journal)))
+            .collect()
+    }
+
+    fn read(
+        &self,
+        lane: LaneId,
+        from: Seq,
+        entries_max: usize,
+        _: usize,
+    ) -> Result<Vec<Entry>, CommittedStateError> {
+        let journal = &self.journals.lock().unwrap()[&lane][from as usize - 1..];
+        Ok(journal.iter().take(entries_max).cloned().collect())
+    }
+
+    fn committed_head(&self, _: LaneId) -> Option<Head> {
+        None
+    }
+
+    fn roster(&self) -> HqRoster {
+        HqRoster::default()
+    }
+
+    fn role(&self) -> SyncRole {
+        if *self.is_leader.lock().unwrap() {
+            SyncRole::Leader
+        } else {
+            SyncRole::Member
+        }
+    }
+
+    fn save(&self, journals: &HqJournals) {
+        self.saved.lock().unwrap().clone_from(journals);
     }
 }
 
 pub struct World {
     pub hq: Arc<Mutex<FakeHq>>,
     pub store: Arc<Mutex<FakeStore>>,
-    pub status: Vec<watch::Receiver<UploadStatus>>,
-    leading: Vec<watch::Sender<bool>>,
-    applied: watch::Sender<u64>,
+    /// Every entry that any lane has written.
+    written: Journals,
+    lanes: Vec<Arc<FakeLane>>,
+    /// Each lane's process, which stops when it is dropped.
+    processes: BTreeMap<usize, (UploaderHandle, RemoteHandle<()>)>,
     clock: Arc<VirtualClock>,
     pool: LocalPool,
-    ended: Arc<Mutex<usize>>,
 }
 
 impl World {
     /// Creates a store with `lanes` lanes and no leader.
     pub fn new(lanes: usize) -> World {
-        let (applied, watched) = watch::channel(0);
         let mut world = World {
             hq: Arc::default(),
             store: Arc::default(),
-            status: Vec::new(),
-            leading: Vec::new(),
-            applied: applied.clone(),
+            written: Journals::new(),
+            lanes: (0..lanes).map(|_| Arc::default()).collect(),
+            processes: BTreeMap::new(),
             clock: Arc::default(),
             pool: LocalPool::new(),
-            ended: Arc::default(),
         };
-        world.store.lock().unwrap().applied = Some(applied);
-        let spawner = world.pool.spawner();
-        for _ in 0..lanes {
-            world.start_lane(&spawner, watched.clone());
-        }
+        (0..lanes).for_each(|lane| world.restart(lane));
         world
     }
 
-    fn start_lane(&mut self, spawner: &LocalSpawner, applied: watch::Receiver<u64>) {
-        let (leading, is_leader) = watch::channel(false);
-        let (uploader, status) = Uploader::new(UploaderDeps {
-            committed: Arc::new(FakeCommitted(self.store.clone())),
-            link: Arc::new(FakeLink(self.hq.clone())),
-            clock: self.clock.clone(),
-            random: Arc::new(CountingRandom(Mutex::new(self.leading.len() as u64))),
-            is_leader: is_leader.clone(),
-            applied,
+    /// Starts a new process for a lane.
+    pub fn restart(&mut self, lane: usize) {
+        let (source, clock) = (self.lanes[lane].clone(), self.clock.clone());
+        let link = Arc::new(FakeLink {
+            hq: self.hq.clone(),
+            lane,
+            clock: clock.clone(),
+        });
+        let random = Arc::new(CountingRandom(Mutex::new(lane as u64)));
+        source.peers.send_replace(PeerSyncReports::new());
+        let saved = source.saved.lock().unwrap().clone();
+        let (uploader, handle) = Uploader::new(UploaderDeps {
+            store: STORE,
+            lane: lane_id(lane),
+            saved,
+            link: link.clone(),
+            clock: clock.clone(),
+            random: random.clone(),
+            commits: source.commits.subscribe(),
+            peers: source.peers.subscribe(),
+            source,
         });
         let downloader = Downloader::new(DownloaderDeps {
             sink: Arc::new(FakeCommitted(self.store.clone())),
-            link: Arc::new(FakeLink(self.hq.clone())),
-            clock: self.clock.clone(),
-            random: Arc::new(CountingRandom(Mutex::new(self.leading.len() as u64))),
-            is_leader,
-            upload_status: status.clone(),
+            link,
+            clock: clock.clone(),
+            random,
+            is_syncing: handle.is_syncing.clone(),
+            upload_status: handle.status.clone(),
         });
-        self.leading.push(leading);
-        self.status.push(status);
-        for task in [uploader.run().boxed_local(), downloader.run().boxed_local()] {
-            let ended = self.ended.clone();
-            spawner
-                .spawn_local(async move {
-                    task.await;
-                    *ended.lock().unwrap() += 1;
-                })
-                .unwrap();
-        }
+        let (mut reports, mut peers) = (handle.report.clone(), self.lanes.clone());
+        peers.remove(lane);
+        let send_reports = async move {
+            while reports.changed().await.is_ok() {
+                let report = (clock.monotonic_time(), reports.borrow().clone());
+                for peer in &peers {
+                    peer.peers
+                        .send_modify(|all| drop(all.insert(lane_id(lane), report.clone())));
+                }
+            }
+        };
+        let process = join3(uploader.run(), downloader.run(), send_reports).map(drop);
+        let process = self.pool.spawner().spawn_local_with_handle(process);
+        self.processes.insert(lane, (handle, process.unwrap()));
     }
 
-    /// Commits `count` more entries of `bytes` bytes each, rotating through the lanes.
-    pub fn append_sized(&mut self, count: usize, bytes: usize) {
-        let mut store = self.store.lock().unwrap();
-        for _ in 0..count {
-            let number = store.entries.len() as u64;
-            store.entries.push(Entry {
-                lane: LaneId([(number % 3) as u8 + 1; 16]),
-                seq: number / 3 + 1,
-                bytes: vec![number as u8; bytes],
-            });
+    /// Writes an entry in a lane's journal, and stores it on every lane or `only_at` one.
+    pub fn write(&mut self, lane: usize, fact: Fact, only_at: Option<usize>) {
+        let journal = self.written.entry(lane_id(lane)).or_default();
+        let head = head_of(journal);
+        let entry = Entry::from_body(&EntryBody {
+            v: 1,
+            store: STORE,
+            lane: lane_id(lane),
+            seq: head.next_seq,
+            prev: head.hash,
+            hlc: Hlc::default().tick(self.clock.wall_ms()),
+            fact,
+        });
+        for (index, holder) in self.lanes.iter().enumerate() {
+            if only_at.is_none_or(|only| only == index) {
+                let mut journals = holder.journals.lock().unwrap();
+                journals.entry(entry.lane).or_default().push(entry.clone());
+                holder.commits.send_modify(|commits| *commits += 1);
+            }
         }
-        drop(store);
-        self.applied.send_modify(|n| *n += 1);
+        journal.push(entry);
     }
 
+    /// Writes an entry of about `bytes` bytes that compresses to half of that.
+    pub fn write_noise(&mut self, lane: usize, bytes: usize) {
+        let mut hash = self
+            .written
+            .get(&lane_id(lane))
+            .map_or(EntryHash::GENESIS, |journal| head_of(journal).hash);
+        let mut reason = String::new();
+        while reason.len() < bytes {
+            hash = EntryHash::compute(&[&hash.0[..], b"noise"].concat());
+            reason.push_str(&hash.to_string());
+        }
+        self.write(
+            lane,
+            Fact::SellingResumed {
+                reason,
+                since_ms: 0,
+            },
+            None,
+        );
+    }
+
+    /// Writes `count` entries, rotating through the lanes.
     pub fn append(&mut self, count: usize) {
-        self.append_sized(count, 10);
+        (0..count).for_each(|n| self.write(n % self.lanes.len(), Fact::LaneClosed, None));
     }
 
     /// Sets whether `lane` believes that it is the leader.
-    pub fn set_leader(&mut self, lane: usize, leading: bool) {
-        self.leading[lane].send_replace(leading);
-    }
-
-    pub fn inject_faults(&mut self, faults: &[Fault]) {
-        self.hq.lock().unwrap().faults.extend(faults);
+    pub fn set_leader(&mut self, lane: usize, is_leader: bool) {
+        *self.lanes[lane].is_leader.lock().unwrap() = is_leader;
     }
 
     pub fn run_for(&mut self, duration: Duration) {
@@ -433,39 +480,48 @@ impl World {
         }
     }
 
-    /// Delivers all held batches to head office.
-    pub fn release_held(&mut self) {
-        let mut hq = self.hq.lock().unwrap();
-        while let Some((batch, sender)) = hq.in_flight.pop_front() {
-            let ack = hq.ingest(batch);
-            // The sender may have given up.
-            let _ = sender.send(ack);
+    /// Flushes a lane. Returns the outcome and the number of whole seconds that it took.
+    pub fn flush(&mut self, lane: usize) -> (bool, u64) {
+        let (handle, started) = (self.processes[&lane].0.clone(), self.clock.monotonic_time());
+        let mut flush = handle.flush();
+        loop {
+            if let Some(outcome) = (&mut flush).now_or_never() {
+                return (outcome, (self.clock.monotonic_time() - started).as_secs());
+            }
+            self.run_for(Duration::from_millis(10));
         }
     }
 
-    /// Shuts the lanes down cleanly and returns the number of uploaders and downloaders that stopped.
-    pub fn close(mut self) -> usize {
-        self.leading.clear();
-        self.pool.run_until_stalled();
-        *self.ended.lock().unwrap()
+    pub fn hq(&self) -> MutexGuard<'_, FakeHq> {
+        self.hq.lock().unwrap()
     }
 
-    pub fn attempted_batch_sizes(&self) -> Vec<usize> {
-        self.hq.lock().unwrap().tried.clone()
+    /// Returns the lanes from which head office has received entries.
+    pub fn senders(&self) -> Vec<usize> {
+        Vec::from_iter(BTreeSet::from_iter(self.hq().senders.clone()))
     }
 
-    pub fn problem(&self, lane: usize) -> Option<String> {
-        self.status[lane].borrow().problem.clone()
+    pub fn status(&self, lane: usize) -> UploadStatus {
+        self.processes[&lane].0.status.borrow().clone()
     }
 
-    /// Asserts that head office has each of the store's entries once and in order, that no batch left a gap,
-    /// and that the store's cursor is up to date.
+    /// Returns the number of entries that head office lacks.
+    pub fn missing(&self) -> u64 {
+        let count = |journals: &Journals| journals.values().map(Vec::len).sum::<usize>();
+        (count(&self.written) - count(&self.hq().held)) as u64
+    }
+
+    /// Returns the number of entries that head office lacks according to `lane`.
+    pub fn reported_missing(&self, lane: usize) -> u64 {
+        let (status, heads) = (self.status(lane), self.lanes[lane].heads());
+        heads
+            .iter()
+            .map(|(lane, head)| status.missing_entries(*lane, head.next_seq))
+            .sum()
+    }
+
+    #[track_caller]
     pub fn assert_in_sync(&self) {
-        let hq = self.hq.lock().unwrap();
-        let store = self.store.lock().unwrap();
-        let expected: Vec<_> = (1..).zip(store.entries.iter().cloned()).collect();
-        assert_eq!(hq.held, expected);
-        assert_eq!(store.cursor, store.entries.len() as u64);
-        assert_eq!(hq.gaps, 0);
+        assert_eq!(self.hq().held, self.written);
     }
 }

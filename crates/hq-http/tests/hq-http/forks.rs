@@ -1,0 +1,191 @@
+//! Tests forked journals with the real uploader and the real head office.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures::future::BoxFuture;
+use hq::{EntryPage, ForkSummary};
+use hq_http::HttpHqLink;
+use ledger::{Entry, Head, LaneId, Seq};
+use providers::{Clock, Random};
+use sync::{
+    CommittedStateError, SyncProblem, SyncRole, UploadSource, UploadStatus, Uploader, UploaderDeps,
+};
+use tokio::sync::watch;
+use wire::{Heads, HqJournals, HqRoster};
+
+use crate::office::Office;
+use crate::test_store::{DAY, TestStore};
+
+struct Machine(Instant);
+
+impl Clock for Machine {
+    fn wall_ms(&self) -> u64 {
+        0
+    }
+
+    fn monotonic_time(&self) -> Duration {
+        self.0.elapsed()
+    }
+
+    fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
+        Box::pin(tokio::time::sleep(duration))
+    }
+}
+
+impl Random for Machine {
+    fn fill(&self, bytes: &mut [u8]) {
+        bytes.fill(7);
+    }
+}
+
+impl UploadSource for TestStore {
+    fn heads(&self) -> Heads {
+        let heads = self.lanes.iter().map(|(lane, head)| (lane.lane, *head));
+        heads.collect()
+    }
+
+    fn read(
+        &self,
+        lane: LaneId,
+        from: Seq,
+        entries_max: usize,
+        _: usize,
+    ) -> Result<Vec<Entry>, CommittedStateError> {
+        let entries = self
+            .committed
+            .iter()
+            .filter(|entry| entry.lane == lane && entry.seq >= from);
+        Ok(entries.take(entries_max).cloned().collect())
+    }
+
+    fn committed_head(&self, lane: LaneId) -> Option<Head> {
+        self.heads().get(&lane).copied()
+    }
+
+    fn roster(&self) -> HqRoster {
+        self.batch(1, 0).roster.unwrap()
+    }
+
+    fn role(&self) -> SyncRole {
+        SyncRole::Member
+    }
+
+    fn save(&self, _: &HqJournals) {}
+}
+
+/// Flushes `store`'s journals from one of its lanes. Returns the outcome and the lane's status.
+async fn flush(office: &Office, store: &TestStore, lane: usize) -> (bool, UploadStatus) {
+    let machine = Arc::new(Machine(Instant::now()));
+    let (commits, peers) = (watch::Sender::new(0), watch::Sender::default());
+    let (uploader, handle) = Uploader::new(UploaderDeps {
+        store: store.store,
+        lane: store.lane(lane),
+        source: Arc::new(store.clone()),
+        saved: HqJournals::new(),
+        link: Arc::new(HttpHqLink::new(&office.url(""), office.running.token()).unwrap()),
+        clock: machine.clone(),
+        random: machine,
+        commits: commits.subscribe(),
+        peers: peers.subscribe(),
+    });
+    tokio::spawn(uploader.run());
+    let is_complete = handle.flush().await;
+    (is_complete, handle.status.borrow().clone())
+}
+
+/// Returns the amount that head office counts for each lane, and the forks of the first lane.
+async fn summary(office: &Office) -> (Vec<i64>, Vec<ForkSummary>) {
+    let totals = office
+        .totals("")
+        .await
+        .into_iter()
+        .map(|row| row.total.total);
+    (
+        totals.collect(),
+        office.stores().await.remove(0).lanes.remove(0).forks,
+    )
+}
+
+#[tokio::test]
+async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
+    // The real branch is shorter than the clone's, equally long, or longer.
+    for real_sales in [2, 5, 9] {
+        let office = Office::open().await;
+        let mut real = TestStore::new(1, 2);
+        (0..20).for_each(|_| real.sell(0, DAY, 1));
+        let mut clone = real.clone();
+        (0..5).for_each(|_| clone.sell(0, DAY, 1_000));
+        assert!(flush(&office, &clone, 0).await.0);
+        (0..real_sales).for_each(|_| real.sell(0, DAY, 10));
+        real.sell(1, DAY, 7);
+
+        // A lane's own word is not enough, because it could be the clone.
+        let (is_complete, status) = flush(&office, &real, 0).await;
+        assert!(!is_complete);
+        assert_eq!(status.problem, Some(SyncProblem::Forked(real.lane(0))));
+        assert_eq!(status.sales, real_sales);
+        assert_eq!(status.missing_from[&real.lane(0)], 21);
+        let (totals, forks) = summary(&office).await;
+        assert_eq!(totals, [5_020, 7], "the other journal is not blocked");
+        assert_eq!(
+            (forks.len(), forks[0].from, forks[0].sales),
+            (1, 21, real_sales)
+        );
+
+        real.sell(0, DAY, 10);
+        let (is_complete, status) = flush(&office, &real, 1).await;
+        assert!(is_complete, "{status:?}");
+        assert_eq!((status.sales, status.forked_lanes), (0, vec![real.lane(0)]));
+        let expected = [20 + 10 * (real_sales as i64 + 1), 7];
+        let (totals, forks) = summary(&office).await;
+        assert_eq!(
+            (totals, forks.len(), forks[0].sales),
+            (expected.to_vec(), 1, 5)
+        );
+        assert_eq!(
+            office.journal(real.store, real.lane(0), 100).await,
+            real.journal(0)
+        );
+
+        // The displaced branch still grows as evidence, but never counts again.
+        clone.sell(0, DAY, 1_000);
+        assert!(!flush(&office, &clone, 1).await.0);
+        assert_eq!(summary(&office).await.0, expected);
+        let path = format!(
+            "/v1/lanes/{}/entries?store={}&fork={}",
+            real.lane(0),
+            real.store,
+            forks[0].id
+        );
+        let page: EntryPage = office
+            .get(&path)
+            .send()
+            .await
+            .unwrap()
+            .json()
+            .await
+            .unwrap();
+        let kept = page
+            .entries
+            .iter()
+            .map(|entry| entry.to_entry(real.lane(0)));
+        assert_eq!(Vec::from_iter(kept), clone.committed[20..]);
+        assert!(office.quarantined().await.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn a_replica_that_is_only_behind_is_not_a_fork() {
+    let office = Office::open().await;
+    let mut store = TestStore::new(1, 2);
+    store.sell_some(10);
+    let behind = store.clone();
+    store.sell(0, DAY, 1);
+    assert!(flush(&office, &store, 0).await.0);
+    let (is_complete, status) = flush(&office, &behind, 1).await;
+    assert_eq!(
+        (is_complete, status.sales, status.forked_lanes),
+        (true, 0, Vec::new())
+    );
+}

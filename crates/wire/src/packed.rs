@@ -1,0 +1,211 @@
+//! The compressed form in which journal entries travel between a store and head office.
+//!
+//! Entries are grouped into *runs* of consecutive entries from one journal. A run states its store, lane,
+//! first sequence number and previous hash once. The receiver recomputes these fields for every entry, and
+//! verifies the result against the hash of the run's last entry. All runs are compressed into one zstd frame
+//! with a bundled dictionary (see `dictionary/make.py`).
+//!
+//! Invariant: unpacking returns exactly the bytes that were packed, even for a malformed entry.
+
+use ledger::{Entry, EntryHash, LaneId, Seq, StoreId};
+use serde::{Deserialize, Serialize};
+
+use crate::codec::{compress, decompress};
+use crate::{HQ_BATCH_ENTRIES_MAX, WireError};
+
+const DICTIONARY: &[u8] = include_bytes!("../dictionary/entries.dict");
+
+/// The offset of the omitted fields in an entry. They follow the CBOR map header and the version.
+const OMITTED_AT: usize = 4;
+/// The bytes between an entry's previous hash and the eight bytes of its wall-clock time.
+const TIME_KEY: &[u8] = b"chlc\xa2gwall_ms\x1b";
+/// The length of the hash prefix that verifies a run. It detects corruption, not forgery.
+const CHECK_BYTES: usize = 8;
+
+/// Compressed journal entries of one store. The default value holds no entries.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct PackedEntries(#[serde(with = "serde_bytes")] Vec<u8>);
+
+impl PackedEntries {
+    /// Packs entries. Those of each lane keep their order. Fails if they exceed the size of a message.
+    pub fn pack(store: StoreId, entries: &[Entry]) -> Result<PackedEntries, WireError> {
+        if entries.is_empty() {
+            return Ok(PackedEntries::default());
+        }
+        let mut sorted: Vec<&Entry> = entries.iter().collect();
+        sorted.sort_by_key(|entry| entry.lane);
+        let mut plain = Vec::new();
+        let continues =
+            |a: &&Entry, b: &&Entry| a.lane == b.lane && a.seq.checked_add(1) == Some(b.seq);
+        for run in sorted.chunk_by(continues) {
+            write_run(&mut plain, store, run);
+        }
+        compress(&plain, DICTIONARY).map(PackedEntries)
+    }
+
+    /// Returns the entries, grouped by lane. Fails if they are corrupt or exceed the limits of a batch.
+    pub fn unpack(&self, store: StoreId) -> Result<Vec<Entry>, WireError> {
+        let mut entries = Vec::new();
+        if self.is_empty() {
+            return Ok(entries);
+        }
+        let plain = decompress(&self.0, DICTIONARY)?;
+        let mut reader = Reader(&plain);
+        while !reader.0.is_empty() {
+            read_run(&mut reader, store, &mut entries)?;
+        }
+        Ok(entries)
+    }
+
+    /// Returns the compressed size in bytes.
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+/// Returns the CBOR encoding of an entry's store, lane and sequence number, up to its previous hash.
+fn id_fields(store: StoreId, lane: LaneId, seq: Seq) -> Vec<u8> {
+    let fields = [b"estoreP", &store.0[..], b"dlaneP", &lane.0, b"cseq"].concat();
+    let mut fields = cbor4ii::serde::to_vec(fields, &seq).expect("a number always encodes");
+    fields.extend(b"dprevX\x20");
+    fields
+}
+
+/// An entry without the fields that the receiver recomputes.
+struct Stripped<'a> {
+    prev: [u8; 32],
+    wall_ms: u64,
+    before: &'a [u8],
+    after: &'a [u8],
+}
+
+/// Splits an entry. Returns `None` if it does not have the usual layout.
+fn strip(store: StoreId, entry: &Entry) -> Option<Stripped<'_>> {
+    let (before, rest) = entry.bytes.split_at_checked(OMITTED_AT)?;
+    let rest = rest.strip_prefix(id_fields(store, entry.lane, entry.seq).as_slice())?;
+    let (prev, rest) = rest.split_first_chunk()?;
+    let (wall_ms, after) = rest.strip_prefix(TIME_KEY)?.split_first_chunk()?;
+    Some(Stripped {
+        prev: *prev,
+        wall_ms: u64::from_be_bytes(*wall_ms),
+        before,
+        after,
+    })
+}
+
+/// Writes the run's header, then each entry's length and time, and then the entries. The lowest bit of a
+/// length says whether the entry is stripped.
+fn write_run(out: &mut Vec<u8>, store: StoreId, run: &[&Entry]) {
+    let mut prev = strip(store, run[0]).map_or(EntryHash::GENESIS.0, |first| first.prev);
+    out.extend(run[0].lane.0);
+    out.extend(prev);
+    write_number(out, run[0].seq);
+    write_number(out, run.len() as u64);
+    let (mut bodies, mut wall_ms) = (Vec::new(), 0);
+    for entry in run {
+        match strip(store, entry).filter(|stripped| stripped.prev == prev) {
+            Some(stripped) => {
+                write_number(out, (stripped.after.len() as u64) << 1 | 1);
+                write_number(out, stripped.wall_ms.wrapping_sub(wall_ms));
+                wall_ms = stripped.wall_ms;
+                bodies.extend_from_slice(stripped.before);
+                bodies.extend_from_slice(stripped.after);
+            }
+            None => {
+                write_number(out, (entry.bytes.len() as u64) << 1);
+                bodies.extend_from_slice(&entry.bytes);
+            }
+        }
+        prev = entry.hash().0;
+    }
+    out.extend(&prev[..CHECK_BYTES]);
+    out.extend_from_slice(&bodies);
+}
+
+fn read_run(
+    reader: &mut Reader<'_>,
+    store: StoreId,
+    out: &mut Vec<Entry>,
+) -> Result<(), WireError> {
+    let (lane, mut prev) = (LaneId(reader.array()?), reader.array::<32>()?);
+    let (from, count) = (reader.number()?, reader.number()?);
+    if count > (HQ_BATCH_ENTRIES_MAX - out.len()) as u64 {
+        let reason = format!("it has more than {HQ_BATCH_ENTRIES_MAX} entries");
+        return Err(WireError::Unreadable(reason));
+    }
+    let (mut sizes, mut wall_ms) = (Vec::new(), 0_u64);
+    for _ in 0..count {
+        let length = reader.number()?;
+        let is_stripped = length & 1 == 1;
+        if is_stripped {
+            wall_ms = wall_ms.wrapping_add(reader.number()?);
+        }
+        sizes.push((length >> 1, is_stripped.then_some(wall_ms)));
+    }
+    let check = reader.array::<CHECK_BYTES>()?;
+    for (offset, (length, wall_ms)) in (0..).zip(sizes) {
+        let seq = from.wrapping_add(offset);
+        let bytes = match wall_ms {
+            Some(wall_ms) => {
+                let (before, ids) = (reader.array::<OMITTED_AT>()?, id_fields(store, lane, seq));
+                let (time, after) = (wall_ms.to_be_bytes(), reader.bytes(length)?);
+                [&before[..], &ids, &prev, TIME_KEY, &time, after].concat()
+            }
+            None => reader.bytes(length)?.to_vec(),
+        };
+        prev = EntryHash::compute(&bytes).0;
+        out.push(Entry { lane, seq, bytes });
+    }
+    if prev[..CHECK_BYTES] != check {
+        let reason = format!("the entries of lane {lane} do not match their hash");
+        return Err(WireError::Unreadable(reason));
+    }
+    Ok(())
+}
+
+/// Writes an unsigned LEB128 number.
+fn write_number(out: &mut Vec<u8>, mut number: u64) {
+    while number >= 0x80 {
+        out.push(number as u8 | 0x80);
+        number >>= 7;
+    }
+    out.push(number as u8);
+}
+
+struct Reader<'a>(&'a [u8]);
+
+fn truncated() -> WireError {
+    WireError::Unreadable("its entries are truncated".to_owned())
+}
+
+impl<'a> Reader<'a> {
+    fn bytes(&mut self, length: u64) -> Result<&'a [u8], WireError> {
+        let length = usize::try_from(length).map_err(|_| truncated())?;
+        let (bytes, rest) = self.0.split_at_checked(length).ok_or_else(truncated)?;
+        self.0 = rest;
+        Ok(bytes)
+    }
+
+    fn array<const N: usize>(&mut self) -> Result<[u8; N], WireError> {
+        let (bytes, rest) = self.0.split_first_chunk().ok_or_else(truncated)?;
+        self.0 = rest;
+        Ok(*bytes)
+    }
+
+    fn number(&mut self) -> Result<u64, WireError> {
+        let mut number = 0;
+        for shift in (0..u64::BITS).step_by(7) {
+            let [byte] = self.array()?;
+            number |= u64::from(byte & 0x7f) << shift;
+            if byte < 0x80 {
+                return Ok(number);
+            }
+        }
+        Err(truncated())
+    }
+}

@@ -1,0 +1,123 @@
+//! Messages for uploading journals. Head office answers each batch with its head of every journal, and the
+//! next batch starts there.
+
+use std::collections::BTreeMap;
+
+use ledger::{EntryHash, Head, LaneId, StoreId};
+use serde::{Deserialize, Serialize};
+
+use crate::{Heads, PackedEntries, encode};
+
+/// The maximum number of entries in one batch.
+pub const HQ_BATCH_ENTRIES_MAX: usize = 2_000;
+
+/// The maximum number of probes in one batch.
+pub const HQ_PROBES_MAX: usize = 256;
+
+/// A lane's id, number and name, for head office reports.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HqLane {
+    pub lane: LaneId,
+    pub number: u32,
+    pub name: String,
+}
+
+/// The names of a store and of all its lanes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HqRoster {
+    pub store_name: String,
+    pub lanes: Vec<HqLane>,
+}
+
+/// Journal entries for head office, committed or not. An empty batch queries head office's heads.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HqBatch {
+    pub store: StoreId,
+    /// Omitted if head office already has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub roster: Option<HqRoster>,
+    #[serde(default, skip_serializing_if = "PackedEntries::is_empty")]
+    pub entries: PackedEntries,
+    /// Positions in the sender's journals for head office to look up. See [`HqAck::found`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub probes: Vec<(LaneId, Head)>,
+    /// The heads that the store has committed for forked journals. Head office switches to the fork that
+    /// contains such a head. A lane never lists its own journal, because it could be the clone.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub committed: Heads,
+    /// The [`journals_digest`] of what the sender expects head office to hold after this batch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected: Option<u64>,
+}
+
+impl HqBatch {
+    pub fn empty(store: StoreId) -> HqBatch {
+        HqBatch {
+            store,
+            roster: None,
+            entries: PackedEntries::default(),
+            probes: Vec::new(),
+            committed: Heads::new(),
+            expected: None,
+        }
+    }
+}
+
+/// The part of one journal that head office has stored durably.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HqJournal {
+    /// The head of the main branch, which is the only one that counts in the totals.
+    pub head: Head,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub forks: Vec<HqFork>,
+}
+
+/// Another branch of a journal, which head office keeps as evidence. Journals fork when two machines run
+/// from copies of the same disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HqFork {
+    /// The position just after the first entry that differs from the main branch.
+    pub first: Head,
+    pub head: Head,
+    /// Whether this was the main branch until the store committed another one. It never becomes the main
+    /// branch again.
+    pub is_displaced: bool,
+}
+
+/// Every journal of which head office holds at least one entry.
+pub type HqJournals = BTreeMap<LaneId, HqJournal>;
+
+/// Returns a short hash of `journals`.
+pub fn journals_digest(journals: &HqJournals) -> u64 {
+    let hash = EntryHash::compute(&encode(journals).unwrap_or_default());
+    u64::from_be_bytes(std::array::from_fn(|index| hash.0[index]))
+}
+
+/// The response to a batch, sent once its entries are durable.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HqAck {
+    /// The store's journals at head office. Omitted if they match [`HqBatch::expected`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub journals: Option<HqJournals>,
+    /// For each lane, the furthest probe or duplicate entry in the batch that head office holds on any
+    /// branch. This lets the sender find the point at which its journal forked.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub found: Heads,
+    /// The number of the latest publication for this store, or 0 if there is none. This lets the store notice
+    /// new publications without polling.
+    pub published: u64,
+}
+
+/// A lane's state of synchronization with head office, which it sends to its peers.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HqSyncReport {
+    /// Whether the sender is syncing for the store and its uploads succeed.
+    pub is_syncing: bool,
+    pub is_leader: bool,
+    /// Whether the sender is working through a backlog of more than one batch.
+    pub is_draining: bool,
+    /// What head office holds, as far as the sender knows.
+    pub journals: HqJournals,
+    /// The time since head office reported `journals`, or `None` if that was before the sender started.
+    pub age_ms: Option<u64>,
+}
