@@ -4,6 +4,7 @@
 
 mod address;
 mod lane;
+mod outages;
 mod query;
 mod status;
 mod view;
@@ -12,6 +13,7 @@ pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 pub use lane::{
     CommandOutput, CommandRequest, CommandResult, LanePort, LaneProblem, RequestId, Update,
 };
+pub use outages::{OutageHistory, OutageRecord};
 pub use query::{
     CustomerMatch, CustomerProfile, FirstRun, InitialCatalog, ItemImport, ItemMatch, OpenException,
     OpenSaleLocation, PurchaseSummary, Query, QueryReply, ReceiptLookup, ReceiptVariant,

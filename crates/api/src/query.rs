@@ -108,6 +108,12 @@ pub enum Query {
     },
     /// Creates an invitation code that lets one more lane join the store.
     Invite,
+    /// Continues the store without the lanes that it is waiting for. This needs a manager's PIN or badge,
+    /// whoever is signed in.
+    ContinueWithoutLanes {
+        employee: EmployeeId,
+        pin: Pin,
+    },
     /// Sets up a new store, or an existing one that has no employees yet.
     SetUp {
         name: String,
@@ -209,6 +215,7 @@ pub enum QueryReply {
         code: String,
         valid_minutes: u32,
     },
+    Continued,
     /// The store was set up. `employee` is the manager's employee number.
     SetUp {
         employee: EmployeeId,

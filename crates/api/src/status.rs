@@ -20,7 +20,7 @@ pub enum Mode {
         #[serde(rename = "of_lanes")]
         lanes: u32,
     },
-    /// No peer is reachable. `unreplicated` is the number of sales that exist only on this lane.
+    /// No peer is reachable and the lane has no quorum. `unreplicated` is the number of sales that exist only on this lane.
     Offline {
         unreplicated: u64,
         since: Option<LocalTime>,
@@ -63,20 +63,33 @@ pub struct PeerStatus {
     pub name: String,
     pub this_lane: bool,
     pub reachable: bool,
+    /// Whether the lane was shut down cleanly and the store does not need it.
+    pub switched_off: bool,
     pub leader: bool,
     pub voter: bool,
 }
 
-/// The status of synchronization with head office.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+/// The status of synchronization with head office. It covers every entry that this lane holds or has applied,
+/// committed or not.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HqStatus {
     pub configured: bool,
-    /// The number of committed entries that head office has not acknowledged.
+    /// The number of entries that head office lacks. While `problem` is set, this counts from head office's
+    /// last known position.
     pub lag_entries: u64,
+    /// The number of receipts among those entries.
+    pub lag_sales: u64,
+    /// The time of the oldest of those entries, ignoring open sales.
+    pub lag_since: Option<LocalTime>,
+    /// The name of the lane that is syncing for the store, or `None` if no lane is known to succeed.
+    pub syncing_lane: Option<String>,
+    /// The names of the lanes whose journals forked. Head office keeps the other branches as evidence.
+    pub forked_lanes: Vec<String>,
     /// The latest head office publication that this store has applied, or 0 if there is none.
     #[serde(default)]
     pub published: u64,
-    /// The error from the last attempt, or `None` if it succeeded. Only the leader knows this.
+    /// Why entries are not reaching head office, or why this lane cannot tell. `None` only if a lane is known
+    /// to be syncing successfully, or if there is no head office.
     pub problem: Option<String>,
 }
 
@@ -117,6 +130,9 @@ pub struct LaneStatus {
     /// The number of exceptions that need manual review.
     pub exceptions: u64,
     pub lanes: Vec<PeerStatus>,
+    /// The numbers of the absent lanes that the store needs in order to commit. If they cannot be switched
+    /// on, a manager can continue without them. This is empty while the store works.
+    pub waiting_for: Vec<u32>,
     pub hq: HqStatus,
     /// `None` if the lane has no printer and no queued print jobs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -124,4 +140,16 @@ pub struct LaneStatus {
     /// Human-readable warnings about features that do not work on this machine, and about the fallbacks used
     /// instead.
     pub warnings: Vec<String>,
+}
+
+impl LaneStatus {
+    /// Returns the names of the lanes in `waiting_for`. A lane that joined while this one was switched off is
+    /// known only by its number.
+    pub fn awaited_lane_names(&self) -> Vec<String> {
+        let name = |number: &u32| {
+            let lane = self.lanes.iter().find(|lane| lane.number == *number);
+            lane.map_or_else(|| format!("#{number}"), |lane| lane.name.clone())
+        };
+        self.waiting_for.iter().map(name).collect()
+    }
 }

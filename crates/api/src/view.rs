@@ -30,6 +30,8 @@ pub struct LaneView {
     pub lane_number: u32,
     pub lane_name: String,
     pub currency: Currency,
+    /// The most that this lane may accept per business day without the store's confirmation.
+    pub daily_risk_limit: Money,
     pub now: LocalTime,
     pub register: Register,
     /// The open cart's current totals, or `None` if no cart is open.

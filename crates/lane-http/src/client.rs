@@ -127,6 +127,11 @@ impl LaneClient {
         self.get("/v1/status")
     }
 
+    /// Returns the lane's outage history for the last `days` days.
+    pub fn outages(&self, days: u32) -> Pending<'static, api::OutageHistory> {
+        self.get(&format!("/v1/outages?days={days}"))
+    }
+
     /// Fetches a path and returns the JSON response.
     pub fn get_json(&self, path: &str) -> Pending<'static, serde_json::Value> {
         self.get(path)
@@ -233,6 +238,17 @@ impl LaneClient {
         self.post_no_content(&path, &body)
     }
 
+    /// Continues the store without the lanes that it is waiting for, and returns their numbers.
+    pub fn continue_without_lanes(&self, manager: &str, pin: &str) -> Pending<'static, Vec<u32>> {
+        #[derive(serde::Deserialize)]
+        struct Continued {
+            without: Vec<u32>,
+        }
+        let body = serde_json::json!({ "manager": manager, "pin": pin });
+        let response = fetch::<Continued>(self.request(Method::POST, "/v1/continue").json(&body));
+        Box::pin(async move { Ok(response.await?.without) })
+    }
+
     /// Changes an employee's PIN.
     pub fn change_pin(
         &self,
@@ -306,13 +322,15 @@ impl LaneClient {
         )
     }
 
-    /// Like [`LaneClient::import`], but accepts any of the options `kind`, `map` and `dry_run`.
+    /// Like [`LaneClient::import`], but accepts any of the options `kind`, `map`, `dry_run` and `starts_at`.
     pub fn import_with_options<'a>(
         &self,
         options: &[(&str, &str)],
         bytes: Vec<u8>,
         progress: &'a mut (dyn FnMut(u64) + Send),
     ) -> Pending<'a, serde_json::Value> {
+        const INTERRUPTED: &str = "the connection ended before the import did. The file took effect \
+                                   completely or not at all, and importing it again is safe";
         let url =
             reqwest::Url::parse_with_params("http://lane", options).expect("a literal address");
         let path = format!("/v1/import?{}", url.query().unwrap_or_default());
@@ -325,7 +343,7 @@ impl LaneClient {
             let mut stream = response.bytes_stream();
             let mut rest = Vec::new();
             while let Some(chunk) = stream.next().await {
-                rest.extend(chunk.map_err(|e| ClientError::Unreachable(e.to_string()))?);
+                rest.extend(chunk.map_err(|_| ClientError::Unreachable(INTERRUPTED.to_owned()))?);
                 while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
                     let line: Vec<u8> = rest.drain(..=end).collect();
                     let line: ImportLine<serde_json::Value> = serde_json::from_slice(&line)
@@ -337,10 +355,7 @@ impl LaneClient {
                     }
                 }
             }
-            Err(ClientError::Unreachable(
-                "the connection ended before the import did; importing the same file again is safe"
-                    .to_owned(),
-            ))
+            Err(ClientError::Unreachable(INTERRUPTED.to_owned()))
         })
     }
 }

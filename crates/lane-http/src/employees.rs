@@ -1,13 +1,13 @@
 //! Changes an employee's PIN, or records that an employee has left. All other employee changes are made
 //! through imports.
 //!
-//! Like imports, these changes are committed through Raft and need a quorum. Employees are never deleted, so
+//! Like imports, these changes are change sets and need no quorum. Employees are never deleted, so
 //! their past actions stay attributed to them.
 
 use api::LaneProblem;
 use catalog::{Employee, EmployeeId, Record, Role};
 use lane::Lane;
-use ledger::{Outcome, Proposal, StoreView};
+use ledger::{Edit, StoreView};
 use model::{Pin, Refusal};
 
 use crate::pins;
@@ -38,7 +38,7 @@ pub async fn deactivate_employee(
     pin: &Pin,
 ) -> Result<(), LaneProblem> {
     let manager = &lane.authenticate(manager, pin, Role::Manager).await?.id;
-    let employees = lane.read_committed(|tables| StoreView::new(tables).employees());
+    let employees = lane.read_tentative(|tables| StoreView::new(tables).employees());
     let employees = employees.map_err(|error| unavailable(&error))?;
     let Some(employee) = employees.iter().find(|known| known.id == *number) else {
         let employee = number.to_string();
@@ -74,18 +74,11 @@ fn unavailable(error: &dyn std::fmt::Display) -> LaneProblem {
     }
 }
 
-/// Commits an employee's updated record.
+/// Journals an employee's updated record.
 async fn save(lane: &Lane, by: &EmployeeId, employee: Employee) -> Result<(), LaneProblem> {
-    let record = Record::Employee(employee);
-    let command = Proposal::Reference {
-        at_ms: lane.providers().clock.wall_ms(),
-        author: by.to_string(),
-        records: vec![record],
-    };
-    match lane.propose(&command).await {
-        Ok(Outcome::Changed { .. }) => Ok(()),
-        Ok(Outcome::Refused { reason }) => Err(unavailable(&reason)),
-        Ok(other) => Err(unavailable(&format!("The store answered with {other:?}."))),
-        Err(failure) => Err(unavailable(&failure)),
-    }
+    let edit = Edit::new(by.to_string(), vec![Record::Employee(employee)]);
+    lane.edit(edit)
+        .await
+        .map(drop)
+        .map_err(|error| unavailable(&error))
 }

@@ -1,5 +1,5 @@
-//! Imports reference data into a running store by turning CSV, promotion and settings files into committed
-//! changes.
+//! Imports reference data into a running store by turning CSV, promotion and settings files into change
+//! sets. Each file becomes one change set, so it takes effect completely or not at all.
 //!
 //! A bad row does not prevent good rows from being imported. Each problem is reported with its row and
 //! column, and the other rows take effect.
@@ -14,10 +14,9 @@ use catalog::{
 };
 use flate2::read::MultiGzDecoder;
 use futures::future::BoxFuture;
-use futures::stream::{FuturesOrdered, StreamExt};
 use lane::validation;
-use lane::{Lane, LaneError, ProposeFailure};
-use ledger::{Outcome, Proposal, StoreView};
+use lane::{EditError, Lane, LaneError};
+use ledger::{Edit, StoreView};
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
 use providers::SharedRandom;
@@ -26,8 +25,8 @@ use serde::Serialize;
 
 use crate::pins;
 
-/// The number of records per committed change.
-const RECORDS_PER_CHANGE: usize = 500;
+/// The number of records that are read between progress reports.
+const RECORDS_PER_BATCH: usize = 500;
 /// The maximum number of problems listed in a report. Further problems are only counted.
 const PROBLEMS_MAX: usize = 1000;
 /// The maximum decompressed file size, which protects against gzip bombs.
@@ -41,6 +40,8 @@ pub struct ImportSource {
     pub map: ColumnMap,
     /// If true, only reports what would change.
     pub dry_run: bool,
+    /// When the import takes effect, or `None` for immediately. See [`validation::parse_start_time`].
+    pub starts_at: Option<String>,
     /// One of `items`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `promotions` or
     /// `settings`. If omitted, the kind is detected from the header row.
     pub kind: Option<String>,
@@ -56,7 +57,7 @@ pub struct ImportReport {
     pub kind: String,
     /// The number of rows imported. For promotions and settings, this counts files.
     pub imported: u64,
-    /// The first price book version that includes the whole import.
+    /// The first price book version that includes the import, or 0 if the import has not taken effect.
     pub version: u64,
     pub problems: Vec<ImportProblem>,
     /// The number of rows that were not imported.
@@ -79,17 +80,6 @@ pub struct ImportReport {
 }
 
 impl ImportReport {
-    fn record_batch(&mut self, (rows, outcome): BatchResult) -> Result<(), ImportError> {
-        let imported = self.imported;
-        match outcome.map_err(|failure| ImportError::Failed { failure, imported })? {
-            Outcome::Refused { reason } => return Err(ImportError::Refused { reason, imported }),
-            Outcome::Changed { version } => self.version = self.version.max(version.0),
-            _ => {}
-        }
-        self.imported += rows;
-        Ok(())
-    }
-
     pub(crate) fn new(kind: &str) -> ImportReport {
         ImportReport {
             kind: kind.to_owned(),
@@ -111,16 +101,13 @@ pub enum ImportError {
     Unreadable(#[from] std::io::Error),
     #[error(transparent)]
     Lane(#[from] LaneError),
-    #[error("{reason} ({imported} records took effect before that)")]
-    Refused { reason: String, imported: u64 },
-    #[error("{failure} ({imported} records took effect before that)")]
-    Failed {
-        failure: ProposeFailure,
-        imported: u64,
-    },
+    #[error("{0}")]
+    StartTime(String),
+    #[error(transparent)]
+    Edit(#[from] EditError),
 }
 
-/// Imports a file. `progress` is called with the number of records imported so far.
+/// Imports a file. `progress` is called with the number of records read so far.
 pub fn import<'a>(
     lane: &'a Lane,
     source: ImportSource,
@@ -134,13 +121,36 @@ async fn parse_and_commit(
     source: ImportSource,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
-    let report = match source.kind.as_deref() {
-        Some("promotions") => import_promotions(lane, &source).await,
-        Some("settings") => import_settings(lane, &source).await,
-        Some(name) => import_rows(lane, &source, Some(parse_kind(name)?), progress).await,
-        None => import_rows(lane, &source, None, progress).await,
-    }?;
-    lane.wait_for_book_version(report.version).await;
+    let settings = lane.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
+    let now_ms = lane.providers().clock.wall_ms();
+    let parse = |text| validation::parse_start_time(text, &settings.time_zone, now_ms);
+    let starts_ms = source.starts_at.as_deref().map(parse).transpose();
+    let mut edit = Edit {
+        starts_ms: starts_ms.map_err(ImportError::StartTime)?,
+        ..Edit::new(&source.author, Vec::new())
+    };
+    let mut report = match source.kind.as_deref() {
+        Some("promotions") => import_promotions(lane, &source, &mut edit).await?,
+        Some("settings") => import_settings(lane, &source, &mut edit).await?,
+        name => {
+            let kind = name.map(parse_kind).transpose()?;
+            import_rows(lane, &source, kind, &mut edit, progress).await?
+        }
+    };
+    if source.dry_run {
+        let reasons = lane
+            .read_tentative(|tables| StoreView::new(tables).remove_unusable(&mut edit.records))?;
+        if let Some(reason) = reasons.into_iter().next() {
+            return Err(EditError::Refused(reason).into());
+        }
+    } else if !edit.records.is_empty() {
+        let version = lane.edit(edit).await?;
+        report.version = if source.starts_at.is_none() {
+            version.0
+        } else {
+            0
+        };
+    }
     Ok(report)
 }
 
@@ -174,44 +184,32 @@ async fn import_rows(
     lane: &Lane,
     source: &ImportSource,
     kind: Option<ImportKind>,
+    edit: &mut Edit,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
-    let (currency, taxes) = lane.read_committed(|tables| {
+    let (currency, taxes) = lane.read_tentative(|tables| {
         let store = StoreView::new(tables);
         Ok((store.settings().currency, store.taxes()?))
     })?;
     let (rows, report) = open_rows(source, kind, currency, lane.providers().random.clone());
     let kind = rows.kind();
-    // Read the next batch of rows while the current batch is being committed.
+    let fields = report
+        .columns
+        .iter()
+        .map(|column| Record::field_of_column(&column.field));
+    edit.stated = fields.map(str::to_owned).collect();
     let (sender, mut batches) = tokio::sync::mpsc::channel(1);
     let (reader, rows) = (lane.clone(), rows.with_taxes(taxes));
     let reading = tokio::task::spawn_blocking(move || read_batches(&reader, rows, report, &sender));
-    let mut done = ImportReport::default();
-    // Each item appears only once in a file, so batches of items can be committed in any order.
-    let in_flight = if kind == Some(ImportKind::Items) {
-        2
-    } else {
-        1
-    };
-    let mut changes = FuturesOrdered::new();
-    loop {
-        tokio::select! {
-            Some(records) = batches.recv(), if changes.len() < in_flight => {
-                changes.push_back(commit_batch(lane, source, kind, records));
-            }
-            Some(changed) = changes.next() => {
-                done.record_batch(changed)?;
-                progress(done.imported);
-            }
-            else => break,
-        }
+    let mut imported = 0;
+    while let Some(records) = batches.recv().await {
+        let is_row = |record: &&Record| kind.is_none_or(|kind| kind.matches(record));
+        imported += records.iter().filter(is_row).count() as u64;
+        edit.records.extend(records);
+        progress(imported);
     }
     let read = reading.await.map_err(std::io::Error::other)??;
-    Ok(ImportReport {
-        imported: done.imported,
-        version: done.version,
-        ..read
-    })
+    Ok(ImportReport { imported, ..read })
 }
 
 fn read_batches(
@@ -222,7 +220,7 @@ fn read_batches(
 ) -> Result<ImportReport, LaneError> {
     let mut characters = BTreeSet::new();
     loop {
-        let records = lane.read_committed(|tables| {
+        let records = lane.read_tentative(|tables| {
             let store = StoreView::new(tables);
             let records = next_records(|| rows.next_merged_record(&store), &mut report);
             store.check_read_errors().map(|()| records)
@@ -263,8 +261,8 @@ fn next_records(
     mut next: impl FnMut() -> Option<Result<Record, ImportProblem>>,
     report: &mut ImportReport,
 ) -> Vec<Record> {
-    let mut records = Vec::with_capacity(RECORDS_PER_CHANGE);
-    while records.len() < RECORDS_PER_CHANGE {
+    let mut records = Vec::with_capacity(RECORDS_PER_BATCH);
+    while records.len() < RECORDS_PER_BATCH {
         match next() {
             Some(Ok(record)) => records.push(record),
             Some(Err(problem)) => {
@@ -283,38 +281,6 @@ fn next_records(
     records
 }
 
-/// The number of rows proposed and the outcome of the proposal.
-type BatchResult = (u64, Result<Outcome, ProposeFailure>);
-
-async fn commit_batch(
-    lane: &Lane,
-    source: &ImportSource,
-    kind: Option<ImportKind>,
-    records: Vec<Record>,
-) -> BatchResult {
-    let is_row = |record: &&Record| kind.is_none_or(|kind| kind.matches(record));
-    let (rows, author) = (
-        records.iter().filter(is_row).count() as u64,
-        source.author.clone(),
-    );
-    if source.dry_run {
-        match lane.read_committed(|tables| StoreView::new(tables).last_manager_refusal(&records)) {
-            Ok(Some(reason)) => (rows, Ok(Outcome::Refused { reason })),
-            _ => (rows, Ok(Outcome::Done)),
-        }
-    } else {
-        (
-            rows,
-            lane.commit(&Proposal::Reference {
-                author,
-                at_ms: lane.providers().clock.wall_ms(),
-                records,
-            })
-            .await,
-        )
-    }
-}
-
 fn read_text(source: &ImportSource) -> Result<String, ImportError> {
     let mut text = String::new();
     Bounded(open(&source.bytes).take(TEXT_BYTES_MAX)).read_to_string(&mut text)?;
@@ -325,22 +291,22 @@ fn read_text(source: &ImportSource) -> Result<String, ImportError> {
     }
 }
 
-/// Imports a promotion file, which takes effect either completely or not at all.
 async fn import_promotions(
     lane: &Lane,
     source: &ImportSource,
+    edit: &mut Edit,
 ) -> Result<ImportReport, ImportError> {
-    let currency = lane.read_committed(|tables| Ok(StoreView::new(tables).settings().currency))?;
+    let currency = lane.read_tentative(|tables| Ok(StoreView::new(tables).settings().currency))?;
     let (text, mut report) = read_promotions(source, currency)?;
     if let Some(text) = text {
         report
             .warnings
             .extend(crate::unknown_names::check_promotions(lane, &text).await?);
-        report.summary = lane.read_committed(|tables| {
+        report.summary = lane.read_tentative(|tables| {
             validation::summarize_promotion_changes(&StoreView::new(tables), &text)
         })?;
-        let records = vec![Record::Promotions(text)];
-        report.record_batch(commit_batch(lane, source, None, records).await)?;
+        edit.records.push(Record::Promotions(text));
+        report.imported = 1;
     }
     Ok(report)
 }
@@ -378,16 +344,22 @@ fn read_promotions(
     Ok((None, report))
 }
 
-async fn import_settings(lane: &Lane, source: &ImportSource) -> Result<ImportReport, ImportError> {
-    let old = lane.read_committed(|tables| Ok(StoreView::new(tables).settings()))?;
-    let (settings, summary) = read_settings(&old, &read_text(source)?)?;
-    let mut report = ImportReport {
+async fn import_settings(
+    lane: &Lane,
+    source: &ImportSource,
+    edit: &mut Edit,
+) -> Result<ImportReport, ImportError> {
+    let old = lane.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
+    let text = read_text(source)?;
+    let (settings, summary) = read_settings(&old, &text)?;
+    let report = ImportReport {
+        imported: 1,
         summary,
         warnings: crate::unknown_names::check_settings(lane, &settings).await?,
         ..ImportReport::new("settings")
     };
-    let records = vec![Record::Settings(settings)];
-    report.record_batch(commit_batch(lane, source, None, records).await)?;
+    edit.stated = validation::named_settings(&text);
+    edit.records.push(Record::Settings(settings));
     Ok(report)
 }
 

@@ -11,6 +11,7 @@ mod customers;
 mod day;
 mod description;
 mod employees;
+mod outages;
 mod prices;
 mod printer;
 mod receipts;
@@ -173,6 +174,7 @@ fn routes() -> Vec<Route> {
         customers::routes(),
         day::routes(),
         employees::routes(),
+        outages::routes(),
         prices::routes(),
         printer::routes(),
         receipts::routes(),
@@ -256,6 +258,12 @@ fn store_routes() -> Vec<Route> {
             "/v1/lanes/{lane}/retire",
             "Permanently removes a lane from the store. A manager must confirm this.",
             retire,
+        ),
+        Route::post(
+            "/v1/continue",
+            "Continues the store without the lanes that it is waiting for (`waiting_for` in the \
+             status). A manager must confirm this.",
+            continue_without_lanes,
         ),
         Route {
             body_bytes_max: IMPORT_BYTES_MAX,
@@ -427,7 +435,7 @@ async fn item(State(local): Shared, Path(code): Path<String>) -> Result<Json<Ite
 /// Looks up the item for a code.
 fn find_item(local: &ServerState, code: &str) -> Result<Option<Item>, ApiError> {
     let this_year = local.lane.view().borrow().now.year();
-    let found = local.lane.read_committed(|tables| {
+    let found = local.lane.read_tentative(|tables| {
         let store = StoreView::new(tables);
         let settings = store.settings();
         let internal = store.item_by_code(&ItemCode::Internal(code.to_owned()));
@@ -570,9 +578,9 @@ async fn settle(
     Ok(Json(SettledException { number }))
 }
 
-/// The credentials of the manager who confirms the lane's removal.
+/// The credentials of the manager who confirms a change to the store's lanes.
 #[derive(Deserialize, JsonSchema)]
-struct RetireRequest {
+struct LaneChangeRequest {
     /// A manager's employee number.
     manager: String,
     pin: Pin,
@@ -587,7 +595,7 @@ struct RetiredLane {
 async fn retire(
     State(local): Shared,
     Path(lane): Path<LaneId>,
-    Json(request): Json<RetireRequest>,
+    Json(request): Json<LaneChangeRequest>,
 ) -> Result<Json<RetiredLane>, ApiError> {
     let credentials = Authorization::Manager(request.manager.as_str().into(), request.pin);
     let manager = local
@@ -607,6 +615,27 @@ async fn retire(
         )),
         _ => Ok(Json(RetiredLane { lane })),
     }
+}
+
+/// The lanes that the store continued without.
+#[derive(Serialize, JsonSchema)]
+struct AbsentLanes {
+    /// The lanes' numbers.
+    without: Vec<u32>,
+}
+
+async fn continue_without_lanes(
+    State(local): Shared,
+    Json(request): Json<LaneChangeRequest>,
+) -> Result<Json<AbsentLanes>, ApiError> {
+    // Use a separate task, so that a client that disconnects does not interrupt the start of the epoch.
+    let continued = tokio::spawn(async move {
+        let manager = request.manager.as_str().into();
+        local.lane.continue_as(&manager, &request.pin).await
+    });
+    let continued = continued.await.map_err(unavailable)?;
+    let without = continued.map_err(|problem| ApiError(StatusCode::CONFLICT, problem))?;
+    Ok(Json(AbsentLanes { without }))
 }
 
 async fn invite(
@@ -632,6 +661,10 @@ struct ImportQuery {
     /// If true, only reports what would change.
     #[serde(default)]
     dry_run: bool,
+    /// When the import takes effect, such as `2026-11-27T06:00` in the store's time zone, or a time with an
+    /// offset. If omitted, it takes effect immediately.
+    #[serde(default)]
+    starts_at: Option<String>,
     /// Maps columns to fields, as a JSON object such as `{"Preis": "price"}`. An empty field name skips the
     /// column.
     #[serde(default)]
@@ -681,6 +714,7 @@ async fn import(
     let source = ImportSource {
         map,
         dry_run: query.dry_run,
+        starts_at: query.starts_at,
         kind: query.kind,
         author,
         bytes: body,

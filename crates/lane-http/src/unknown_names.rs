@@ -16,7 +16,7 @@ pub(crate) async fn check_promotions(lane: &Lane, text: &str) -> Result<Vec<Stri
     let mut names = UnknownNames::new(&file);
     let mut after = None;
     while !names.is_empty() {
-        let page = lane.read_committed(|tables| {
+        let page = lane.read_tentative(|tables| {
             StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE)
         })?;
         let Some(last) = page.last() else { break };
@@ -43,7 +43,7 @@ pub(crate) async fn check_settings(
         .chain(settings.not_sold.iter().map(|ban| &ban.goods))
         .collect();
     let mut warnings = Vec::new();
-    lane.read_committed(|tables| {
+    lane.read_tentative(|tables| {
         let store = StoreView::new(tables);
         for goods in &filters {
             for id in goods.items.iter().filter(|id| store.item(id).is_none()) {
@@ -67,7 +67,7 @@ pub(crate) async fn check_settings(
     let mut attributes: Vec<_> = filters.iter().flat_map(|goods| &goods.attributes).collect();
     let mut after = None;
     while !attributes.is_empty() {
-        let page = lane.read_committed(|tables| {
+        let page = lane.read_tentative(|tables| {
             StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE)
         })?;
         let Some(last) = page.last() else { break };

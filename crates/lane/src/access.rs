@@ -7,8 +7,8 @@ use std::time::Duration;
 use api::LaneProblem;
 use catalog::{CustomerId, EmployeeId, Record, Reference, Role};
 use ledger::{
-    AuditAction, Credential, CredentialHolder, DepartureReason, LaneId, Outcome, Proposal, Seq,
-    StoreView, TokenScope,
+    AuditAction, ChangeSource, Credential, CredentialHolder, DepartureReason, Edit, LaneId,
+    Outcome, Proposal, StoreView, TokenScope,
 };
 use model::{Pin, Refusal};
 
@@ -44,7 +44,7 @@ impl Lane {
                 return Ok(self.authenticate(number, pin, Role::Manager).await?.id.0);
             }
             Authorization::Token(token) => {
-                self.read_committed(|tables| StoreView::new(tables).credential_holder(token))
+                self.read_tentative(|tables| StoreView::new(tables).credential_holder(token))
             }
             Authorization::None => Ok(None),
         };
@@ -60,18 +60,24 @@ impl Lane {
     ///
     /// A lane that has just joined or lost its state may not know about the managers yet. This method
     /// therefore returns `false` only after the lane has caught up, meaning that it has applied its own
-    /// latest journal entry.
+    /// latest journal entry. Without a quorum it cannot catch up, so its first entry is enough: the store
+    /// applied that one after everything that happened before the lane joined.
     async fn has_managers(&self) -> Result<bool, LaneProblem> {
         let seq = self.shared.register.state.borrow().seq;
         let clock = &self.shared.core.clock;
         let deadline = clock.monotonic_time() + MANAGER_TIMEOUT;
         while clock.monotonic_time() < deadline {
-            let known = self.read_committed(|tables| {
-                let own = StoreView::new(tables).lane(self.identity().lane)?;
-                Ok((Authority::new(tables).has_managers()?, own))
-            });
-            let (has_managers, own) = known.map_err(unavailable)?;
-            if has_managers || own.is_some_and(|own| own.head.next_seq > seq) {
+            let own =
+                self.read_committed(|tables| StoreView::new(tables).lane(self.identity().lane));
+            let own = own.map_err(unavailable)?;
+            let has_managers = self.read_tentative(|tables| Authority::new(tables).has_managers());
+            let has_managers = has_managers.map_err(unavailable)?;
+            let needed = if self.raft_status().has_quorum {
+                seq
+            } else {
+                1
+            };
+            if has_managers || own.is_some_and(|own| own.head.next_seq > needed) {
                 return Ok(has_managers);
             }
             self.shared.flush_signal.flush(seq);
@@ -88,7 +94,7 @@ impl Lane {
         let Some(name) = author.strip_prefix(PROGRAM_PREFIX) else {
             return Ok(());
         };
-        let all = self.read_committed(|tables| StoreView::new(tables).credentials());
+        let all = self.read_tentative(|tables| StoreView::new(tables).credentials());
         let all = all.map_err(|error| error.to_string())?;
         let token = all.get(&CredentialHolder::Program(name.to_owned()));
         match needed.find(|scope| !token.is_some_and(|token| token.scopes.contains(scope))) {
@@ -100,34 +106,28 @@ impl Lane {
         }
     }
 
-    /// Validates a proposal and records its changes in the audit trail. Returns the author and the sequence
-    /// number of the last audit entry. The error is the reason for refusing the proposal.
-    pub(crate) async fn validate_and_audit(
+    /// Checks that the author may make an edit and that it contains no card data. The error is the reason for
+    /// refusing it.
+    pub(crate) fn validate_edit(&self, edit: &Edit) -> Result<(), String> {
+        self.check_scopes(&edit.author, edit.records.iter().map(required_scope))?;
+        edit.records
+            .iter()
+            .find_map(validation::card_data_error)
+            .map_or(Ok(()), Err)
+    }
+
+    async fn set_credential(
         &self,
-        proposal: &Proposal,
-    ) -> Result<Option<(String, Seq)>, String> {
-        if let Proposal::Reference {
-            author, records, ..
-        } = proposal
-        {
-            self.check_scopes(author, records.iter().map(required_scope))?;
-            if let Some(reason) = records.iter().find_map(validation::card_data_error) {
-                return Err(reason);
-            }
-        }
-        let found = self.read_committed(|tables| {
-            audit_trail::proposal_changes(proposal, &StoreView::new(tables))
-        });
-        let found = found.map_err(|error| error.to_string())?;
-        let Some((by, changes)) = found.filter(|(_, changes)| !changes.is_empty()) else {
-            return Ok(None);
+        manager: EmployeeId,
+        holder: CredentialHolder,
+        credential: Option<Credential>,
+    ) -> Result<(), LaneProblem> {
+        let credentials = vec![(holder, credential)];
+        let edit = Edit {
+            credentials,
+            ..Edit::new(manager.0, Vec::new())
         };
-        let seq = self
-            .shared
-            .register
-            .append_audit(&by, AuditAction::Changed(changes))
-            .await?;
-        Ok(Some((by, seq)))
+        self.edit(edit).await.map(drop).map_err(unavailable)
     }
 
     async fn journal_change(&self, by: &str, what: String, after: &str) -> Result<(), LaneProblem> {
@@ -141,11 +141,31 @@ impl Lane {
             .map_err(unavailable)
     }
 
-    async fn propose_or_fail(&self, proposal: &Proposal) -> Result<(), LaneProblem> {
-        match self.propose(proposal).await.map_err(unavailable)? {
-            Outcome::Refused { reason } => Err(unavailable(reason)),
-            _ => Ok(()),
+    /// Applies the head office records that were held back for a manager's decision on an exception.
+    async fn accept_published(&self, manager: &str, number: u64) -> Result<(), LaneProblem> {
+        let held = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            Ok((
+                store.held_back_records(number)?,
+                store.is_exception_open(number)?,
+            ))
+        });
+        let (records, is_open) = held.map_err(unavailable)?;
+        if !is_open {
+            return Ok(());
         }
+        if records.is_empty() {
+            return Err(unavailable(format!(
+                "Exception {number} has no head office changes to accept, or the records \
+                 have changed since. Nothing was settled."
+            )));
+        }
+        let edit = Edit {
+            source: ChangeSource::Accepted,
+            ..Edit::new(manager, records)
+        };
+        let accepted = self.edit(edit).await.map(drop);
+        accepted.map_err(|error| unavailable(format!("{error} Nothing was settled.")))
     }
 
     /// Opens an invitation on behalf of an authorized author. The code is returned only after the invitation
@@ -159,7 +179,33 @@ impl Lane {
         Ok(code)
     }
 
-    /// Permanently removes a lane from the store on behalf of an authorized manager.
+    /// Authenticates a manager and calls [`Lane::continue_without_absent_lanes`]. The credentials are ignored
+    /// if the store has no manager.
+    pub async fn continue_as(
+        &self,
+        manager: &EmployeeId,
+        pin: &Pin,
+    ) -> Result<Vec<u32>, LaneProblem> {
+        // Without a quorum, this lane cannot catch up as `authorize` requires. If it has applied one of its
+        // own entries, it at least knows every manager that the store had when it joined.
+        let needs_manager = self.read_committed(|tables| {
+            let own = StoreView::new(tables).lane(self.identity().lane)?;
+            let has_caught_up = own.is_some_and(|own| own.head.next_seq > 1);
+            Ok(!has_caught_up || Authority::new(tables).has_managers()?)
+        });
+        let author = if !needs_manager.map_err(unavailable)? {
+            NO_MANAGER_AUTHOR.to_owned()
+        } else if pin.0.is_empty() {
+            let needs = Role::Manager;
+            return Err(self.refusal_problem(Refusal::NotAllowed { needs }));
+        } else {
+            self.authenticate(manager, pin, Role::Manager).await?.id.0
+        };
+        self.continue_without_absent_lanes(&author).await
+    }
+
+    /// Permanently removes a lane from the store on behalf of an authorized manager. Fails as soon as the
+    /// store is known to be waiting for absent lanes.
     pub async fn retire_lane(
         &self,
         lane: LaneId,
@@ -171,7 +217,16 @@ impl Lane {
             by: manager.to_owned(),
             now_ms: self.shared.core.clock.wall_ms(),
         };
-        let outcome = self.propose(&command).await?;
+        let mut custody = self.shared.core.custody.status.subscribe();
+        let is_waiting = async {
+            let waiting = custody.wait_for(|status| !status.waiting_for.is_empty());
+            drop(waiting.await);
+        };
+        let outcome = tokio::select! {
+            biased;
+            () = is_waiting => return Err(ProposeFailure::NoQuorum),
+            outcome = self.propose(&command) => outcome?,
+        };
         // A failure to journal the retirement is only logged. The store's record of the lane also names the
         // manager, so the information is not lost.
         if !matches!(outcome, Outcome::Refused { .. })
@@ -203,17 +258,37 @@ impl Lane {
         let at = self
             .with_context(|_, context| context.now)
             .map_err(unavailable)?;
+        if accept_published {
+            self.accept_published(&manager, number).await?;
+        }
+        // Journal the decision before proposing it, so that a crash cannot hide it.
+        let change =
+            audit_trail::audited_change(format!("exception {number}"), None, Some(&decision));
+        let register = &self.shared.register;
+        let journaled = register.append_audit(&manager, AuditAction::Changed(vec![change]));
+        let seq = journaled.await.map_err(unavailable)?;
         let settlement = ledger::Settlement {
-            by: manager,
+            by: manager.clone(),
             at,
             decision,
         };
-        self.propose_or_fail(&Proposal::Settle {
-            number,
-            settlement,
-            accept_published,
-        })
-        .await
+        let reason = match self.propose(&Proposal::Settle { number, settlement }).await {
+            Ok(Outcome::Refused { reason }) => reason,
+            Ok(_) => return Ok(()),
+            Err(_) if accept_published => format!(
+                "Head office's changes are now in effect, but exception {number} is still open. Settle it \
+                 when the lanes are connected."
+            ),
+            Err(failure) => failure.to_string(),
+        };
+        let action = AuditAction::Unconfirmed {
+            seq,
+            reason: reason.clone(),
+        };
+        if let Err(error) = register.append_audit(&manager, action).await {
+            tracing::warn!(error, "failed to journal that a decision was not confirmed");
+        }
+        Err(unavailable(reason))
     }
 
     /// Issues a badge or token on behalf of an authenticated manager and returns its secret. Only the hash of
@@ -233,7 +308,7 @@ impl Lane {
                 format!("{:032x}", u128::from_be_bytes(random.next_id()))
             }
             CredentialHolder::Employee(id) => {
-                let known = self.read_committed(|tables| Ok(StoreView::new(tables).employee(id)));
+                let known = self.read_tentative(|tables| Ok(StoreView::new(tables).employee(id)));
                 if known.map_err(unavailable)?.is_none_or(|known| known.left) {
                     let employee = id.to_string();
                     return Err(self.refusal_problem(Refusal::UnknownEmployee { employee }));
@@ -242,12 +317,7 @@ impl Lane {
             }
         };
         let credential = Some(Credential::new(&secret, scopes));
-        self.propose_or_fail(&Proposal::Credential {
-            author: manager.0,
-            holder,
-            credential,
-        })
-        .await?;
+        self.set_credential(manager, holder, credential).await?;
         Ok(secret)
     }
 
@@ -257,16 +327,11 @@ impl Lane {
         manager: EmployeeId,
         holder: CredentialHolder,
     ) -> Result<bool, LaneProblem> {
-        let all = self.read_committed(|tables| StoreView::new(tables).credentials());
+        let all = self.read_tentative(|tables| StoreView::new(tables).credentials());
         if !all.map_err(unavailable)?.contains_key(&holder) {
             return Ok(false);
         }
-        self.propose_or_fail(&Proposal::Credential {
-            author: manager.0,
-            holder,
-            credential: None,
-        })
-        .await?;
+        self.set_credential(manager, holder, None).await?;
         Ok(true)
     }
 

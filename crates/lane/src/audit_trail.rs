@@ -1,12 +1,12 @@
-//! Computes the field-level changes that a proposal makes, for the audit trail in the journal.
+//! Computes the field-level changes that a change set makes, for the audit trail in the journal.
 //!
-//! A journal can never be erased, so PIN hashes and customers' personal details are withheld. Two rules keep
+//! The audit trail appears in exports, so PIN hashes and customers' personal details are withheld. Two rules keep
 //! large imports cheap: unchanged records are skipped, and a large batch of new records is logged as a count.
 
 use std::collections::BTreeSet;
 
 use catalog::{Item, Record, Reference};
-use ledger::{AuditedChange, CredentialHolder, Proposal, StoreView, TableError};
+use ledger::{AuditedChange, ChangeSet, CredentialHolder, StoreView, TableError};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -41,62 +41,27 @@ pub fn audited_change(what: String, before: Option<&str>, after: Option<&str>) -
     }
 }
 
-/// Returns a proposal's author and changes, or `None` for internal housekeeping proposals.
-pub fn proposal_changes(
-    proposal: &Proposal,
+/// Returns the changes that a change set would make to `store`.
+pub fn change_set_changes(
+    set: &ChangeSet,
     store: &StoreView<'_>,
-) -> Result<Option<(String, Vec<AuditedChange>)>, TableError> {
-    Ok(Some(match proposal {
-        Proposal::Reference {
-            author, records, ..
-        } => (author.clone(), record_changes(records, store)?),
-        Proposal::Publish {
-            author,
-            records,
-            at_ms,
-            ..
-        } => (
-            format!("head office: {author}"),
-            record_changes(&store.preview_publication(records, *at_ms)?, store)?,
-        ),
-        Proposal::Credential {
-            author,
-            holder,
-            credential,
-        } => {
-            let what = match holder {
-                CredentialHolder::Employee(id) => format!("employee {id} badge"),
-                CredentialHolder::Program(name) => format!("token {name}"),
-            };
-            let all = store.credentials()?;
-            let [before, after] = [all.get(holder), credential.as_ref()].map(|one| {
-                one.map(|one| match holder {
-                    CredentialHolder::Employee(_) => WITHHELD.to_owned(),
-                    CredentialHolder::Program(_) => json!(one.scopes).to_string(),
-                })
-            });
-            (
-                author.clone(),
-                vec![audited_change(what, before.as_deref(), after.as_deref())],
-            )
-        }
-        Proposal::Settle {
-            number,
-            settlement,
-            accept_published,
-        } => {
-            let mut changes = vec![audited_change(
-                format!("exception {number}"),
-                None,
-                Some(&settlement.decision),
-            )];
-            if *accept_published {
-                changes.extend(record_changes(&store.held_back_records(*number)?, store)?);
-            }
-            (settlement.by.clone(), changes)
-        }
-        _ => return Ok(None),
-    }))
+) -> Result<Vec<AuditedChange>, TableError> {
+    let mut changes = record_changes(&store.preview_changes(&set.changes)?, store)?;
+    for (holder, _, credential) in &set.credentials {
+        let what = match holder {
+            CredentialHolder::Employee(id) => format!("employee {id} badge"),
+            CredentialHolder::Program(name) => format!("token {name}"),
+        };
+        let all = store.credentials()?;
+        let [before, after] = [all.get(holder), credential.as_ref()].map(|one| {
+            one.map(|one| match holder {
+                CredentialHolder::Employee(_) => WITHHELD.to_owned(),
+                CredentialHolder::Program(_) => json!(one.scopes).to_string(),
+            })
+        });
+        changes.push(audited_change(what, before.as_deref(), after.as_deref()));
+    }
+    Ok(changes)
 }
 
 fn record_changes(
@@ -188,8 +153,6 @@ impl Diff {
             ));
         }
         old.price = new.price;
-        old.price_since = new.price_since;
-        old.earlier_prices.clone_from(&new.earlier_prices);
         self.compare_record("item", &new.id.0, Some(&old), new);
     }
 

@@ -9,6 +9,8 @@
 //!   from circulating after the clock that produced it is gone.
 //! - A person must confirm the date if there are no witnesses, or if the vote is tied between times that are
 //!   hours apart.
+//! - A lane cannot tell a night's closure from a clock that is a day ahead. If time has passed since its last
+//!   event, startup therefore waits briefly for witnesses. Without any, the lane trusts the machine's clock.
 //!
 //! The machine's own clock is never changed.
 
@@ -30,11 +32,20 @@ const TOLERANCE_MS: i64 = 5 * 60_000;
 const DISPUTE_MS: i64 = 2 * HOUR_MS;
 /// How long a lane may be powered off before it asks for the date at startup.
 const OFF_MS_MAX: i64 = 14 * 24 * HOUR_MS;
-/// How long a machine may sleep before the lane asks for the date. Sleep is indistinguishable from a forward
-/// clock jump.
+/// How long a machine may be paused before the lane asks for the date. A pause that the monotonic clock does
+/// not count is indistinguishable from a forward clock jump.
 const ASLEEP_MS_MAX: i64 = 20 * HOUR_MS;
 /// How long a time report from a peer or head office remains valid.
 const VOTE_AGE_MS_MAX: i64 = 60_000;
+/// If another clock gains more than this on the monotonic clock between two readings, the machine may have
+/// been paused. The value exceeds the jitter of time reports, and is less than the time between the end of a
+/// lease and its earliest write-off.
+const PAUSE_MS_MIN: i64 = 3_000;
+/// How long startup waits for witnesses while no peer is connected.
+const WITNESS_SEARCH_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long startup waits for witnesses if a peer is connected.
+const WITNESS_TIMEOUT: Duration = Duration::from_secs(3);
+const WITNESS_POLL_INTERVAL: Duration = Duration::from_millis(10);
 const CORRECTION_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The maximum number of recent journal entries to search for the time of the last event.
 const ENTRIES_MAX: usize = 1000;
@@ -73,6 +84,8 @@ struct State {
     /// lowers this value.
     floor_ms: i64,
     votes: BTreeMap<Witness, Vote>,
+    /// An upper bound on the time that the monotonic clock is known to have missed.
+    paused_ms: i64,
 }
 
 impl State {
@@ -105,9 +118,18 @@ impl State {
         }
     }
 
+    /// Records that another clock gained `gained_ms` on the monotonic clock.
+    fn record_gain(&mut self, gained_ms: i64) {
+        if gained_ms > PAUSE_MS_MIN && !failpoints::is("lease-ignores-pause") {
+            // No lease lasts an hour, and the limit keeps a broken clock from overflowing the sum.
+            self.paused_ms += gained_ms.min(HOUR_MS);
+        }
+    }
+
     fn advance(&mut self, machine_ms: i64, monotonic_ms: i64) {
         let passed_ms = monotonic_ms - self.monotonic_ms;
         let jump_ms = machine_ms - self.machine_ms - passed_ms;
+        self.record_gain(jump_ms);
         self.floor_ms = self.now_ms();
         (self.machine_ms, self.monotonic_ms) = (machine_ms, monotonic_ms);
         self.votes
@@ -125,16 +147,31 @@ impl State {
         }
     }
 
-    /// Returns the times with the most votes. If this lane's time is among them, it comes first. Each clock
-    /// has one vote, or one and a half if a person confirmed its time.
-    fn majority_times(&self) -> Vec<i64> {
+    /// Returns the time of every clock that has a vote, starting with this lane's, and whether a person
+    /// confirmed that time.
+    fn times(&self) -> Vec<(i64, bool)> {
         let own =
             (self.source != Source::Guess).then(|| (self.now_ms(), self.source == Source::Person));
         let others = self
             .votes
             .values()
             .map(|vote| (vote.base_ms + self.monotonic_ms, vote.is_confirmed));
-        let all: Vec<(i64, bool)> = own.into_iter().chain(others).collect();
+        own.into_iter().chain(others).collect()
+    }
+
+    /// Returns whether any two clocks agree.
+    fn has_agreement(&self) -> bool {
+        let mut times = self.times();
+        times.sort_unstable();
+        times
+            .windows(2)
+            .any(|pair| pair[1].0 - pair[0].0 <= TOLERANCE_MS)
+    }
+
+    /// Returns the times with the most votes. If this lane's time is among them, it comes first. Each clock
+    /// has one vote, or one and a half if a person confirmed its time.
+    fn majority_times(&self) -> Vec<i64> {
+        let all = self.times();
         let support = |ms: i64| -> u32 {
             let agreeing = all
                 .iter()
@@ -161,6 +198,8 @@ fn to_signed_ms(ms: impl TryInto<i64>) -> i64 {
 pub struct LaneClock {
     machine: SharedClock,
     state: Mutex<State>,
+    /// Whether the machine's clock agreed with the time of the lane's last event at startup.
+    matches_journal: bool,
 }
 
 impl LaneClock {
@@ -175,10 +214,17 @@ impl LaneClock {
             offset_ms: 0,
             floor_ms,
             votes: BTreeMap::new(),
+            paused_ms: 0,
         };
+        let matches_journal =
+            last_ms.is_some() && (state.machine_ms - floor_ms).abs() <= TOLERANCE_MS;
         state.validate_machine_time(floor_ms, OFF_MS_MAX);
         let state = Mutex::new(state);
-        Arc::new(LaneClock { machine, state })
+        Arc::new(LaneClock {
+            machine,
+            state,
+            matches_journal,
+        })
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -215,24 +261,36 @@ impl LaneClock {
         })
     }
 
-    /// Records time reports from peers or head office, and adopts the majority's time.
-    pub fn record_reports(
-        &self,
-        reports: impl IntoIterator<Item = (Witness, Option<wire::TimeReport>)>,
-    ) {
+    /// Returns the time by which this lane's leases expire, in milliseconds since an arbitrary instant.
+    ///
+    /// This is the monotonic time plus any pause that the wall clock or a witness has revealed, because the
+    /// monotonic clock of a paused virtual machine may stop. A forward clock jump looks the same, and merely
+    /// ends leases early.
+    pub fn lease_time_ms(&self) -> u64 {
+        let state = self.state();
+        (state.monotonic_ms + state.paused_ms).unsigned_abs()
+    }
+
+    /// Records a time report from a peer or head office. It takes effect in
+    /// [`LaneClock::adopt_majority_time`].
+    pub fn record_report(&self, witness: Witness, report: Option<wire::TimeReport>) {
         let mut state = self.state();
         let received_ms = state.monotonic_ms;
-        for (witness, report) in reports {
-            state.votes.remove(&witness);
-            if let Some(report) = report.filter(|report| report.unix_ms >= LocalTime::EARLIEST_MS) {
-                let vote = Vote {
-                    base_ms: to_signed_ms(report.unix_ms) - received_ms,
-                    received_ms,
-                    is_confirmed: report.is_confirmed,
-                };
-                state.votes.insert(witness, vote);
-            }
+        let before = state.votes.remove(&witness);
+        if let Some(report) = report.filter(|report| report.unix_ms >= LocalTime::EARLIEST_MS) {
+            let vote = Vote {
+                base_ms: to_signed_ms(report.unix_ms) - received_ms,
+                received_ms,
+                is_confirmed: report.is_confirmed,
+            };
+            state.record_gain(before.map_or(0, |before| vote.base_ms - before.base_ms));
+            state.votes.insert(witness, vote);
         }
+    }
+
+    /// Adopts the time that most clocks agree on.
+    pub fn adopt_majority_time(&self) {
+        let mut state = self.state();
         let leading = state.majority_times();
         if let Some(&agreed_ms) = leading.first()
             && !is_disputed(&leading)
@@ -266,6 +324,28 @@ impl LaneClock {
         };
         Some(phrase.localize(language).to_owned())
     }
+}
+
+/// Waits briefly at startup until two clocks agree on the time, so that the first sale has the right date.
+pub(crate) async fn wait_for_witnesses(core: &crate::Core) {
+    let me = core.network.local_peer();
+    let has_peers = core.address_book.members().iter().any(|peer| *peer != me);
+    if core.time.matches_journal || !(has_peers || core.identity.hq_url.is_some()) {
+        return;
+    }
+    let began = core.clock.monotonic_time();
+    while !core.time.state().has_agreement() {
+        let limit = if core.network.connected_peers().is_empty() {
+            WITNESS_SEARCH_TIMEOUT
+        } else {
+            WITNESS_TIMEOUT
+        };
+        if core.clock.monotonic_time() - began >= limit {
+            break;
+        }
+        core.clock.sleep(WITNESS_POLL_INTERVAL).await;
+    }
+    core.time.adopt_majority_time();
 }
 
 /// Journals this process's first clock correction, so that the store flags the machine's clock for review.
@@ -346,6 +426,13 @@ mod tests {
         }
     }
 
+    fn report_of(unix_ms: u64) -> Option<wire::TimeReport> {
+        Some(wire::TimeReport {
+            unix_ms,
+            is_confirmed: false,
+        })
+    }
+
     /// Starts a lane whose last sale was yesterday, sets its machine clock to each of `times` in turn, and
     /// then delivers the witnesses' reports.
     #[track_caller]
@@ -357,13 +444,10 @@ mod tests {
             assert!(clock.wall_ms() >= NOW - DAY);
         }
         let witnesses = [Witness::HeadOffice, Witness::Peer(LaneId([1; 16]))];
-        let reports = reported.iter().map(|&unix_ms| {
-            Some(wire::TimeReport {
-                unix_ms,
-                is_confirmed: false,
-            })
-        });
-        clock.record_reports(witnesses.into_iter().zip(reports));
+        for (witness, unix_ms) in witnesses.into_iter().zip(reported) {
+            clock.record_report(witness, report_of(*unix_ms));
+        }
+        clock.adopt_majority_time();
         assert_eq!((!clock.is_in_doubt()).then(|| clock.wall_ms()), expected);
         clock
     }
@@ -384,6 +468,32 @@ mod tests {
             clock.confirm_time(NOW);
             assert_eq!((clock.is_in_doubt(), clock.wall_ms()), (false, NOW));
         }
+    }
+
+    #[test]
+    fn startup_waits_until_two_clocks_agree() {
+        let has_agreement = |machine, reported: &[u64], now| {
+            check(&[machine], reported, now).state().has_agreement()
+        };
+        assert!(!has_agreement(NOW, &[], Some(NOW)));
+        assert!(has_agreement(NOW, &[NOW + 1000], Some(NOW)));
+        assert!(!has_agreement(NOW + DAY, &[NOW], None));
+        assert!(has_agreement(NOW + DAY, &[NOW, NOW], Some(NOW)));
+    }
+
+    #[test]
+    fn leases_count_a_pause_that_the_monotonic_clock_missed() {
+        let lease_time_ms = |times: &[u64], later_report| {
+            let clock = check(times, &[NOW], times.iter().max().copied());
+            clock.record_report(Witness::HeadOffice, report_of(later_report));
+            clock.lease_time_ms()
+        };
+        assert_eq!(lease_time_ms(&[NOW, NOW + 1000], NOW + 1000), 0);
+        assert_eq!(lease_time_ms(&[NOW, NOW + 200_000], NOW), 200_000);
+        // The wall clock stopped too, so only a witness reveals the pause.
+        assert_eq!(lease_time_ms(&[NOW], NOW + 200_000), 200_000);
+        // A clock that is set back never extends a lease.
+        assert_eq!(lease_time_ms(&[NOW, NOW - 200_000], NOW - 200_000), 0);
     }
 
     #[test]

@@ -1,82 +1,172 @@
-//! Clean shutdown of a lane: it finishes pending commands and replicates as much as it can.
+//! Clean shutdown of a lane. It returns its reservations, gets its last entries committed and gives up its
+//! vote, so that the lanes that stay open are a working store. The last lane leaves its vote at head office.
 
 use std::time::Duration;
 
+use consensus::{RaftStatus, VoteRelease};
 use futures::future::BoxFuture;
-use ledger::StoreView;
-use providers::timeout;
+use ledger::LaneRecord;
+use providers::{PeerId, StreamClass, timeout};
+use wire::{LaneRequest, LaneResponse};
 
-use crate::Lane;
+use crate::{Core, Lane};
 
-/// How long a closing lane waits for its last entries to be committed.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
-/// A closing lane exits once no new entries have arrived for this long.
-const DRAIN_QUIET_PERIOD: Duration = Duration::from_millis(300);
-/// How often a closing lane checks whether its entries are committed.
-const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// How long a closing lane waits for its register to finish.
+const FINISH_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a closing lane waits for an epoch that it is starting.
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a closing lane tries to give up its vote.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(8);
+/// How long a closing lane waits for a quorum. This is longer than an election takes.
+const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long the only voter waits for an open lane to catch up and take over.
+const SUCCESSOR_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long the last lane stays, so that lanes that close with it learn that they can stop.
+const LINGER: Duration = Duration::from_millis(200);
+/// How long the last lane may take to upload the rest of the journals.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(8);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Exit {
+    /// The store continues without this lane.
+    Released,
+    /// This lane is the only voter, and no other lane is open.
+    Last,
+    /// The store could not commit, so this lane keeps its vote, if it has one.
+    Unconfirmed,
+}
 
 impl Lane {
-    /// Shuts down cleanly: finishes pending commands, replicates as much as possible and transfers
-    /// leadership.
+    /// Shuts down cleanly. This takes a fraction of a second if the store and head office are reachable.
     pub fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            let shared = &self.shared;
+            let (shared, core) = (&self.shared, &self.shared.core);
             shared.closing.send_replace(true);
-            if shared.fault.borrow().is_none() {
-                self.drain().await;
-                shared.core.address_book.save();
-                if !failpoints::is("leadership-not-handed-over") {
-                    shared.core.consensus.hand_over_leadership().await;
-                }
+            // No vote is claimed from now on, and a claim in progress is completed first.
+            let claim = core.custody.transfer.write();
+            if let Some(mut is_closing) = timeout(core.clock.as_ref(), CLAIM_TIMEOUT, claim).await {
+                *is_closing = true;
+            }
+            let is_member = shared.fault.borrow().is_none();
+            let exit = if is_member {
+                Some(self.give_up_vote().await)
+            } else {
+                None
+            };
+            core.consensus.shutdown().await;
+            if let Some(exit) = exit {
+                core.address_book.save();
+                self.hand_over_to_head_office(exit).await;
             }
             shared.tasks.abort_all();
             shared.mirror.close();
-            shared.core.consensus.shutdown().await;
         })
     }
 
-    /// Waits briefly until the store has applied this lane's last entries and head office has received
-    /// everything.
-    ///
-    /// The wait continues while new entries arrive. Lanes often close together, for example at night, and
-    /// need each other to commit their final entries.
-    async fn drain(&self) {
-        let shared = &self.shared;
-        let clock = &shared.providers.clock;
-        let deadline = clock.monotonic_time() + DRAIN_TIMEOUT;
+    async fn give_up_vote(&self) -> Exit {
+        let (shared, core) = (&self.shared, &self.shared.core);
         let mut register = shared.register.state.clone();
-        let ended = async { while register.changed().await.is_ok() {} };
-        timeout(clock.as_ref(), DRAIN_TIMEOUT, ended).await;
-        let mut quiet: Option<(u64, Duration)> = None;
-        while clock.monotonic_time() < deadline
-            && shared.core.consensus.watch_status().borrow().has_quorum
-        {
-            let now = clock.monotonic_time();
-            quiet = match (self.fully_replicated_count(), quiet) {
-                (Some(entries), Some((before, since))) if entries == before => {
-                    if now - since >= DRAIN_QUIET_PERIOD {
-                        return;
-                    }
-                    quiet
-                }
-                (entries, _) => entries.map(|entries| (entries, now)),
-            };
-            clock.sleep(DRAIN_POLL_INTERVAL).await;
+        let finished = async { while register.changed().await.is_ok() {} };
+        timeout(core.clock.as_ref(), FINISH_TIMEOUT, finished).await;
+        // Without a working disk, the lane cannot announce that it has closed.
+        if register.borrow().stopped.is_some() {
+            return Exit::Unconfirmed;
+        }
+        let last = core.journal.head(core.identity.lane).next_seq - 1;
+        shared.flush_signal.flush(last);
+        let released = timeout(core.clock.as_ref(), RELEASE_TIMEOUT, wait_for_release(core));
+        if let Some(exit) = released.await {
+            return exit;
+        }
+        // The closing record covers whatever is unfinished, so the only voter can still leave its vote.
+        let frozen = core.consensus.freeze_as_only_voter();
+        match timeout(core.clock.as_ref(), QUORUM_TIMEOUT, frozen).await {
+            Some(true) => Exit::Last,
+            _ => Exit::Unconfirmed,
         }
     }
 
-    /// Returns the number of entries that the store has applied. Returns `None` if some of this lane's
-    /// entries are not applied yet, or if head office is still missing entries.
-    fn fully_replicated_count(&self) -> Option<u64> {
-        let lane = self.shared.core.identity.lane;
-        let journaled = self.shared.core.journal.head(lane).next_seq;
-        let applied = self.read_committed(|tables| {
-            let store = StoreView::new(tables);
-            let own = store.lane(lane)?.map_or(1, |record| record.head.next_seq);
-            Ok((own, store.entry_count()?, store.hq_cursor()?))
-        });
-        let (own, entries, at_hq) = applied.ok()?;
-        let hq_has_it = self.shared.core.identity.hq_url.is_none() || at_hq == entries;
-        (own >= journaled && hq_has_it).then_some(entries)
+    async fn hand_over_to_head_office(&self, exit: Exit) {
+        let core = &self.shared.core;
+        let is_uploaded = match &self.shared.hq_sync {
+            Some(hq_sync) if exit != Exit::Released => hq_sync.flush(UPLOAD_TIMEOUT).await,
+            _ => false,
+        };
+        if exit != Exit::Last || core.raft_status().members.len() < 2 {
+            return;
+        }
+        let may_deposit = is_uploaded && !failpoints::is("vote-not-deposited");
+        if may_deposit && matches!(core.deposit_vote().await, Ok(true)) {
+            tracing::info!("left the store's vote at head office: any register can open next");
+        } else {
+            tracing::warn!(
+                "this register keeps the store's vote: switch it on when the store opens"
+            );
+        }
+    }
+}
+
+async fn wait_for_release(core: &Core) -> Exit {
+    let mut worked_at = core.clock.monotonic_time();
+    let mut only_voter_since = None;
+    loop {
+        let (raft, now) = (core.raft_status(), core.clock.monotonic_time());
+        let holds_vote = core.can_lead_alone(&raft) && core.custody.promises().deposited.is_none();
+        if raft.has_quorum || holds_vote {
+            worked_at = now;
+        } else if now.saturating_sub(worked_at) >= QUORUM_TIMEOUT {
+            return Exit::Unconfirmed;
+        }
+        let lanes = core.publish_closed_lanes().unwrap_or_default();
+        let has_closed = |lane: &LaneRecord| {
+            lane.closed && lane.head.next_seq >= core.journal.head(lane.lane).next_seq
+        };
+        let (own, others): (Vec<_>, Vec<_>) = lanes
+            .iter()
+            .partition(|lane| lane.lane == core.identity.lane);
+        let release = if own.into_iter().any(has_closed) {
+            request_release(core, &raft).await
+        } else {
+            VoteRelease::Pending
+        };
+        match release {
+            VoteRelease::Released => return Exit::Released,
+            VoteRelease::Pending => only_voter_since = None,
+            VoteRelease::OnlyVoter => {
+                let present = others.into_iter().filter(|lane| core.can_reach(lane));
+                let waits = present.map(|lane| {
+                    if has_closed(lane) {
+                        LINGER
+                    } else {
+                        SUCCESSOR_TIMEOUT
+                    }
+                });
+                let patience = waits.max().unwrap_or_default();
+                if now.saturating_sub(*only_voter_since.get_or_insert(now)) >= patience
+                    && core.consensus.freeze_as_only_voter().await
+                {
+                    return Exit::Last;
+                }
+            }
+        }
+        core.clock.sleep(POLL_INTERVAL).await;
+    }
+}
+
+async fn request_release(core: &Core, raft: &RaftStatus) -> VoteRelease {
+    let leader = match &raft.leader {
+        _ if raft.is_leader => return core.consensus.release_vote(raft.me).await,
+        Some(leader) => PeerId(leader.peer.clone()),
+        None => return VoteRelease::Pending,
+    };
+    let (class, request) = (StreamClass::Replication, LaneRequest::ReleaseVote);
+    match core
+        .router
+        .call(&leader, class, request, QUORUM_TIMEOUT)
+        .await
+    {
+        Ok(LaneResponse::Agreed(true)) => VoteRelease::Released,
+        _ => VoteRelease::Pending,
     }
 }

@@ -2,13 +2,15 @@
 
 pub mod address_book;
 pub mod bootstrap;
+pub mod custody;
 pub mod heartbeat;
 pub mod incarnations;
 pub mod invitation;
 pub mod join;
 pub mod members;
 pub mod propose;
-pub mod recover;
+pub mod relay;
+pub mod replay;
 pub mod rpc_client;
 pub mod rpc_handlers;
 pub mod rpc_server;
@@ -19,12 +21,12 @@ use std::sync::Arc;
 
 use consensus::{Consensus, ConsensusConfig, ConsensusError};
 use ledger::Head;
-use providers::SharedNetwork;
 use storage::StateDb;
 use tokio::sync::{mpsc, watch};
 use wire::Hello;
 
 use crate::peripherals::print::PrintHandle;
+use crate::register::RegisterHandle;
 use crate::register::approvals::Approvals;
 use crate::replication::fork_rescue;
 use crate::replication::hybrid_clock::HybridClock;
@@ -33,11 +35,13 @@ use crate::start::{DataDir, LaneDeps, Tasks};
 use crate::tentative::TentativeReader;
 use crate::{Core, Identity, LaneError, new_incarnation};
 use address_book::AddressBook;
-use bootstrap::{begin_epoch, create_store, local_member};
+use bootstrap::create_store;
+use custody::{Custodian, Custody};
 use heartbeat::{FencingPoll, Heartbeat, MembershipFault, PeerAcceptance};
 use incarnations::{FencingCheck, IncarnationRegistry};
 use members::MembershipTracker;
 use propose::Proposer;
+use relay::Router;
 use rpc_client::{Introduction, RpcClient};
 use rpc_handlers::{LaneRecordCache, RpcHandlers};
 use transport::RaftTransport;
@@ -73,21 +77,24 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     let introduction = Introduction {
         hello: Hello {
             lane: identity.lane,
-            epoch: identity.epoch,
             incarnation,
             nonce: 0,
             timestamp: hybrid_clock.latest_timestamp(),
             started: None,
+            uptime_ms: 0,
         },
         started: started_seen,
         incarnations: incarnations.clone(),
     };
     let rpc = RpcClient::with_introduction(network.clone(), clock.clone(), introduction);
     let address_book = Arc::new(AddressBook::open(disk.clone(), network.clone()));
-    let config = consensus_config(&identity, &db, &address_book, network)?;
+    let me = (network.local_peer(), identity.lane, incarnation);
+    let router = Router::new(rpc.clone(), clock.clone(), me);
+    let custody = Custody::open(disk.clone(), state.applied_index()?)?;
+    let config = consensus_config(&identity, &db, &address_book, &custody)?;
     let defer_elections = config.defer_elections;
-    let consensus = start_consensus(parts, config, db, &rpc, &hybrid_clock).await?;
-    let proposer = Proposer::new(consensus.clone(), rpc.clone(), clock.clone());
+    let consensus = start_consensus(parts, config, db, &router, &hybrid_clock).await?;
+    let proposer = Proposer::new(consensus.clone(), router.clone(), clock.clone());
     finish_setup(&mut identity, parts, &consensus, &proposer).await?;
     let (lane, held, applied) = (identity.lane, journal.clone(), state.clone());
     let tentative = TentativeReader::start(lane, held, applied, clock.clone(), disk)?;
@@ -103,11 +110,15 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         time,
         hybrid_clock,
         rpc,
+        router,
+        custody,
+        hq: parts.hq.clone(),
         address_book,
         incarnations,
         consensus,
         proposer,
         timeouts: Arc::new(parts.timeouts.clone()),
+        hq_reports: watch::Sender::default(),
     };
     Ok(Participant {
         core,
@@ -117,7 +128,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     })
 }
 
-/// Creates the store or begins a new epoch, if `identity` shows that this step is still pending.
+/// Creates the store, if `identity` shows that this step is still pending.
 async fn finish_setup(
     identity: &mut Identity,
     parts: &LaneDeps,
@@ -130,10 +141,6 @@ async fn finish_setup(
         identity.founding = false;
         identity.write(disk)?;
     }
-    if let Some(recovering) = identity.recovering.take() {
-        begin_epoch(identity, recovering, proposer).await?;
-        identity.write(disk)?;
-    }
     Ok(())
 }
 
@@ -142,7 +149,7 @@ async fn start_consensus(
     parts: &LaneDeps,
     mut config: ConsensusConfig,
     state: StateDb,
-    rpc: &Arc<RpcClient>,
+    router: &Arc<Router>,
     hybrid_clock: &Arc<HybridClock>,
 ) -> Result<Consensus, LaneError> {
     config.limits = parts.log_limits;
@@ -155,7 +162,7 @@ async fn start_consensus(
         Box::new(state_machine::StoreStateMachine {
             hybrid_clock: hybrid_clock.clone(),
         }),
-        Arc::new(RaftTransport(rpc.clone())),
+        Arc::new(RaftTransport(router.clone())),
     );
     started.await.map_err(|error| match error {
         lost @ (ConsensusError::LogLost { .. } | ConsensusError::StateLost) => {
@@ -170,38 +177,42 @@ fn consensus_config(
     identity: &Identity,
     state: &StateDb,
     address_book: &AddressBook,
-    network: &SharedNetwork,
+    custody: &Custody,
 ) -> Result<ConsensusConfig, ConsensusError> {
-    let mut config = ConsensusConfig::new(identity.raft_group_name(), identity.node);
-    config.recover_as = identity
-        .recovering
-        .as_ref()
-        .map(|_| local_member(identity, network));
+    let mut config = ConsensusConfig::new(identity.store.to_string(), identity.node);
+    let promises = custody.promises();
+    config.newest_epoch = promises.newest;
     let voters = consensus::read_voters(state)?;
     let is_only_voter = voters.len() == 1 && voters.contains(&identity.node);
     let has_peers = !address_book.members().is_empty();
-    config.defer_elections = is_only_voter && has_peers && config.recover_as.is_none();
+    config.defer_elections = (is_only_voter && has_peers) || promises.deposited.is_some();
     Ok(config)
 }
 
 /// The parts of the lane that the cluster tasks need in order to serve peers and report membership faults.
 pub struct ClusterDeps {
-    /// The journal head right after this process journaled its start.
-    pub started: Head,
     pub approvals: Arc<Approvals>,
     pub mirror: Arc<JournalMirror>,
     pub print: PrintHandle,
+    pub register: RegisterHandle,
     pub fault: watch::Sender<Option<MembershipFault>>,
 }
 
-/// Starts the tasks that talk to peers and track membership.
-pub fn start(participant: Participant, parts: &LaneDeps, deps: ClusterDeps, tasks: &mut Tasks) {
+/// Starts the tasks that talk to peers and track membership. `started` is the journal head right after this
+/// process journaled its start.
+pub fn start(
+    participant: Participant,
+    parts: &LaneDeps,
+    started: Head,
+    deps: ClusterDeps,
+    tasks: &mut Tasks,
+) {
     let core = participant.core;
     let ClusterDeps {
-        started,
         approvals,
         mirror,
         print,
+        register,
         fault,
     } = deps;
     participant.started.send_replace(Some(started));
@@ -239,6 +250,7 @@ pub fn start(participant: Participant, parts: &LaneDeps, deps: ClusterDeps, task
             received,
         ));
     }
+    start_custody(&core, register, fault.subscribe(), tasks);
     tasks.spawn(heartbeat::withdraw_on_fault(
         core.clone(),
         mirror,
@@ -249,4 +261,21 @@ pub fn start(participant: Participant, parts: &LaneDeps, deps: ClusterDeps, task
         parts.discovery.clone(),
     ));
     tasks.spawn(members::discover_peers(core, parts.discovery.clone()));
+}
+
+/// Starts the tasks that keep the store working while its voters are switched off.
+fn start_custody(
+    core: &Core,
+    register: RegisterHandle,
+    fault: watch::Receiver<Option<MembershipFault>>,
+    tasks: &mut Tasks,
+) {
+    let core = || core.clone();
+    let custodian = Custodian {
+        core: core(),
+        fault,
+    };
+    tasks.spawn(custodian.clone().consult_witness());
+    tasks.spawn(custodian.watch());
+    tasks.spawn(replay::run(core(), register));
 }

@@ -1,6 +1,5 @@
 //! A lane's identity, stored in its data directory.
 
-use ledger::Epoch;
 use model::{LaneId, StoreId};
 use providers::{DiskError, SharedDisk};
 use serde::{Deserialize, Serialize};
@@ -27,20 +26,6 @@ pub struct Identity {
     /// Whether this lane created the store but has not yet written the store's first log entry.
     #[serde(default)]
     pub founding: bool,
-    /// The epoch that this lane belongs to.
-    #[serde(default, skip_serializing_if = "Epoch::is_first")]
-    pub epoch: Epoch,
-    /// Set if a recovery was confirmed on this lane but the new epoch has not begun yet.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub recovering: Option<PendingRecovery>,
-}
-
-/// Records who confirmed a recovery, and when.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct PendingRecovery {
-    pub by: String,
-    pub at_ms: u64,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -54,16 +39,6 @@ pub enum IdentityError {
 }
 
 impl Identity {
-    /// Returns the name of the Raft group. The name includes the epoch, so lanes from different epochs never
-    /// form a quorum together.
-    pub fn raft_group_name(&self) -> String {
-        if self.epoch.is_first() {
-            self.store.to_string()
-        } else {
-            format!("{}/{}", self.store, self.epoch)
-        }
-    }
-
     pub fn read(disk: &SharedDisk) -> Result<Identity, IdentityError> {
         Identity::parse(disk.read(LANE_FILE)?.ok_or(IdentityError::NoLane)?)
     }

@@ -8,10 +8,12 @@ mod audit_trail;
 mod clock;
 mod close;
 mod cluster;
+mod edits;
 mod guesses;
 mod head_office;
 mod identity;
 pub mod messages;
+mod outages;
 mod peripherals;
 mod queries;
 mod register;
@@ -29,10 +31,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneView};
-use catalog::{Customer, Language, Reference};
+use catalog::{BookVersion, Customer, Language, Reference};
 use consensus::{Consensus, ConsensusError, RaftStatus};
 use futures::future::BoxFuture;
-use ledger::{AuditAction, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
+use ledger::{Edit, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
 use model::Refusal;
 use providers::{DiskError, Providers, Random, SharedClock, SharedDisk, SharedNetwork, timeout};
 use storage::{Journal, StateReader, StorageError};
@@ -43,12 +45,10 @@ pub use cluster::heartbeat::MembershipFault;
 pub use cluster::invitation::{InvitationCode, VALID_FOR_MINUTES as INVITATION_MINUTES};
 pub use cluster::join::{JoinDeps, join, reset_for_rejoin};
 pub use cluster::propose::ProposeFailure;
-pub use cluster::recover::{
-    RecoverError, RecoverySurvey, SurveyedLane, confirm_recovery, survey_recovery,
-};
 pub use consensus::LogLimits;
+pub use edits::EditError;
 pub use head_office::validation;
-pub use identity::{Identity, IdentityError, LANE_FILE, PendingRecovery};
+pub use identity::{Identity, IdentityError, LANE_FILE};
 pub use peripherals::cards::{CardTerminal, DeliveryState};
 pub use peripherals::mail::{Email, MailError, Mailer};
 pub use peripherals::print::{
@@ -57,7 +57,6 @@ pub use peripherals::print::{
 };
 pub use peripherals::signing::{SignRequest, Signer};
 pub use queries::LaneQueries;
-pub use register::authority::AuthorityError;
 pub use register::item_index::ItemIndex;
 pub use register::needs::Scale;
 pub use register::{LaneEvent, PinCheck, RegisterError};
@@ -138,18 +137,23 @@ struct Core {
     tentative: TentativeReader,
     hybrid_clock: Arc<HybridClock>,
     rpc: Arc<RpcClient>,
+    router: Arc<cluster::relay::Router>,
+    custody: Arc<cluster::custody::Custody>,
+    hq: Option<Arc<dyn sync::HqLink>>,
     address_book: Arc<AddressBook>,
     incarnations: Arc<IncarnationRegistry>,
     consensus: Consensus,
     proposer: Proposer,
     timeouts: Arc<LaneTimeouts>,
+    /// What the peers have reported about syncing with head office.
+    hq_reports: watch::Sender<sync::PeerSyncReports>,
 }
 
 impl Core {
     /// Returns the store's language, or the default if the state cannot be read.
     fn language(&self) -> Language {
         let language = self
-            .state
+            .tentative
             .read(|tables| StoreView::new(tables).settings().language);
         language.unwrap_or_default()
     }
@@ -165,9 +169,12 @@ struct Shared {
     peripherals: Peripherals,
     view: watch::Receiver<Arc<LaneView>>,
     guesses: guesses::GuessLimit,
+    outages: outages::OutageLog,
     mirror: Arc<JournalMirror>,
     flush_signal: FlushSignal,
     committed_seq: watch::Receiver<Seq>,
+    /// `None` if the store has no head office.
+    hq_sync: Option<head_office::HqSync>,
     closing: watch::Sender<bool>,
     fault: watch::Sender<Option<MembershipFault>>,
     tasks: Tasks,
@@ -308,6 +315,14 @@ impl Lane {
         Ok(self.shared.core.state.read(read)??)
     }
 
+    /// Reads the tentative state. Use this for reference data, so that edits take effect without a quorum.
+    pub fn read_tentative<T>(
+        &self,
+        read: impl FnOnce(&dyn Tables) -> Result<T, TableError>,
+    ) -> Result<T, LaneError> {
+        Ok(self.shared.core.tentative.read(|tables| read(tables))??)
+    }
+
     /// Queries the tentative state: the committed state plus the local journal entries that are not yet
     /// committed.
     pub fn query<T>(
@@ -333,8 +348,10 @@ impl Lane {
 
     /// Searches for items by name, department or partial code.
     pub async fn search_items(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
-        let (state, clock) = (&self.shared.core.state, &self.shared.providers.clock);
-        self.shared.items.find(state, clock.as_ref(), words).await
+        self.shared
+            .items
+            .find(&self.shared.core.tentative, words)
+            .await
     }
 
     /// Keeps the search index up to date, so that a cashier's first keystroke never waits for indexing. Runs
@@ -342,15 +359,13 @@ impl Lane {
     pub async fn maintain_search_index(&self) {
         /// The delay before indexing, which lets startup or an import in progress finish first.
         const SETTLE_DELAY: Duration = Duration::from_secs(1);
-        let (state, clock) = (&self.shared.core.state, &self.shared.providers.clock);
+        let (state, clock) = (&self.shared.core.tentative, &self.shared.providers.clock);
         let mut view = self.view();
         loop {
             let version = view.borrow().status.book_version;
             clock.sleep(SETTLE_DELAY).await;
             let has_settled = view.borrow().status.book_version == version;
-            if has_settled
-                && let Err(error) = self.shared.items.refresh_index(state, clock.as_ref()).await
-            {
+            if has_settled && let Err(error) = self.shared.items.refresh_index(state).await {
                 tracing::warn!(%error, "failed to index the items");
             }
             let changed = view.wait_for(|view| view.status.book_version != version);
@@ -365,53 +380,26 @@ impl Lane {
         search::find_customers(&self.shared.core.tentative, words).await
     }
 
-    /// Journals a change and commits it through Raft. When this returns, the change is visible on this lane,
-    /// unless the lane lags by more than `VIEW_TIMEOUT`.
-    pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
-        let outcome = self.commit(command).await?;
-        if let Outcome::Changed { version } = &outcome {
-            self.wait_for_book_version(version.0).await;
-        }
-        Ok(outcome)
-    }
-
-    /// Waits up to `VIEW_TIMEOUT` for this lane's view to reach the given price book version.
-    pub async fn wait_for_book_version(&self, version: u64) {
-        let mut view = self.view();
-        let there = view.wait_for(|view| view.status.book_version >= version);
-        drop(timeout(self.shared.providers.clock.as_ref(), VIEW_TIMEOUT, there).await);
-    }
-
-    /// Like [`Lane::propose`], but does not wait for the change to appear in the view. Use this method for a
-    /// series of changes.
-    pub fn commit<'a>(
-        &'a self,
-        command: &'a Proposal,
-    ) -> BoxFuture<'a, Result<Outcome, ProposeFailure>> {
+    /// Changes reference data, with or without a quorum, and returns the resulting price book version. When
+    /// this returns, the change is durable and in effect on this lane, unless it has a start time.
+    pub fn edit(&self, edit: Edit) -> BoxFuture<'_, Result<BookVersion, EditError>> {
         Box::pin(async move {
-            let journaled = match self.validate_and_audit(command).await {
-                Ok(journaled) => journaled,
-                Err(reason) => return Ok(Outcome::Refused { reason }),
-            };
-            let outcome = self
-                .shared
-                .core
-                .proposer
-                .propose(command, MANAGER_TIMEOUT)
-                .await;
-            let failure = match &outcome {
-                Ok(Outcome::Refused { reason }) => Some(reason.clone()),
-                Ok(_) => None,
-                Err(failure) => Some(failure.to_string()),
-            };
-            if let Some(((by, seq), reason)) = journaled.zip(failure) {
-                let action = AuditAction::Unconfirmed { seq, reason };
-                if let Err(error) = self.shared.register.append_audit(&by, action).await {
-                    tracing::warn!(error, "failed to journal that a change was not confirmed");
-                }
-            }
-            outcome
+            self.validate_edit(&edit).map_err(EditError::Refused)?;
+            let version = edits::submit(&self.shared.register, edit).await?;
+            let mut view = self.view();
+            let shown = view.wait_for(|view| view.status.book_version >= version.0);
+            drop(timeout(self.shared.providers.clock.as_ref(), VIEW_TIMEOUT, shown).await);
+            Ok(version)
         })
+    }
+
+    /// Commits a command through Raft.
+    pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
+        self.shared
+            .core
+            .proposer
+            .propose(command, MANAGER_TIMEOUT)
+            .await
     }
 
     /// Opens an invitation that lets one new lane join the store.

@@ -9,6 +9,7 @@
 pub mod approvals;
 pub mod authority;
 pub mod books;
+pub mod handle;
 pub mod inputs;
 pub mod item_index;
 pub mod needs;
@@ -17,7 +18,6 @@ pub mod reservations;
 pub mod search;
 
 mod decide;
-mod handle;
 mod rebuild;
 mod response_cache;
 
@@ -40,13 +40,14 @@ use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::cluster::heartbeat::MembershipFault;
+use crate::outages::OutageLog;
 use crate::register::books::BookCache;
 use crate::register::needs::NeedSources;
 use crate::replication::flush_signal::FlushSignal;
 use crate::replication::journal_mirror::ReplicaWatch;
 use crate::store_time::StoreTime;
 use crate::{CardTerminal, Core};
-use decide::{Decision, StoreSnapshot, unreadable_problem};
+use decide::{DecideOutcome, StoreSnapshot, unreadable_problem};
 use handle::{FactWrite, RegisterRequest, Reply, Request};
 pub use handle::{LaneEvent, ReceiptMark, RegisterHandle, RegisterState};
 use response_cache::ResponseCache;
@@ -97,6 +98,7 @@ pub struct RegisterDeps {
     pub fault: watch::Receiver<Option<MembershipFault>>,
     pub terminal: Option<Arc<dyn CardTerminal>>,
     pub replicas: ReplicaWatch,
+    pub outages: OutageLog,
     /// The Raft status, which shows whether the store has a quorum and whether this lane is keeping up.
     pub raft: watch::Receiver<RaftStatus>,
     pub sources: Arc<NeedSources>,
@@ -104,8 +106,9 @@ pub struct RegisterDeps {
 
 pub struct StartedRegister {
     pub handle: RegisterHandle,
-    /// The journal head just after the lane recorded its startup in the journal.
-    pub head: Head,
+    /// Receives the journal head just after the lane has recorded its startup in the journal. If the disk is
+    /// full, that happens only once there is space.
+    pub head: watch::Receiver<Option<Head>>,
     /// This lane's receipts that the store has not applied yet.
     pub unapplied: Vec<ReceiptMark>,
     /// Receives every receipt completed after startup.
@@ -133,19 +136,18 @@ pub async fn start(
         release: release.to_owned(),
         supports,
     };
-    let entry = task.seal_fact(started);
-    task.parts.core.journal.append(vec![entry]).await?;
-    let head = task.current.head;
-
+    let (head_out, head) = watch::channel(None);
+    task.unwritten_start = Some((started, head_out));
     let (requests, queue) = mpsc::channel(QUEUE_MAX);
     let (fact_writes, fact_queue) = mpsc::channel(1);
     let (state_out, state) = watch::channel(Arc::new(task.snapshot()));
+    task.write_start(&state_out).await;
     let (events, _) = broadcast::channel(EVENT_BUFFER_SIZE);
     task.events = events.clone();
     // Use a dedicated thread, so that a scan is processed, written to disk and answered without a thread
     // switch.
     let disk = task.parts.core.disk.clone();
-    let sources = task.parts.sources.clone();
+    let (sources, flush_signal) = (task.parts.sources.clone(), task.parts.flush_signal.clone());
     disk.spawn_worker("register", Box::pin(task.run(queue, fact_queue, state_out)));
     Ok(StartedRegister {
         handle: RegisterHandle {
@@ -154,6 +156,8 @@ pub async fn start(
             state,
             events,
             sources,
+            flush_signal,
+            edit_turn: Arc::default(),
         },
         head,
         unapplied,
@@ -177,6 +181,9 @@ struct RegisterTask {
     cluster_version: u16,
     responses: ResponseCache,
     stopped: Option<JournalFailure>,
+    /// The fact that records this process's startup, and the channel that announces it, until it is durable.
+    /// The lane is stopped in the meantime.
+    unwritten_start: Option<(Fact, watch::Sender<Option<Head>>)>,
     priced: Option<CartPricing>,
     checkpointed: Seq,
     events: broadcast::Sender<Arc<LaneEvent>>,
@@ -257,7 +264,8 @@ impl RegisterTask {
                 // The caller may have stopped waiting.
                 let _ = reply.send(written);
             }
-            match self.fence_reason() {
+            self.write_start(&state).await;
+            match self.fence_reason().or_else(|| self.unstarted_reason()) {
                 Some(reason) => {
                     refuse_all(&mut group, &reason);
                     state.send_replace(Arc::new(self.snapshot()));
@@ -266,17 +274,42 @@ impl RegisterTask {
             }
             self.checkpoint_if_due();
         }
-        if self.fence_reason().is_some() {
+        if self.fence_reason().is_some() || self.unwritten_start.is_some() {
             return;
         }
         let shares = self.parts.sources.reservations.wallet().release_all();
         let returned = (!shares.is_empty()).then_some(Fact::SharesReturned { shares });
-        if let Err(error) = self
-            .write(returned.into_iter().chain([Fact::LaneClosed]).collect())
-            .await
-        {
+        let last = [
+            returned,
+            self.parts.outages.take_remaining(),
+            Some(Fact::LaneClosed),
+        ];
+        if let Err(error) = self.write(last.into_iter().flatten().collect()).await {
             tracing::warn!(%error, "failed to journal that the lane closed");
         }
+    }
+
+    /// Journals this process's startup, unless that is already done. If the write fails, the lane stops.
+    async fn write_start(&mut self, state: &watch::Sender<Arc<RegisterState>>) {
+        let Some((fact, head)) = self.unwritten_start.take() else {
+            return;
+        };
+        match self.write(vec![fact.clone()]).await {
+            Ok(_) => {
+                state.send_replace(Arc::new(self.snapshot()));
+                head.send_replace(Some(self.current.head));
+            }
+            Err(error) => {
+                self.unwritten_start = Some((fact, head));
+                self.stop(self.current.clone(), Vec::new(), &error, state);
+            }
+        }
+    }
+
+    /// Returns the reason that this process's startup is not journaled yet, if it is not.
+    fn unstarted_reason(&self) -> Option<String> {
+        self.unwritten_start.as_ref()?;
+        self.stopped.as_ref().map(|failure| failure.reason.clone())
     }
 
     fn snapshot(&self) -> RegisterState {
@@ -377,10 +410,7 @@ impl RegisterTask {
                 .wait_for_replica(self.current.head.next_seq - 1)
                 .await;
         }
-        match priced {
-            Ok(priced) => self.priced = priced,
-            Err(error) => tracing::error!(%error, "the cart cannot be priced for the screen"),
-        }
+        self.set_pricing(priced);
         self.publish(decided, state);
     }
 
@@ -410,13 +440,13 @@ impl RegisterTask {
             return;
         }
         match self.decide(snapshot, &request) {
-            Decision::Needs(needs) => {
+            DecideOutcome::Needs(needs) => {
                 let _ = reply.send(Reply::Needs(Box::new(request), needs));
             }
-            Decision::Made(events, Some(problem)) if events.is_empty() => {
+            DecideOutcome::Made(events, Some(problem)) if events.is_empty() => {
                 answer(reply, Err(problem));
             }
-            Decision::Made(events, refused) => {
+            DecideOutcome::Made(events, refused) => {
                 // Only executed commands are deduplicated. A refused command is decided again if it is
                 // resent.
                 let id = input.id().filter(|_| refused.is_none()).cloned();

@@ -9,13 +9,13 @@ use api::{
     Query, QueryReply, ReceiptLookup, ReceiptVariant, SuspendedSaleSummary,
 };
 use catalog::{
-    BookVersion, CustomerId, Department, Item, ItemCode, ItemId, Permission, Record, Reference,
-    Role, SellingOptions, Settings,
+    CustomerId, Department, Item, ItemCode, ItemId, Permission, Record, Reference, Role,
+    SellingOptions, Settings,
 };
 use devices::{ReceiptAttachment, render_text};
 use futures::future::BoxFuture;
 use i18n::missing;
-use ledger::{Outcome, StoreView};
+use ledger::{Edit, StoreView};
 use model::{Cashier, Refusal, account_balance_key, points_key};
 use money::{Money, Unit};
 
@@ -113,6 +113,10 @@ impl Lane {
                 tax,
             } => self.add_item(&code, description, &price, tax).await?,
             Query::Invite => self.invitation().await?,
+            Query::ContinueWithoutLanes { employee, pin } => {
+                self.continue_as(&employee, &pin).await?;
+                QueryReply::Continued
+            }
             Query::SetUp { .. }
             | Query::Join { .. }
             | Query::ItemFiles
@@ -141,7 +145,7 @@ impl Lane {
         employee: catalog::EmployeeId,
         pin: &model::Pin,
     ) -> Result<QueryReply, LaneProblem> {
-        let holder = self.read_committed(|tables| Ok(StoreView::new(tables).badge_holder(&pin.0)));
+        let holder = self.read_tentative(|tables| Ok(StoreView::new(tables).badge_holder(&pin.0)));
         let employee = holder
             .map_err(unavailable)?
             .map_or(employee, |holder| holder.id);
@@ -246,7 +250,7 @@ impl Lane {
     fn exceptions(&self) -> Result<QueryReply, LaneProblem> {
         self.require_role(Role::Manager)?;
         let language = self.language();
-        let found = self.read_committed(|tables| {
+        let found = self.read_tentative(|tables| {
             let store = StoreView::new(tables);
             let open = store
                 .exception_list()?
@@ -278,7 +282,7 @@ impl Lane {
     pub fn require_role(&self, role: Role) -> Result<Cashier, LaneProblem> {
         // The cashier may have been deactivated or demoted since signing in.
         let cashier = self.working_register().cashier;
-        let known = self.read_committed(|tables| {
+        let known = self.read_tentative(|tables| {
             Ok(cashier
                 .as_ref()
                 .and_then(|cashier| StoreView::new(tables).employee(&cashier.employee)))
@@ -297,7 +301,7 @@ impl Lane {
 
     /// Checks that the signed-in cashier has `permission`, and returns the settings used for the check.
     pub fn require_permission(&self, permission: Permission) -> Result<Arc<Settings>, LaneProblem> {
-        let settings = self.read_committed(|tables| Ok(StoreView::new(tables).settings()));
+        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
         let settings = settings.map_err(unavailable)?;
         self.require_role(settings.required_role(permission))?;
         Ok(settings)
@@ -312,7 +316,7 @@ impl Lane {
         price: &str,
         tax: Option<catalog::TaxId>,
     ) -> Result<QueryReply, LaneProblem> {
-        let read = self.read_committed(|tables| {
+        let read = self.read_tentative(|tables| {
             let store = StoreView::new(tables);
             let (settings, departments) = (store.settings(), store.departments()?);
             let tax = tax
@@ -340,8 +344,6 @@ impl Lane {
             brand: None,
             sold_by: Unit::Each,
             price,
-            earlier_prices: Vec::new(),
-            price_since: BookVersion::default(),
             tax: tax.map_or_else(|| "none".into(), |tax| tax.id),
             age_min: None,
             deposit: None,
@@ -351,15 +353,9 @@ impl Lane {
         let is_known = departments.iter().any(|of| of.id == other.id);
         let department = (!is_known).then_some(Record::Department(other));
         let records = department.into_iter().chain([Record::Item(item)]);
-        let change = ledger::Proposal::Reference {
-            at_ms: self.shared.core.clock.wall_ms(),
-            author: cashier.employee.0,
-            records: records.collect(),
-        };
-        match self.propose(&change).await.map_err(unavailable)? {
-            Outcome::Refused { reason } => Err(unavailable(reason)),
-            _ => Ok(QueryReply::Added),
-        }
+        let edit = Edit::new(cashier.employee.0, records.collect());
+        self.edit(edit).await.map_err(unavailable)?;
+        Ok(QueryReply::Added)
     }
 
     pub(crate) fn language(&self) -> catalog::Language {
@@ -434,7 +430,7 @@ impl Lane {
         let mut kinds: BTreeMap<(String, String), usize> = BTreeMap::new();
         let mut after: Option<ItemId> = None;
         for _ in 0..TILE_PAGES_MAX {
-            let page = self.read_committed(|tables| {
+            let page = self.read_tentative(|tables| {
                 let store = StoreView::new(tables);
                 let page = store.items_after(after.as_ref(), PAGE_SIZE)?;
                 let last = page.last().map(|item| item.id.clone());

@@ -84,7 +84,7 @@ impl Lane {
 
     /// Looks up the names used in a report. Falls back to ids if the store's data cannot be read.
     pub fn report_names(&self, report: &Tally) -> ReportNames {
-        let names = self.read_committed(|tables| report_names(report, &StoreView::new(tables)));
+        let names = self.read_tentative(|tables| report_names(report, &StoreView::new(tables)));
         names.unwrap_or_default()
     }
 }

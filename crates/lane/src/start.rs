@@ -4,12 +4,12 @@
 //! error that explains what to do. Each module starts its own tasks: [`crate::cluster`], [`crate::register`],
 //! [`crate::peripherals`], [`crate::replication`], [`crate::head_office`].
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use api::LaneView;
 use consensus::LogLimits;
 use futures::future::BoxFuture;
-use ledger::StoreView;
+use ledger::{Head, StoreView};
 use providers::{AbortHandle, Discovery, Providers};
 use storage::{Journal, QuarantinedFile, StateDb, StateReader};
 use sync::{HqLink, UploadStatus};
@@ -17,10 +17,12 @@ use tokio::sync::watch;
 
 use crate::clock::{LaneClock, last_event_time_ms};
 use crate::cluster::heartbeat::MembershipFault;
-use crate::cluster::{self, ClusterDeps};
+use crate::cluster::{self, ClusterDeps, Participant};
 use crate::head_office::{
     self, chain_reservations::ChainReservations, hq_receipts::HqReceiptCache,
+    status::HqStatusBuilder,
 };
+use crate::outages::OutageLog;
 use crate::peripherals::cards::CardTerminal;
 use crate::peripherals::print::ReceiptPrinter;
 use crate::peripherals::signing::Signer;
@@ -39,6 +41,7 @@ use crate::warnings;
 use crate::{Core, Identity, Lane, LaneError, LaneTimeouts, Shared};
 
 /// The dependencies needed to start a lane.
+#[derive(Clone)]
 pub struct LaneDeps {
     pub providers: Providers,
     pub discovery: Arc<dyn Discovery>,
@@ -62,17 +65,22 @@ pub struct LaneDeps {
     pub signer: Option<Arc<dyn Signer>>,
 }
 
-/// The background tasks that run until the lane closes.
-#[derive(Default)]
-pub struct Tasks(Vec<AbortHandle>);
+/// The background tasks that run until the lane closes. Clones share the list.
+#[derive(Clone, Default)]
+pub struct Tasks(Arc<Mutex<Vec<AbortHandle>>>);
 
 impl Tasks {
     pub fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
-        self.0.push(providers::spawn(Box::pin(task)).abort_handle());
+        let handle = providers::spawn(Box::pin(task)).abort_handle();
+        self.handles().push(handle);
     }
 
     pub fn abort_all(&self) {
-        self.0.iter().for_each(AbortHandle::abort);
+        self.handles().iter().for_each(AbortHandle::abort);
+    }
+
+    fn handles(&self) -> MutexGuard<'_, Vec<AbortHandle>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -121,8 +129,9 @@ impl Lane {
         let flush_signal = FlushSignal::new(core.clock.clone());
         let mirror = JournalMirror::new(&core, flush_signal.clone());
         let (closing, fault) = (watch::Sender::new(false), watch::Sender::new(None));
-        let sources = sources(&core, &parts);
+        let outages = OutageLog::new(&core);
         let register_parts = RegisterDeps {
+            outages: outages.clone(),
             raft: core.consensus.watch_status(),
             core: core.clone(),
             pin_check: parts.pin_check.clone(),
@@ -132,31 +141,30 @@ impl Lane {
             fault: fault.subscribe(),
             terminal: parts.terminal.clone(),
             replicas: mirror.replica_watch(),
-            sources: sources.clone(),
+            sources: sources(&core, &parts),
         };
         let started = register::start(register_parts, &parts.release, parts.supports).await?;
         let register = started.handle.clone();
         let mut tasks = Tasks::default();
-        let approvals = Approvals::new(core.clone(), register.clone());
-        tasks.spawn(approvals.clone().run());
-        let reservations = &sources.reservations;
-        tasks.spawn(reservations.clone().run(register.clone()));
-        tasks.spawn(reservations.clone().void_duplicates(register.clone()));
-        tasks.spawn(crate::clock::report(core.clone(), register.clone()));
+        let approvals = start_register_tasks(&core, &register, &mut tasks);
         let peripherals = peripherals::start(&core, &parts, &register, &mirror, &mut tasks);
         let cluster_deps = ClusterDeps {
-            started: started.head,
+            register: register.clone(),
             approvals: approvals.clone(),
             mirror: mirror.clone(),
             print: peripherals.print.clone(),
             fault: fault.clone(),
         };
-        cluster::start(participant, &parts, cluster_deps, &mut tasks);
+        let head = started.head.clone();
+        start_cluster(participant, &parts, head, cluster_deps, &mut tasks);
         let committed_seq = replication::start(&core, &flush_signal, &register, &mut tasks);
-        let upload_status = head_office::start(&core, &parts, &register, &mut tasks);
+        let hq_sync = head_office::start(&core, &parts, &register, fault.subscribe(), &mut tasks);
+        let upload_status = hq_sync.as_ref().map(head_office::HqSync::status);
         let warnings = warnings::start(&core, &parts, damage, &peripherals, &mut tasks);
+        crate::clock::wait_for_witnesses(&core).await;
         let reports = (upload_status, warnings, fault.subscribe());
         let view = start_view(&core, started, &mirror, &approvals, &peripherals, reports);
+        tasks.spawn((outages.clone()).run(core.clone(), register.clone(), view.clone()));
         let shared = Arc::new(Shared {
             core,
             providers: parts.providers,
@@ -167,15 +175,55 @@ impl Lane {
             peripherals,
             view,
             guesses: Default::default(),
+            outages,
             mirror,
             flush_signal,
             committed_seq,
+            hq_sync,
             closing,
             fault,
             tasks,
         });
         Ok(Lane { shared })
     }
+}
+
+/// Starts the tasks that submit inputs to the register.
+fn start_register_tasks(
+    core: &Core,
+    register: &register::RegisterHandle,
+    tasks: &mut Tasks,
+) -> Arc<Approvals> {
+    let approvals = Approvals::new(core.clone(), register.clone());
+    tasks.spawn(approvals.clone().run());
+    let reservations = &register.sources.reservations;
+    tasks.spawn(reservations.clone().run(register.clone()));
+    tasks.spawn(reservations.clone().void_duplicates(register.clone()));
+    tasks.spawn(crate::clock::report(core.clone(), register.clone()));
+    tasks.spawn(crate::edits::start_scheduled(register.clone()));
+    approvals
+}
+
+/// Starts talking to peers as soon as this process's startup is journaled. Peers tell processes apart by that
+/// entry, so a lane that starts with a full disk stays out of the mesh until it has space.
+fn start_cluster(
+    participant: Participant,
+    parts: &LaneDeps,
+    mut started: watch::Receiver<Option<Head>>,
+    deps: ClusterDeps,
+    tasks: &mut Tasks,
+) {
+    let head = *started.borrow();
+    if let Some(head) = head {
+        return cluster::start(participant, parts, head, deps, tasks);
+    }
+    let (parts, mut later) = (parts.clone(), tasks.clone());
+    tasks.spawn(async move {
+        let head = started.wait_for(Option::is_some).await.map(|head| *head);
+        if let Ok(Some(head)) = head {
+            cluster::start(participant, &parts, head, deps, &mut later);
+        }
+    });
 }
 
 /// Status channels for the head office upload, the warnings and the membership fault.
@@ -196,13 +244,16 @@ fn start_view(
 ) -> watch::Receiver<Arc<LaneView>> {
     status::start(StatusDeps {
         identity: core.identity.clone(),
-        state: core.state.clone(),
+        router: core.router.clone(),
+        custody: core.custody.status.subscribe(),
+        tentative: core.tentative.clone(),
+        changes: core.tentative.watch_changes(),
         network: core.network.clone(),
         clock: core.clock.clone(),
         register: started_register.handle.state,
         raft: core.consensus.watch_status(),
         mirror_progress: mirror.progress(),
-        upload_status,
+        hq: upload_status.map(|status| HqStatusBuilder::new(status, core.journal.clone())),
         receipts: started_register.receipts,
         unapplied: started_register.unapplied,
         warnings,

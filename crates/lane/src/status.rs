@@ -10,14 +10,15 @@ use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
 use model::{ApprovalRequest, LocalTime};
 use providers::{PeerId, SharedClock, SharedNetwork};
-use storage::StateReader;
-use sync::UploadStatus;
 use tokio::sync::{mpsc, watch};
 
 use crate::Identity;
 use crate::cluster::heartbeat::MembershipFault;
+use crate::head_office::status::HqStatusBuilder;
 use crate::register::{ReceiptMark, RegisterState};
 use crate::store_time::StoreTime;
+use crate::tentative::TentativeReader;
+use crate::tentative::pending_changes::PendingChanges;
 
 /// How often to poll for connection changes. The view is rebuilt only when something has changed, so an idle
 /// lane uses almost no CPU time.
@@ -29,13 +30,16 @@ const MINUTE_MS: u64 = 60_000;
 
 pub struct StatusDeps {
     pub identity: Arc<Identity>,
-    pub state: StateReader,
+    pub router: Arc<crate::cluster::relay::Router>,
+    pub custody: watch::Receiver<crate::cluster::custody::CustodyStatus>,
+    pub tentative: TentativeReader,
+    pub changes: watch::Receiver<Arc<PendingChanges>>,
     pub network: SharedNetwork,
     pub clock: SharedClock,
     pub register: watch::Receiver<Arc<RegisterState>>,
     pub raft: watch::Receiver<RaftStatus>,
     pub mirror_progress: watch::Receiver<BTreeMap<LaneId, Seq>>,
-    pub upload_status: Option<watch::Receiver<UploadStatus>>,
+    pub hq: Option<HqStatusBuilder>,
     pub receipts: mpsc::UnboundedReceiver<ReceiptMark>,
     pub unapplied: Vec<ReceiptMark>,
     pub warnings: watch::Receiver<Vec<String>>,
@@ -46,17 +50,19 @@ pub struct StatusDeps {
     pub fault: watch::Receiver<Option<MembershipFault>>,
 }
 
-/// The values needed from the committed state, read in one transaction.
+/// The values needed from the committed state and the tentative reference data, read in one transaction.
 struct AppliedState {
     /// A lower bound on the applied log index at the time the values were read.
     index: u64,
     lanes: Vec<LaneRecord>,
+    /// The lanes that a manager continued without.
+    missing: BTreeSet<LaneId>,
+    /// Whether the state is from a new epoch that is still replaying the journals.
+    is_replaying: bool,
     state_hash: String,
     book_version: u64,
     items: u64,
     exceptions: u64,
-    entries: u64,
-    hq_cursor: u64,
     published: u64,
     taxes: std::collections::BTreeMap<catalog::TaxId, String>,
     settings: Arc<Settings>,
@@ -149,6 +155,8 @@ impl ViewBuilder {
             }
             _ = self.parts.mirror_progress.changed() => {}
             _ = self.parts.approvals.changed() => {}
+            // `applied` marks the change as seen.
+            Ok(()) = self.parts.changes.changed() => self.parts.changes.mark_changed(),
             () = clock.sleep(POLL_INTERVAL) => return Wakeup::Tick,
         }
         // Throttle other updates, but never delay a register change.
@@ -168,10 +176,10 @@ impl ViewBuilder {
             || is_new(parts.warnings.has_changed())
             || is_new(parts.printer.has_changed())
             || is_new(parts.fault.has_changed())
-            || (parts.upload_status.as_ref())
-                .is_some_and(|upload_status| is_new(upload_status.has_changed()))
+            || is_new(parts.custody.has_changed())
+            || parts.hq.as_ref().is_some_and(HqStatusBuilder::has_changed)
             || self.minute != minute_of(parts.clock.wall_ms())
-            || self.connected != parts.network.connected_peers()
+            || self.connected != self.reachable_peers()
     }
 
     fn view(&mut self) -> LaneView {
@@ -194,6 +202,10 @@ impl ViewBuilder {
             lane_number: identity.number,
             lane_name: identity.lane_name.clone(),
             currency: settings.currency,
+            daily_risk_limit: money::Money::from_minor(
+                settings.offline.risk_limit_minor(settings.currency),
+                settings.currency,
+            ),
             // Round to the minute, so that an idle lane's view does not change.
             now: LocalTime {
                 unix_ms: self.minute * MINUTE_MS,
@@ -215,7 +227,12 @@ impl ViewBuilder {
     fn applied(&mut self) -> Arc<AppliedState> {
         // Read the index before the state, so that entries applied in between trigger another read next time.
         let index = self.parts.raft.borrow().applied;
-        if let Some(applied) = self.applied.as_ref().filter(|a| a.index == index) {
+        let has_changes = self.parts.changes.borrow_and_update().has_changed();
+        if let Some(applied) = self
+            .applied
+            .as_ref()
+            .filter(|a| a.index == index && !has_changes)
+        {
             return applied.clone();
         }
         self.applied = self.read_state(index).map(Arc::new);
@@ -229,12 +246,12 @@ impl ViewBuilder {
             Arc::new(AppliedState {
                 index,
                 lanes: Vec::new(),
+                missing: BTreeSet::new(),
+                is_replaying: false,
                 state_hash: String::new(),
                 book_version: 0,
                 items: 0,
                 exceptions: 0,
-                entries: 0,
-                hq_cursor: 0,
                 published: 0,
                 taxes: Default::default(),
                 settings: Arc::new(settings()),
@@ -244,29 +261,30 @@ impl ViewBuilder {
 
     fn read_state(&self, index: u64) -> Option<AppliedState> {
         let before = self.applied.as_ref();
-        let read = self.parts.state.read(|tables| {
-            let store = StoreView::new(tables);
-            let book_version = store.version().0;
+        let read = self.parts.tentative.read(|tentative| {
+            let tables = tentative.committed();
+            let (store, book) = (StoreView::new(tables), StoreView::new(tentative));
+            let book_version = book.version().0;
             // Reuse the cached settings while the price book version is unchanged. Version 0 is the
             // exception, because its settings come from the store's record, which can change.
             let known = before.filter(|a| book_version > 0 && a.book_version == book_version);
             let settings = match known {
                 Some(known) => known.settings.clone(),
-                None => store.settings(),
+                None => book.settings(),
             };
             Ok::<_, ledger::TableError>(AppliedState {
                 index,
                 lanes: store.lanes()?,
+                missing: store.missing_lanes()?,
+                is_replaying: store.replay_in_progress()?.is_some(),
                 state_hash: stored_hash(tables)?.to_string(),
                 book_version,
-                items: store.item_count()?,
+                items: book.item_count()?,
                 exceptions: store.open_exception_count()?,
-                entries: store.entry_count()?,
-                hq_cursor: store.hq_cursor()?,
-                published: store.applied_publications()?.last,
+                published: book.applied_publications()?.last,
                 taxes: match known {
                     Some(known) => known.taxes.clone(),
-                    None => store
+                    None => book
                         .taxes()?
                         .into_iter()
                         .map(|tax| (tax.id, tax.name))
@@ -297,29 +315,14 @@ impl ViewBuilder {
         let own = applied.lanes.iter().find(|lane| lane.lane == me);
         let applied_next = own.map_or(1, |lane| lane.head.next_seq);
         self.prune_replicated(applied_next);
-        self.connected = self.parts.network.connected_peers();
-        let lanes: Vec<PeerStatus> = applied
-            .lanes
-            .iter()
-            .filter(|lane| lane.is_member() || lane.lane == me)
-            .map(|lane| PeerStatus {
-                lane: lane.lane,
-                number: lane.number,
-                name: lane.name.clone(),
-                this_lane: lane.lane == me,
-                reachable: lane.lane == me || self.connected.contains(&PeerId(lane.peer.clone())),
-                leader: leader.is_some_and(|leader| leader.lane == lane.lane),
-                voter: raft.voters.contains(&lane.node),
-            })
-            .collect();
-        let mode = self.mode(register, &raft, &lanes, now);
-        let upload_status = self.parts.upload_status.as_mut();
-        let hq = HqStatus {
-            configured: upload_status.is_some(),
-            lag_entries: applied.entries.saturating_sub(applied.hq_cursor),
-            published: applied.published,
-            problem: upload_status.and_then(|status| status.borrow_and_update().problem.clone()),
-        };
+        self.connected = self.reachable_peers();
+        let custody = self.parts.custody.borrow_and_update().clone();
+        let lanes = self.peer_statuses(&raft, applied, &custody.waiting_for);
+        let mode = self.mode(register, is_connected(&raft, applied), &lanes, now);
+        let mut warnings = absence_warnings(&custody, applied, &lanes, &mode);
+        warnings.splice(0..0, self.fault_warning(applied.settings.language));
+        warnings.extend(self.warnings(applied.settings.language));
+        let hq = self.hq_status(applied);
         let printer = self.parts.printer.borrow_and_update().clone();
         LaneStatus {
             mode,
@@ -339,17 +342,68 @@ impl ViewBuilder {
             lanes,
             hq,
             printer,
-            warnings: self.warnings(applied.settings.language),
+            waiting_for: custody.waiting_for,
+            warnings,
         }
     }
 
-    fn warnings(&mut self, language: Language) -> Vec<String> {
+    /// Returns the peers that are connected, directly or through another lane.
+    fn reachable_peers(&self) -> BTreeSet<PeerId> {
+        let lanes = self.applied.iter().flat_map(|applied| &applied.lanes);
+        let peers = lanes.map(|lane| PeerId(lane.peer.clone()));
+        let mut reachable = self.parts.network.connected_peers();
+        reachable.extend(peers.filter(|peer| self.parts.router.is_relayed(peer)));
+        reachable
+    }
+
+    fn peer_statuses(
+        &self,
+        raft: &RaftStatus,
+        applied: &AppliedState,
+        waiting_for: &[u32],
+    ) -> Vec<PeerStatus> {
+        let (me, leader) = (self.parts.identity.lane, current_leader(raft));
+        let lanes = applied.lanes.iter();
+        lanes
+            .filter(|lane| lane.is_member() || lane.lane == me)
+            .map(|lane| {
+                let reachable =
+                    lane.lane == me || self.connected.contains(&PeerId(lane.peer.clone()));
+                PeerStatus {
+                    lane: lane.lane,
+                    number: lane.number,
+                    name: lane.name.clone(),
+                    this_lane: lane.lane == me,
+                    reachable,
+                    switched_off: lane.closed && !reachable && !waiting_for.contains(&lane.number),
+                    leader: leader.is_some_and(|leader| leader.lane == lane.lane),
+                    voter: raft.voters.contains(&lane.node),
+                }
+            })
+            .collect()
+    }
+
+    fn hq_status(&mut self, applied: &AppliedState) -> HqStatus {
+        let settings = &applied.settings;
+        let local_time = |unix_ms| self.time.local_time(unix_ms, &settings.time_zone);
+        let hq = self.parts.hq.as_mut();
+        let status = hq.map(|hq| hq.build(&applied.lanes, settings.language, local_time));
+        HqStatus {
+            published: applied.published,
+            ..status.unwrap_or_default()
+        }
+    }
+
+    fn fault_warning(&mut self, language: Language) -> Option<String> {
         let fault = self.parts.fault.borrow_and_update().clone();
-        let fault = fault.map(|fault| fault.localize(language));
+        fault.map(|fault| fault.localize(language))
+    }
+
+    fn warnings(&mut self, language: Language) -> Vec<String> {
         let others = self.parts.warnings.borrow_and_update().clone();
         let behind = self.parts.raft.borrow().is_behind;
         let behind = behind.then(|| i18n::register::LAGGING.localize(language).to_owned());
-        behind.into_iter().chain(fault).chain(others).collect()
+        behind.into_iter().chain(others).collect()
     }
 
     /// Removes receipts from the unreplicated list once a peer holds them durably or the store has applied
@@ -357,6 +411,9 @@ impl ViewBuilder {
     fn prune_replicated(&mut self, applied_next: Seq) {
         while let Ok(mark) = self.parts.receipts.try_recv() {
             self.unreplicated.push_back(mark);
+            if let Some(hq) = &mut self.parts.hq {
+                hq.record_receipt(mark);
+            }
         }
         let copied_next = self
             .parts
@@ -378,12 +435,13 @@ impl ViewBuilder {
     fn mode(
         &mut self,
         register: &RegisterState,
-        raft: &RaftStatus,
+        is_connected: bool,
         lanes: &[PeerStatus],
         now: LocalTime,
     ) -> Mode {
         let reachable = lanes.iter().filter(|lane| lane.reachable).count();
-        let alone = lanes.len() > 1 && reachable <= 1;
+        let open = lanes.iter().filter(|lane| !lane.switched_off).count();
+        let alone = !is_connected && open > 1 && reachable <= 1;
         if alone {
             self.offline_since = self.offline_since.or(Some(now))
         } else {
@@ -395,7 +453,7 @@ impl ViewBuilder {
             };
         }
         let count = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
-        match (alone, raft.has_quorum && !raft.is_behind) {
+        match (alone, is_connected) {
             (true, _) => Mode::Offline {
                 unreplicated: self.unreplicated.len() as u64,
                 since: self
@@ -407,7 +465,7 @@ impl ViewBuilder {
             (false, true) => Mode::Connected,
             (false, false) => Mode::Partial {
                 reachable: count(reachable),
-                lanes: count(lanes.len()),
+                lanes: count(open),
             },
         }
     }
@@ -418,6 +476,45 @@ impl ViewBuilder {
 fn current_leader(raft: &RaftStatus) -> Option<&Member> {
     let is_partitioned = raft.is_leader && !raft.has_quorum;
     raft.leader.as_ref().filter(|_| !is_partitioned)
+}
+
+/// Whether this lane is part of a quorum and its state is current.
+fn is_connected(raft: &RaftStatus, applied: &AppliedState) -> bool {
+    let epoch = ledger::Epoch::of(raft.term);
+    let is_current = applied.index > epoch.base() && !applied.is_replaying;
+    raft.has_quorum && !raft.is_behind && is_current
+}
+
+/// Says which registers the store is missing, and what that means for the cashier.
+fn absence_warnings(
+    custody: &crate::cluster::custody::CustodyStatus,
+    applied: &AppliedState,
+    lanes: &[PeerStatus],
+    mode: &Mode,
+) -> Vec<String> {
+    use i18n::membership;
+    let language = applied.settings.language;
+    let names = |is_listed: &dyn Fn(&PeerStatus) -> bool| {
+        let listed = lanes.iter().filter(|lane| is_listed(lane));
+        let names: Vec<&str> = listed.map(|lane| lane.name.as_str()).collect();
+        (!names.is_empty()).then(|| names.join(", "))
+    };
+    let waiting_for = &custody.waiting_for;
+    let warning = if *mode == Mode::Connected {
+        let is_alone = names(&|lane| lane.reachable && !lane.this_lane).is_none();
+        let missing = names(&|lane| applied.missing.contains(&lane.lane));
+        let unreachable = names(&|lane| is_alone && !lane.reachable && !lane.switched_off);
+        (missing.map(|names| membership::Missing { names }.localize(language)))
+            .or(unreachable.map(|names| membership::Unreachable { names }.localize(language)))
+    } else if custody.is_vote_unconfirmed {
+        Some(membership::VOTE_UNCONFIRMED.localize(language).to_owned())
+    } else {
+        // This lane may never have heard of a register that joined while it was switched off.
+        let names = names(&|lane| waiting_for.contains(&lane.number))
+            .or(waiting_for.first().map(|number| format!("#{number}")));
+        names.map(|names| membership::SwitchOn { names }.localize(language))
+    };
+    warning.into_iter().collect()
 }
 
 #[cfg(test)]

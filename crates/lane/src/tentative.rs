@@ -3,7 +3,7 @@
 //!
 //! Invariant: this lane's own entries are always included from the moment they are durable.
 //!
-//! Prices are read from the committed state, so most scans never touch the overlay. A reader that needs the
+//! Reference data has its own overlay (see [`pending_changes`]), so most scans never touch this one. A reader that needs the
 //! overlay first applies any new pending entries to it. When the committed state advances, the entries that
 //! are still pending are reapplied on top of it.
 //!
@@ -12,19 +12,24 @@
 //! everything the store has committed. The lane cannot overspend as a result, because only the store grants
 //! limited resources.
 
+pub mod pending_changes;
+
 use std::cell::OnceCell;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use futures::channel::oneshot;
 use ledger::{
-    Entry, Journals, LaneId, Row, Seq, Table, TableError, Tables, TentativeState, TentativeTables,
+    Entry, Journals, LaneId, Row, Seq, Table, TableError, Tables, TentativeBook, TentativeState,
+    TentativeTables,
 };
 use model::BusinessDay;
 use providers::{SharedClock, SharedDisk, timeout};
 use storage::{Journal, StateReader, StorageError};
+use tokio::sync::watch;
 
 use crate::LaneError;
+use pending_changes::{PendingChanges, PendingChangesCell};
 
 /// The maximum number of pending entries in the overlay, enough for about 70,000 sales. Further entries wait
 /// until the store applies the oldest ones and frees up room.
@@ -51,6 +56,10 @@ struct Shared {
     /// The current overlay. It is copied on write, so a reader keeps its snapshot even if another reader
     /// applies more entries.
     overlay: Mutex<Arc<Overlay>>,
+    changes: PendingChangesCell,
+    /// Held while the pending changes are refreshed, so that a large import is not applied by two threads at
+    /// once. Readers never take it.
+    refreshing: Mutex<()>,
     /// Stops the worker when the last reader is dropped.
     _open: oneshot::Sender<()>,
 }
@@ -80,8 +89,11 @@ impl TentativeReader {
             journal,
             state,
             overlay: Mutex::new(Arc::new(overlay)),
+            changes: PendingChangesCell::default(),
+            refreshing: Mutex::default(),
             _open: open,
         }));
+        reader.refresh_changes()?;
         let worker = run_worker(Arc::downgrade(&reader.0), closed, clock);
         disk.spawn_worker("tentative", Box::pin(worker));
         Ok(reader)
@@ -91,9 +103,28 @@ impl TentativeReader {
     pub fn read<T>(&self, query: impl FnOnce(&LaneTables<'_>) -> T) -> Result<T, StorageError> {
         self.0.read(query)
     }
+
+    /// Makes every change set in the journals visible, however long that takes. The worker also does this
+    /// periodically.
+    pub fn refresh_changes(&self) -> Result<(), LaneError> {
+        self.0.refresh_changes()
+    }
+
+    /// Returns a channel that is notified when pending change sets become visible.
+    pub fn watch_changes(&self) -> watch::Receiver<Arc<PendingChanges>> {
+        self.0.changes.subscribe()
+    }
 }
 
 impl Shared {
+    fn refresh_changes(&self) -> Result<(), LaneError> {
+        let _one_at_a_time = self.refreshing.lock();
+        let refresh =
+            |index, applied: &dyn Tables| self.changes.refresh(&self.journal, index, applied);
+        self.state.read_with_index(refresh)??;
+        Ok(())
+    }
+
     fn read<T>(&self, query: impl FnOnce(&LaneTables<'_>) -> T) -> Result<T, StorageError> {
         self.state.read_with_index(|applied_index, applied| {
             query(&LaneTables {
@@ -101,6 +132,7 @@ impl Shared {
                 applied_index,
                 applied,
                 overlay: OnceCell::new(),
+                changes: OnceCell::new(),
             })
         })
     }
@@ -257,9 +289,26 @@ pub struct LaneTables<'a> {
     applied: &'a dyn Tables,
     /// The overlay, which is brought up to date on first use.
     overlay: OnceCell<Arc<Overlay>>,
+    changes: OnceCell<Arc<PendingChanges>>,
 }
 
 impl LaneTables<'_> {
+    /// Returns the committed state that this snapshot is based on.
+    pub fn committed(&self) -> &dyn Tables {
+        self.applied
+    }
+
+    fn book(&self) -> Result<&TentativeBook, TableError> {
+        if let Some(changes) = self.changes.get() {
+            return Ok(&changes.book);
+        }
+        let Shared {
+            changes, journal, ..
+        } = self.reader;
+        let changes = changes.get(journal, self.applied_index, self.applied)?;
+        Ok(&self.changes.get_or_init(|| changes).book)
+    }
+
     fn overlay(&self) -> Result<&Overlay, TableError> {
         if let Some(overlay) = self.overlay.get() {
             return Ok(overlay);
@@ -301,6 +350,8 @@ impl Tables for LaneTables<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
         if table.is_committed_only() {
             self.applied.get(table, key)
+        } else if table.is_reference() {
+            self.book()?.get(self.applied, table, key)
         } else {
             self.tentative(|tables| tables.get(table, key))
         }
@@ -316,6 +367,8 @@ impl Tables for LaneTables<'_> {
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
         if table.is_committed_only() {
             self.applied.scan(table, from, limit)
+        } else if table.is_reference() {
+            self.book()?.scan(self.applied, table, from, limit)
         } else {
             self.tentative(|tables| tables.scan(table, from, limit))
         }
@@ -330,6 +383,11 @@ async fn run_worker(reader: Weak<Shared>, mut closed: oneshot::Receiver<()>, clo
             return;
         };
         let began = clock.monotonic_time();
+        if shared.changes.may_be_outdated(&shared.journal)
+            && let Err(error) = shared.refresh_changes()
+        {
+            tracing::warn!(%error, "failed to apply the pending change sets");
+        }
         if let Err(error) = shared.rebuild_if_behind() {
             tracing::warn!(%error, "failed to rebuild the tentative state");
         }
@@ -552,6 +610,72 @@ mod tests {
             fixture.reader.0.rebuild_if_behind().unwrap();
             assert_eq!(fixture.stock(), (i64::try_from(count).unwrap(), false));
         }
+    }
+
+    /// The committed state can change under a pending change set, or be replaced by one that lacks it.
+    #[test]
+    fn a_pending_change_set_stays_visible_when_the_committed_state_changes() {
+        let mut fixture = Fixture::new();
+        let mut rename = |lane: LaneId, number: u32, ids: &[&str]| {
+            let name = format!("by {number}");
+            let department = |id: &&str| {
+                let (id, name) = ((*id).into(), name.clone());
+                catalog::Record::Department(catalog::Department { id, name })
+            };
+            let edit = ledger::Edit::new("101", ids.iter().map(department).collect());
+            let prepare = |tables: &LaneTables<'_>| {
+                StoreView::new(tables).prepare_change_set(edit, number, 5)
+            };
+            let set = fixture.reader.read(prepare).unwrap().unwrap().unwrap();
+            let head = fixture.heads.entry(lane).or_default();
+            Entry::from_body(&EntryBody {
+                v: CLUSTER_VERSION,
+                store: STORE,
+                lane,
+                seq: head.next_seq,
+                prev: head.hash,
+                hlc: Hlc::default(),
+                fact: Fact::ChangeSet(Box::new(set)),
+            })
+        };
+        let (own, remote) = (rename(OWN, 1, &["a", "b"]), rename(PEER, 2, &["b", "c"]));
+        let names = |fixture: &Fixture| {
+            let all = fixture
+                .reader
+                .read(|tables| StoreView::new(tables).departments());
+            Vec::from_iter(all.unwrap().unwrap().into_iter().map(|one| one.name))
+        };
+        block_on(fixture.journal.append(vec![own.clone()])).unwrap();
+        fixture.reader.refresh_changes().unwrap();
+        assert_eq!(names(&fixture), ["by 1", "by 1"]);
+        fixture.ingest(vec![remote]);
+        assert_eq!(names(&fixture), ["by 1", "by 2", "by 2"]);
+        let mut without_own = fixture.state.reader().read(copy_tables).unwrap();
+        fixture.ingest(vec![own]);
+        assert_eq!(names(&fixture), ["by 1", "by 2", "by 2"]);
+
+        fixture.index += 1;
+        let replaced = fixture.state.writer.transaction(|state| {
+            for (table, key) in copy_tables(state).into_keys() {
+                state.set(
+                    table,
+                    &key,
+                    without_own.remove(&(table, key.clone())).as_deref(),
+                )?;
+            }
+            state.set_applied_index(fixture.index)?;
+            Ok::<_, LaneError>(())
+        });
+        replaced.unwrap();
+        assert_eq!(names(&fixture), ["by 1", "by 2", "by 2"]);
+    }
+
+    fn copy_tables(tables: &dyn Tables) -> BTreeMap<(Table, Vec<u8>), Vec<u8>> {
+        let rows = |table| {
+            let rows = tables.scan(table, &[], 1000).unwrap().into_iter();
+            rows.map(move |(key, value)| ((table, key), value))
+        };
+        Table::ALL.into_iter().flat_map(rows).collect()
     }
 
     /// A price lookup neither needs nor waits for pending entries.

@@ -35,10 +35,16 @@ impl WarningSources {
         met.into_iter().flatten().map(|damage| damage.to_string())
     }
 
+    /// Returns a warning if this lane has stopped applying the store's log.
+    fn stuck(&self) -> Option<String> {
+        let reason = self.core.consensus.fatal_error()?;
+        Some(i18n::register::Stuck { reason }.localize(self.core.language()))
+    }
+
     fn clock(&self) -> Option<String> {
         let language = self
             .core
-            .state
+            .tentative
             .read(|tables| StoreView::new(tables).settings().language);
         self.core.time.warning(language.unwrap_or_default())
     }
@@ -58,12 +64,16 @@ impl WarningSources {
                 .clone()
                 .into_iter()
                 .chain(self.damage())
+                .chain(self.stuck())
                 .chain(self.mail.as_ref().and_then(|mail| mail.warning()))
                 .chain(self.discovery.unavailable_reason())
                 .chain(self.unsigned())
                 .chain(self.clock())
                 .collect();
             warnings.send_if_modified(|old| {
+                for warning in now.iter().filter(|warning| !old.contains(warning)) {
+                    tracing::warn!("{warning}");
+                }
                 let changed = *old != now;
                 old.clone_from(&now);
                 changed

@@ -15,14 +15,14 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::post(
             "/v1/employees/{number}/pin",
-            "Changes an employee's PIN. This requires a quorum of lanes.",
+            "Changes an employee's PIN.",
             change_pin,
         ),
         Route::post(
             "/v1/employees/{number}/leave",
             "Records that an employee has left. They lose all permissions but stay on \
              record, and importing them again reactivates them. This requires a manager's \
-             confirmation and a quorum of lanes.",
+             confirmation.",
             leave,
         ),
     ]

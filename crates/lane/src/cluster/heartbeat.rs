@@ -26,8 +26,10 @@ const HELLO_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval between hellos. It applies until every responding peer has accepted this process.
 const HELLO_RETRY_INTERVAL: Duration = Duration::from_millis(250);
 const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a voter may take to report which incarnation of a lane it accepts.
+/// How long a member may take to report which incarnation of a lane it accepts.
 const FENCING_QUERY_TIMEOUT: Duration = Duration::from_millis(200);
+/// The maximum number of members that one fencing check asks. Voters are asked first.
+const FENCING_QUERIES_MAX: usize = 4;
 /// How long a newly started process waits for all voters to connect and respond. After that, it relies on the
 /// voters that have responded.
 ///
@@ -35,13 +37,13 @@ const FENCING_QUERY_TIMEOUT: Duration = Duration::from_millis(200);
 /// whether the original is still running. The process could then use the clone's vote to win an election,
 /// even though the other lanes accept the original.
 const VOTER_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a newly started process waits before accepting a lane when there is no other voter to ask. If
+/// How long a newly started process waits before accepting a lane when there is nobody to ask. If
 /// that lane is a clone, this gives the original time to connect. It is longer than the delay before a failed
 /// dial is retried.
 const ORIGINAL_CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const VOTER_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// The number of heartbeat rounds between attempts to contact former members. They are contacted in case the
-/// store was also recovered on one of them.
+/// The number of heartbeat rounds between attempts to contact former members. This lane may itself
+/// have been retired in a newer epoch that they belong to.
 const FORMER_MEMBER_ROUNDS: u64 = 10;
 /// How long a store's only voter waits for any peer to respond before assuming that it is alone. The timer
 /// restarts when peers stop responding.
@@ -52,10 +54,6 @@ const PEER_SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
 pub enum MembershipFault {
     /// The lane has left the store. Holds the reason that a peer gave, in the store's language.
     Left(String),
-    /// The store was recovered without this lane.
-    Superseded(Epoch),
-    /// The store was recovered independently on two lanes.
-    TwoRecoveries(Epoch),
     /// Another process is running from a clone of this lane's disk.
     Cloned,
     /// The store's entries for this lane differ from the local journal, because a clone of the lane's disk
@@ -69,12 +67,6 @@ impl MembershipFault {
         let rejoin = membership::REJOIN.localize(language);
         match self {
             MembershipFault::Left(why) => membership::Left { why, rejoin }.localize(language),
-            MembershipFault::Superseded(Epoch { number: epoch, .. }) => {
-                membership::Superseded { epoch, rejoin }.localize(language)
-            }
-            MembershipFault::TwoRecoveries(Epoch { number: epoch, .. }) => {
-                membership::TwoRecoveries { epoch, rejoin }.localize(language)
-            }
             MembershipFault::Cloned => membership::Cloned { rejoin }.localize(language),
             MembershipFault::Forked => membership::Forked { rejoin }.localize(language),
         }
@@ -92,10 +84,8 @@ impl MembershipFault {
 
     fn severity(&self) -> u8 {
         match self {
-            MembershipFault::Cloned => 4,
-            MembershipFault::Forked => 3,
-            MembershipFault::Superseded(_) => 2,
-            MembershipFault::TwoRecoveries(_) => 1,
+            MembershipFault::Cloned => 2,
+            MembershipFault::Forked => 1,
             MembershipFault::Left(_) => 0,
         }
     }
@@ -138,11 +128,7 @@ impl Heartbeat {
             });
             let mut received = (0_usize, 0_usize);
             let answers = join_all(requests).await;
-            let times = answers
-                .iter()
-                .flatten()
-                .map(|answer| (Witness::Peer(answer.lane), answer.time));
-            self.core.time.record_reports(times);
+            self.core.time.adopt_majority_time();
             for (peer, hello_response) in peers.iter().zip(answers) {
                 let Some(hello_response) = hello_response else {
                     continue;
@@ -150,7 +136,9 @@ impl Heartbeat {
                 tickets.insert(peer.clone(), hello_response.nonce);
                 received.0 += 1;
                 received.1 += usize::from(hello_response.active);
-                if let Some(fault) = detect_fault(self.core.identity.epoch, &hello_response) {
+                if let Some(fault) =
+                    detect_fault(self.core.consensus.newest_epoch(), &hello_response)
+                {
                     publish_fault(&self.fault, fault);
                 }
             }
@@ -180,22 +168,24 @@ impl Heartbeat {
     async fn send_hello(&self, peer: &PeerId, nonce: u64) -> Option<HelloResponse> {
         let hello = Hello {
             lane: self.core.identity.lane,
-            epoch: self.core.identity.epoch,
             incarnation: self.core.incarnation,
             nonce,
             timestamp: self.core.hybrid_clock.latest_timestamp(),
             started: Some(self.started),
+            uptime_ms: self.core.incarnations.uptime_ms(),
         };
         let request = LaneRequest::Hello(hello);
         let asked = self
             .core
             .rpc
             .call(peer, StreamClass::Control, request, HELLO_TIMEOUT);
-        match asked.await {
+        let response = match asked.await {
             Ok(LaneResponse::Hello(hello_response)) => {
                 // Record the response now, because by the end of the round a different process may be
                 // responding for that lane.
                 self.core.hybrid_clock.observe(hello_response.timestamp);
+                let witness = Witness::Peer(hello_response.lane);
+                self.core.time.record_report(witness, hello_response.time);
                 self.core.incarnations.record_response(
                     hello_response.lane,
                     hello_response.incarnation,
@@ -205,11 +195,22 @@ impl Heartbeat {
             }
             // The lane is unreachable.
             _ => None,
+        };
+        // A lane that has left the store has no say in its epoch and forwards nothing.
+        let member = response
+            .as_ref()
+            .filter(|_| !self.core.address_book.has_left(peer));
+        if let Some(member) = member {
+            self.core.consensus.observe_epoch(member.cluster.epoch);
         }
+        self.core.custody.record_hello(peer, member);
+        let detours = member.map(|member| member.cluster.detours.clone());
+        self.core.router.record_hello(peer, detours);
+        response
     }
 }
 
-/// The task that checks each new incarnation of a lane by asking the voters which incarnation they accept.
+/// The task that checks each new incarnation of a lane by asking other members which incarnation they accept.
 pub struct FencingPoll {
     pub core: Core,
     /// When this process started, on the monotonic clock.
@@ -226,9 +227,9 @@ impl FencingPoll {
 
     async fn resolve(self: Arc<Self>, fencing_check: FencingCheck) {
         loop {
-            let voters = self.wait_for_voters(fencing_check.lane).await;
-            let answers = self.query_voters(&voters, fencing_check.lane).await;
-            if has_enough_responses(answers.len(), voters.len(), self.age()) {
+            let members = self.wait_for_members(fencing_check.lane).await;
+            let answers = self.query_members(&members, fencing_check.lane).await;
+            if has_enough_responses(answers.len(), members.len(), self.age()) {
                 let seen: Vec<SeenIncarnation> = answers.into_iter().flatten().collect();
                 return self
                     .core
@@ -239,9 +240,13 @@ impl FencingPoll {
         }
     }
 
-    /// Asks `voters` which incarnation of `lane` they have seen, and returns the responses that arrive.
-    async fn query_voters(&self, voters: &[PeerId], lane: LaneId) -> Vec<Option<SeenIncarnation>> {
-        let requests = voters.iter().map(|peer| {
+    /// Asks `members` which incarnation of `lane` they have seen, and returns the responses that arrive.
+    async fn query_members(
+        &self,
+        members: &[PeerId],
+        lane: LaneId,
+    ) -> Vec<Option<SeenIncarnation>> {
+        let requests = members.iter().map(|peer| {
             let request = LaneRequest::WhichIncarnation { lane };
             self.core
                 .rpc
@@ -261,44 +266,47 @@ impl FencingPoll {
         self.core.clock.monotonic_time().saturating_sub(self.since)
     }
 
-    /// Returns the other voters that are connected. A newly started process first waits briefly for all of
-    /// them to connect.
-    async fn wait_for_voters(&self, lane: LaneId) -> Vec<PeerId> {
+    /// Returns the connected members to ask about `lane`. A newly started process first waits briefly for the
+    /// other voters to connect, or for any other member if there is no other voter.
+    async fn wait_for_members(&self, lane: LaneId) -> Vec<PeerId> {
         loop {
-            let voters = self.voters_except(lane);
+            let (voters, learners) = self.members_except(lane);
             let connected = self.core.network.connected_peers();
-            let reachable: Vec<PeerId> = voters
-                .iter()
-                .filter(|peer| connected.contains(peer))
-                .cloned()
-                .collect();
-            let (has_all, limit) = if voters.is_empty() {
-                (false, ORIGINAL_CONNECT_TIMEOUT)
+            let members = voters.iter().chain(&learners);
+            let reachable = members.filter(|peer| connected.contains(peer));
+            let reachable: Vec<PeerId> = reachable.take(FENCING_QUERIES_MAX).cloned().collect();
+            let (is_ready, limit) = if voters.is_empty() {
+                (!reachable.is_empty(), ORIGINAL_CONNECT_TIMEOUT)
             } else {
-                (reachable.len() == voters.len(), VOTER_CONNECT_TIMEOUT)
+                let has_all = voters.iter().all(|peer| connected.contains(peer));
+                (has_all, VOTER_CONNECT_TIMEOUT)
             };
-            if has_all || self.age() >= limit {
+            if is_ready || self.age() >= limit {
                 return reachable;
             }
             self.core.clock.sleep(VOTER_POLL_INTERVAL).await;
         }
     }
 
-    /// Returns all voters except this lane and `lane`.
-    fn voters_except(&self, lane: LaneId) -> Vec<PeerId> {
-        let status = self.core.consensus.watch_status().borrow().clone();
-        let voters = status.voters.iter().filter(|node| **node != status.me);
-        let voters = voters.filter_map(|node| status.members.get(node));
-        voters
-            .filter(|member| member.lane != lane)
-            .map(|member| PeerId(member.peer.clone()))
-            .collect()
+    /// Returns the voters and the learners, except this lane and `lane`.
+    fn members_except(&self, lane: LaneId) -> (Vec<PeerId>, Vec<PeerId>) {
+        let status = self.core.consensus.watch_status();
+        let status = status.borrow();
+        let peers = |nodes: &BTreeSet<consensus::NodeId>| {
+            let others = nodes.iter().filter(|node| **node != status.me);
+            others
+                .filter_map(|node| status.members.get(node))
+                .filter(|member| member.lane != lane)
+                .map(|member| PeerId(member.peer.clone()))
+                .collect()
+        };
+        (peers(&status.voters), peers(&status.learners))
     }
 }
 
-/// Whether enough voters have responded to decide which incarnation to accept.
+/// Whether enough members have responded to decide which incarnation to accept.
 ///
-/// A voter that did not respond may have accepted another incarnation. A newly started process often cannot
+/// A member that did not respond may have accepted another incarnation. A newly started process often cannot
 /// reach its peers at first, so it requires all responses until `VOTER_CONNECT_TIMEOUT` has passed.
 fn has_enough_responses(answers: usize, asked: usize, age: Duration) -> bool {
     answers == asked || age >= VOTER_CONNECT_TIMEOUT
@@ -329,34 +337,28 @@ pub async fn enable_elections_when_accepted(
             _ => {}
         }
     }
+    core.custody.wait_until_vote_is_held().await;
     core.consensus.enable_elections();
 }
 
-/// Shuts down the Raft node if this lane is a clone or belongs to an earlier epoch, so that it cannot affect
-/// elections or commits. A clone also stops all other communication.
+/// Shuts down the Raft node and all other communication if this lane is a clone, so that it cannot affect
+/// elections or commits.
 pub async fn withdraw_on_fault(
     core: Core,
     mirror: Arc<JournalMirror>,
     mut fault: watch::Receiver<Option<MembershipFault>>,
 ) {
-    let out = fault.wait_for(|fault| {
-        let fault = fault.as_ref();
-        fault
-            .is_some_and(|t| t.stops_communication() || matches!(t, MembershipFault::Superseded(_)))
-    });
-    if out.await.is_err() {
-        return;
-    }
-    core.consensus.shutdown().await;
-    let silent = fault.wait_for(|fault| {
+    let is_out = |fault: &Option<_>| {
         fault
             .as_ref()
             .is_some_and(MembershipFault::stops_communication)
-    });
-    if silent.await.is_ok() {
-        mirror.close();
-        core.network.set_members(BTreeSet::new());
+    };
+    if fault.wait_for(is_out).await.is_err() {
+        return;
     }
+    core.consensus.shutdown().await;
+    mirror.close();
+    core.network.set_members(BTreeSet::new());
 }
 
 /// Publishes `fault` unless a more severe one is already published.
@@ -375,16 +377,9 @@ pub fn publish_fault(shown: &watch::Sender<Option<MembershipFault>>, fault: Memb
 }
 
 fn detect_fault(epoch: Epoch, hello_response: &HelloResponse) -> Option<MembershipFault> {
-    if hello_response.epoch.number > epoch.number {
-        let is_unnoticed = failpoints::is("recovery-not-noticed");
-        return (!is_unnoticed).then_some(MembershipFault::Superseded(hello_response.epoch));
-    }
-    if hello_response.epoch.number == epoch.number && hello_response.epoch != epoch {
-        return Some(MembershipFault::TwoRecoveries(epoch));
-    }
     // Ignore the verdict of a lane from an earlier epoch.
     match &hello_response.verdict {
-        _ if hello_response.epoch.number < epoch.number => None,
+        _ if Epoch::of(hello_response.applied) < epoch => None,
         MembershipVerdict::Member => None,
         MembershipVerdict::Left { reason } => Some(MembershipFault::Left(reason.clone())),
         MembershipVerdict::Cloned => Some(MembershipFault::Cloned),
@@ -401,53 +396,44 @@ mod tests {
     const LANE: LaneId = LaneId([7; 16]);
 
     #[test]
-    fn only_a_peer_in_the_same_epoch_can_report_that_a_lane_has_left() {
-        let epoch = |number, mark| Epoch { number, mark };
+    fn a_peer_in_an_earlier_epoch_cannot_report_that_a_lane_has_left() {
+        let ours = Epoch::FIRST.next(2);
         let check =
             |theirs: Epoch, verdict: MembershipVerdict, expected: Option<MembershipFault>| {
                 let hello_response = HelloResponse {
                     lane: LANE,
-                    epoch: theirs,
+                    cluster: wire::ClusterReport::default(),
                     verdict,
                     nonce: 1,
-                    applied: 0,
+                    applied: theirs.base(),
                     time: None,
                     timestamp: Hlc::default(),
                     incarnation: Incarnation(1),
                     active: true,
                     started: Head::default(),
                 };
-                assert_eq!(detect_fault(epoch(2, 7), &hello_response), expected);
+                assert_eq!(detect_fault(ours, &hello_response), expected);
             };
         let left = || MembershipVerdict::Left {
             reason: "x".to_owned(),
         };
-        check(epoch(2, 7), MembershipVerdict::Member, None);
+        check(ours, MembershipVerdict::Member, None);
+        check(ours, left(), Some(MembershipFault::Left("x".to_owned())));
         check(
-            epoch(2, 7),
-            left(),
-            Some(MembershipFault::Left("x".to_owned())),
-        );
-        check(
-            epoch(2, 7),
+            ours,
             MembershipVerdict::Cloned,
             Some(MembershipFault::Cloned),
         );
         check(
-            epoch(2, 7),
+            ours,
             MembershipVerdict::Forked,
             Some(MembershipFault::Forked),
         );
-        check(epoch(1, 0), left(), None);
+        check(Epoch::FIRST, left(), None);
         check(
-            epoch(3, 1),
+            ours.next(1),
             left(),
-            Some(MembershipFault::Superseded(epoch(3, 1))),
-        );
-        check(
-            epoch(2, 8),
-            left(),
-            Some(MembershipFault::TwoRecoveries(epoch(2, 7))),
+            Some(MembershipFault::Left("x".to_owned())),
         );
     }
 
@@ -456,7 +442,7 @@ mod tests {
         let (shown, _) = watch::channel(None);
         publish_fault(&shown, MembershipFault::Left("x".to_owned()));
         publish_fault(&shown, MembershipFault::Cloned);
-        publish_fault(&shown, MembershipFault::Superseded(Epoch::FIRST));
+        publish_fault(&shown, MembershipFault::Forked);
         assert_eq!(*shown.borrow(), Some(MembershipFault::Cloned));
     }
 

@@ -10,11 +10,12 @@
 //! conditions must hold:
 //!
 //! - Every other incarnation has been silent for [`LIVENESS_TIMEOUT`] or has closed all of its streams.
-//! - No reachable voter accepts another incarnation.
+//! - No reachable member accepts another incarnation.
 //!
 //! If two incarnations contact different lanes at the same time, the one with the lower id wins. If both
-//! contact this lane, the one that started at the earlier journal position wins, because a clone always
-//! starts after the original.
+//! contact this lane, the one that started at the earlier journal position wins, because a clone of a
+//! running lane starts after the original. A clone of a stopped lane starts at the same position as the
+//! original, and then the one that has been running longer wins.
 //!
 //! A second incarnation is a *contender* and is ignored while the first is alive. Messages can be delayed or
 //! reordered, so this lane uses *tickets* to prove that both are alive at the same time. A ticket is an
@@ -51,14 +52,14 @@ const LIVENESS_TIMEOUT: Duration = Duration::from_secs(5);
 /// The time allowed for deciding whether to accept an incarnation.
 pub const DECISION_TIMEOUT: Duration = Duration::from_millis(300);
 /// If two incarnations each send a hello within this window, both are considered alive. The window is longer
-/// than the time between hellos from an incarnation that is waiting to be accepted.
-const CONCURRENCY_WINDOW: Duration = Duration::from_secs(1);
+/// than the time between hellos, even if each round of hellos waits for a peer that is switched off.
+const CONCURRENCY_WINDOW: Duration = Duration::from_millis(2_500);
 /// The maximum number of waiting incarnations tracked per lane.
 const WAITING_MAX: usize = 8;
 /// The maximum number of queued fencing checks. A check that does not fit is retried on the next hello.
 const FENCING_CHECKS_MAX: usize = 1024;
 
-/// A request to ask the voters whether they already accept a different incarnation of `lane`.
+/// A request to ask other members whether they already accept a different incarnation of `lane`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FencingCheck {
     pub lane: LaneId,
@@ -101,18 +102,26 @@ struct Contender {
     alive_ticket: Option<u64>,
 }
 
+/// An incarnation that has been heard from but is not active.
+struct WaitingIncarnation {
+    /// The journal position at which it started.
+    start_seq: Seq,
+    /// The latest time at which it can have started, on this lane's monotonic clock. The value is negative if
+    /// that was before the clock's origin.
+    start_ms: i128,
+    last_heard: Duration,
+}
+
 /// The known incarnations of one lane.
 #[derive(Default)]
 struct LaneIncarnations {
     active: Option<ActiveIncarnation>,
-    /// The incarnation that will become active unless a voter objects, paired with the start time of its
+    /// The incarnation that will become active unless a member objects, paired with the start time of its
     /// fencing check.
     candidate: Option<(Incarnation, Duration)>,
     contender: Option<Contender>,
     fenced: BTreeSet<Incarnation>,
-    /// Incarnations that have been heard from but are not active. The value is the incarnation's starting
-    /// journal position and the time of its last message.
-    waiting: BTreeMap<Incarnation, (Seq, Duration)>,
+    waiting: BTreeMap<Incarnation, WaitingIncarnation>,
     /// The incarnation whose journal has forked from the store's.
     forked: Option<Incarnation>,
     /// The number of open streams from each incarnation to this lane.
@@ -170,22 +179,33 @@ impl LaneIncarnations {
         self.waiting.clear();
     }
 
-    fn record_waiting(&mut self, incarnation: Incarnation, started: Head, now: Duration) {
+    fn record_waiting(&mut self, incarnation: Incarnation, mut heard: WaitingIncarnation) {
+        if let Some(before) = self.waiting.remove(&incarnation) {
+            heard.start_ms = heard.start_ms.min(before.start_ms);
+        }
         self.waiting
-            .retain(|_, (_, heard)| now.saturating_sub(*heard) < CONCURRENCY_WINDOW);
-        if self.waiting.len() < WAITING_MAX || self.waiting.contains_key(&incarnation) {
-            self.waiting.insert(incarnation, (started.next_seq, now));
+            .retain(|_, other| other.is_alive(heard.last_heard));
+        if self.waiting.len() < WAITING_MAX {
+            self.waiting.insert(incarnation, heard);
         }
     }
 
-    /// Returns whether another live, waiting incarnation started at an earlier journal position than
-    /// `incarnation`.
+    /// Returns whether another live, waiting incarnation started before `incarnation`.
     fn has_earlier_starter(&self, incarnation: Incarnation, now: Duration) -> bool {
-        let start = self.waiting.get(&incarnation).map(|(start, _)| *start);
-        self.waiting.iter().any(|(other, (seq, heard))| {
-            let lives = now.saturating_sub(*heard) < CONCURRENCY_WINDOW;
-            lives && !self.fenced.contains(other) && start.is_some_and(|start| *seq < start)
+        let Some(own) = self.waiting.get(&incarnation) else {
+            return false;
+        };
+        self.waiting.iter().any(|(id, other)| {
+            other.is_alive(now)
+                && !self.fenced.contains(id)
+                && (other.start_seq, other.start_ms) < (own.start_seq, own.start_ms)
         })
+    }
+}
+
+impl WaitingIncarnation {
+    fn is_alive(&self, now: Duration) -> bool {
+        now.saturating_sub(self.last_heard) < CONCURRENCY_WINDOW
     }
 }
 
@@ -201,6 +221,8 @@ pub struct IncarnationRegistry {
     /// ticket from an earlier process for its own.
     tickets: Mutex<u64>,
     first_ticket: u64,
+    /// When this process started, on the monotonic clock.
+    since: Duration,
     fencing_checks: mpsc::Sender<FencingCheck>,
     /// Incremented whenever a fencing check completes.
     decisions: watch::Sender<u64>,
@@ -222,6 +244,7 @@ impl IncarnationRegistry {
         // Halving leaves room to count up without overflow.
         let first_ticket = me.0 / 2;
         let registry = IncarnationRegistry {
+            since: clock.monotonic_time(),
             clock,
             fork_check,
             lanes: Mutex::default(),
@@ -233,6 +256,12 @@ impl IncarnationRegistry {
         (Arc::new(registry), receiver)
     }
 
+    /// Returns how long this process has been running. See [`Hello::uptime_ms`].
+    pub fn uptime_ms(&self) -> u64 {
+        let uptime = self.clock.monotonic_time().saturating_sub(self.since);
+        u64::try_from(uptime.as_millis()).unwrap_or(u64::MAX)
+    }
+
     fn issue_ticket(&self) -> u64 {
         let mut tickets = lock(&self.tickets);
         *tickets += 1;
@@ -241,20 +270,31 @@ impl IncarnationRegistry {
 
     /// Records a hello from a peer.
     pub fn record_hello(&self, hello: &Hello) -> IntroductionResult {
-        self.check_for_fork(hello.lane, hello.incarnation, hello.started);
+        self.check_for_fork(
+            hello.lane,
+            hello.incarnation,
+            hello.started,
+            hello.uptime_ms,
+        );
         self.observe(hello.lane, hello.incarnation, hello.nonce)
     }
 
     /// Records which incarnation sent a response. A response presents no ticket, so it does not prove that
     /// the sender is still alive.
     pub fn record_response(&self, lane: LaneId, incarnation: Incarnation, started: Head) {
-        self.check_for_fork(lane, incarnation, Some(started));
+        self.check_for_fork(lane, incarnation, Some(started), 0);
         self.observe(lane, incarnation, 0);
     }
 
     /// Checks whether an incarnation's journal has forked from the store's. An active incarnation is skipped,
     /// because it has already passed this check.
-    fn check_for_fork(&self, lane: LaneId, incarnation: Incarnation, started: Option<Head>) {
+    fn check_for_fork(
+        &self,
+        lane: LaneId,
+        incarnation: Incarnation,
+        started: Option<Head>,
+        uptime_ms: u64,
+    ) {
         let is_known = self.accepts(lane, incarnation) || self.is_forked(lane, incarnation);
         let Some(started) = started.filter(|_| !is_known) else {
             return;
@@ -264,9 +304,15 @@ impl IncarnationRegistry {
         let mut lanes = lock(&self.lanes);
         let known = lanes.entry(lane).or_default();
         if has_forked {
-            known.forked = Some(incarnation)
+            known.forked = Some(incarnation);
+            known.waiting.remove(&incarnation);
         } else {
-            known.record_waiting(incarnation, started, now)
+            let heard = WaitingIncarnation {
+                start_seq: started.next_seq,
+                start_ms: now.as_millis().cast_signed() - i128::from(uptime_ms),
+                last_heard: now,
+            };
+            known.record_waiting(incarnation, heard);
         }
     }
 
@@ -328,6 +374,7 @@ impl IncarnationRegistry {
             .is_none_or(|(_, since)| now.saturating_sub(since) >= DECISION_TIMEOUT);
         // If the queue is full, the check is retried on the next hello.
         if is_free
+            && !known.has_earlier_starter(incarnation, now)
             && self
                 .fencing_checks
                 .try_send(FencingCheck { lane, incarnation })
@@ -338,8 +385,8 @@ impl IncarnationRegistry {
         heard(None, false)
     }
 
-    /// Completes a fencing check. The candidate incarnation becomes active unless a voter accepts a different
-    /// incarnation. `seen` holds the voters' responses.
+    /// Completes a fencing check. The candidate incarnation becomes active unless a member accepts a different
+    /// incarnation. `seen` holds the members' responses.
     pub fn complete_fencing_check(&self, fencing_check: FencingCheck, seen: &[SeenIncarnation]) {
         let FencingCheck { lane, incarnation } = fencing_check;
         let (now, given) = (self.clock.monotonic_time(), *lock(&self.tickets));
@@ -489,7 +536,7 @@ mod tests {
     use std::sync::atomic::{AtomicU64, Ordering};
 
     use futures::future::BoxFuture;
-    use ledger::{Epoch, Hlc};
+    use ledger::Hlc;
     use providers::Clock;
 
     use super::*;
@@ -519,6 +566,17 @@ mod tests {
         Head {
             next_seq: incarnation,
             ..Head::default()
+        }
+    }
+
+    fn hello_from(incarnation: u64) -> Hello {
+        Hello {
+            lane: LANE,
+            incarnation: Incarnation(incarnation),
+            nonce: 0,
+            timestamp: Hlc::default(),
+            started: Some(start(incarnation)),
+            uptime_ms: 0,
         }
     }
 
@@ -554,12 +612,8 @@ mod tests {
         ) -> IntroductionResult {
             self.clock.0.store(at_s, Ordering::Relaxed);
             let heard = self.registry.record_hello(&Hello {
-                lane: LANE,
-                epoch: Epoch::FIRST,
-                incarnation: Incarnation(incarnation),
                 nonce,
-                timestamp: Hlc::default(),
-                started: Some(start(incarnation)),
+                ..hello_from(incarnation)
             });
             if let Ok(fencing_check) = self.fencing_checks.try_recv() {
                 self.registry.complete_fencing_check(fencing_check, seen);
@@ -694,7 +748,7 @@ mod tests {
     }
 
     #[test]
-    fn rejects_an_incarnation_while_a_voter_accepts_another() {
+    fn rejects_an_incarnation_while_a_member_accepts_another() {
         let check = |incarnation: u64, active: bool, expected: Option<u64>| {
             let mut fixture = Fixture::new();
             let incarnation = Incarnation(incarnation);
@@ -709,7 +763,7 @@ mod tests {
             );
             assert!(
                 !heard.accepted,
-                "no incarnation is accepted before the voters are asked"
+                "no incarnation is accepted before the members are asked"
             );
             assert_eq!(fixture.active(), expected);
         };
@@ -770,6 +824,36 @@ mod tests {
         );
         fixture.registry.complete_fencing_check(second, &[]);
         assert_eq!(fixture.active(), Some(5));
+    }
+
+    #[test]
+    fn the_longest_running_incarnation_replaces_one_that_was_killed() {
+        // Each hello is a time in seconds, an incarnation and its uptime in seconds. Incarnation 1 is killed
+        // at time 0, and the others start from the same journal position.
+        let check = |hellos: &[(u64, u64, u64)], expected: u64| {
+            let mut fixture = Fixture::new();
+            fixture.hello(0, 1, 0, &[]);
+            for &(at_s, incarnation, uptime_s) in hellos {
+                fixture.clock.0.store(at_s, Ordering::Relaxed);
+                fixture.registry.record_hello(&Hello {
+                    incarnation: Incarnation(incarnation),
+                    uptime_ms: uptime_s * 1_000,
+                    ..hello_from(2)
+                });
+                if let Ok(fencing_check) = fixture.fencing_checks.try_recv() {
+                    fixture.registry.complete_fencing_check(fencing_check, &[]);
+                }
+            }
+            assert_eq!(fixture.active(), Some(expected), "{hellos:?}");
+        };
+        check(&[(3, 7, 1), (4, 3, 0), (5, 3, 1), (5, 7, 3)], 7);
+        check(&[(3, 3, 1), (4, 7, 0), (5, 7, 1), (5, 3, 3)], 3);
+        // The original is heard after the clone.
+        check(&[(3, 3, 0), (4, 7, 3), (5, 3, 2), (5, 7, 4)], 7);
+        // The first hello on a stream does not state an uptime.
+        check(&[(3, 7, 2), (4, 3, 1), (4, 7, 0), (5, 3, 2), (5, 7, 0)], 7);
+        // The earlier incarnation has exited.
+        check(&[(2, 7, 1), (4, 3, 0), (5, 3, 1)], 3);
     }
 
     #[test]

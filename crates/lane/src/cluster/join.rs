@@ -33,7 +33,8 @@ const FILES_TO_ARCHIVE: [&str; 9] = [
 ];
 /// Marker files that are deleted when a lane rejoins. Otherwise the new lane would report the quarantined
 /// files as missing.
-const FILES_TO_DELETE: [&str; 4] = [
+const FILES_TO_DELETE: [&str; 5] = [
+    crate::cluster::custody::CUSTODY_FILE,
     "raft.db.status",
     "store.db.status",
     "raft.lost",
@@ -204,8 +205,6 @@ fn finish_join(parts: &JoinDeps, lane: LaneId, welcome: JoinWelcome) -> Result<J
         node: welcome.node,
         hq_url,
         founding: false,
-        epoch: welcome.epoch,
-        recovering: None,
     };
     AddressBook::save_initial_contacts(&parts.providers.disk, &welcome.members);
     identity.write(&parts.providers.disk)?;

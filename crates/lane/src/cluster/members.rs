@@ -45,6 +45,22 @@ fn memberships(lanes: &[LaneRecord]) -> Memberships {
         .collect()
 }
 
+fn closed_nodes(lanes: &[LaneRecord]) -> BTreeSet<u64> {
+    let closed = lanes.iter().filter(|lane| lane.closed || !lane.is_member());
+    closed.map(|lane| lane.node).collect()
+}
+
+impl Core {
+    /// Reads the store's lanes and tells consensus right away which of them have closed.
+    pub(crate) fn publish_closed_lanes(&self) -> Result<Vec<LaneRecord>, crate::LaneError> {
+        let read = |index, tables: &dyn ledger::Tables| (index, StoreView::new(tables).lanes());
+        let (index, lanes) = self.state.read_with_index(read)?;
+        let lanes = lanes?;
+        self.consensus.set_closed_lanes(index, closed_nodes(&lanes));
+        Ok(lanes)
+    }
+}
+
 /// The list of lanes as last read from the state.
 struct LaneList {
     /// A lower bound on the applied log index at the time the list was read.
@@ -123,9 +139,12 @@ impl MembershipTracker {
     ) -> Result<Arc<Vec<LaneRecord>>, String> {
         let (now, is_new) = self.read_lanes(listed.take())?;
         let lanes = now.lanes.clone();
-        let joining = now.joining;
+        let (applied, joining) = (now.applied, now.joining);
         *listed = Some(now);
         if is_new {
+            self.core
+                .consensus
+                .set_closed_lanes(applied, closed_nodes(&lanes));
             self.apply_lane_list(&lanes, joining);
         }
         let known_lanes = self.core.address_book.allowed_peers();
@@ -186,10 +205,6 @@ impl MembershipTracker {
 
     /// Performs the leader's duties for lanes that join and leave.
     async fn reconcile_group(&self, lanes: &[LaneRecord]) {
-        let nodes = lanes.iter().filter(|lane| lane.closed);
-        self.core
-            .consensus
-            .set_closed_lanes(nodes.map(|lane| lane.node).collect());
         self.admit_to_group(lanes).await;
         self.remove_from_group(lanes).await;
         self.retire_unstarted_lanes(lanes).await;

@@ -9,7 +9,7 @@ use providers::{PeerId, SharedClock, StreamClass};
 use serde_bytes::ByteBuf;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::cluster::rpc_client::RpcClient;
+use crate::cluster::relay::Router;
 
 /// How long one attempt may take before the leader is looked up again.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -20,7 +20,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(50);
 pub enum ProposeFailure {
     #[error(
         "too few lanes of this store can be reached to commit the change: nothing was \
-         changed, try again when they are connected"
+         changed. Switch on the lanes that `lanemesh status` names and try again. If that is not \
+         possible, a manager can continue without them, in the window or with `lanemesh recover`"
     )]
     NoQuorum,
     #[error("this lane cannot make changes to the store: it is closing or has left the store")]
@@ -31,15 +32,15 @@ pub enum ProposeFailure {
 #[derive(Clone)]
 pub struct Proposer {
     consensus: Consensus,
-    rpc: Arc<RpcClient>,
+    router: Arc<Router>,
     clock: SharedClock,
 }
 
 impl Proposer {
-    pub fn new(consensus: Consensus, rpc: Arc<RpcClient>, clock: SharedClock) -> Proposer {
+    pub fn new(consensus: Consensus, router: Arc<Router>, clock: SharedClock) -> Proposer {
         Proposer {
             consensus,
-            rpc,
+            router,
             clock,
         }
     }
@@ -56,10 +57,6 @@ impl Proposer {
         loop {
             match self.attempt(&payload).await {
                 Ok(Some(outcome)) => return Ok(outcome),
-                Ok(None) if failpoints::is("change-acknowledged-without-quorum") => {
-                    let version = catalog::BookVersion(2);
-                    return Ok(Outcome::Changed { version });
-                }
                 Ok(None) => {}
                 Err(failure) => return Err(failure),
             }
@@ -86,7 +83,7 @@ impl Proposer {
         let limit =
             failpoints::instead("dead-leader-awaited", 3 * ATTEMPT_TIMEOUT, ATTEMPT_TIMEOUT);
         let response = self
-            .rpc
+            .router
             .call(&peer, StreamClass::Replication, request, limit);
         // A dead leader never responds, so stop waiting as soon as a new leader is known.
         let answer = tokio::select! {

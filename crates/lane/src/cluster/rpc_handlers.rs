@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::Reference as _;
-use consensus::ProposeError;
+use consensus::{ProposeError, VoteRelease};
 use ledger::{Entry, Head, LaneId, LaneRecord, Outcome, Proposal, StoreView, TableError};
 use model::Approver;
 use providers::{PeerId, StreamClass};
@@ -15,12 +15,13 @@ use storage::StateReader;
 use tokio::sync::watch;
 use wire::{
     Hello, HelloResponse, JoinRefusal, JoinRequest, JoinWelcome, LaneRequest, LaneResponse,
-    MembershipVerdict,
+    MembershipVerdict, RelayedRequest,
 };
 
 use crate::Core;
 use crate::cluster::incarnations::{IncarnationConflict, StreamGuard};
 use crate::cluster::invitation::{Side, compute_proof, proof_matches};
+use crate::cluster::relay::is_relayable;
 use crate::cluster::rpc_server::RequestHandler;
 use crate::peripherals::print::PrintHandle;
 use crate::register::approvals::Approvals;
@@ -147,7 +148,7 @@ impl RequestHandler for RpcHandlers {
         }
         let hello_response = HelloResponse {
             lane: self.core.identity.lane,
-            epoch: self.core.identity.epoch,
+            cluster: self.core.cluster_report(),
             verdict: if self
                 .core
                 .incarnations
@@ -202,8 +203,15 @@ impl RequestHandler for RpcHandlers {
                     .wait_until_accepted(caller.lane, caller.incarnation)
                     .await
                 {
-                    self.handle_peer_request(peer, caller.lane, class, lane_request)
-                        .await
+                    match lane_request {
+                        LaneRequest::Relay(relayed) => {
+                            Box::pin(self.relay(&peer, &caller, class, relayed)).await
+                        }
+                        direct => {
+                            self.handle_peer_request(peer, caller.lane, class, direct)
+                                .await
+                        }
+                    }
                 } else {
                     refused("another process of your lane is active")
                 }
@@ -228,6 +236,13 @@ impl RpcHandlers {
             }
             LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
             LaneRequest::Entries { lane, from } => self.entries(lane, from),
+            LaneRequest::HqSync(report) => {
+                let report = (self.core.clock.monotonic_time(), *report);
+                self.core
+                    .hq_reports
+                    .send_modify(|all| drop(all.insert(lane, report)));
+                LaneResponse::HqSyncNoted
+            }
             LaneRequest::Replicate { entries } => self.store_replicas(entries).await,
             LaneRequest::Propose(payload) => self.propose(payload.into_vec()).await,
             LaneRequest::Contacts { known } => {
@@ -246,10 +261,58 @@ impl RpcHandlers {
                 Ok(()) => LaneResponse::PrintJobQueued,
                 Err(reason) => refused(reason),
             },
-            LaneRequest::Join(_) | LaneRequest::Hello(_) | LaneRequest::WhichIncarnation { .. } => {
+            LaneRequest::ReleaseVote => Box::pin(self.release_vote(lane)).await,
+            LaneRequest::ReclaimVote { index } => {
+                let newest = self.core.consensus.newest_epoch();
+                LaneResponse::Agreed(self.core.custody.waive_claim(index, newest))
+            }
+            LaneRequest::Join(_)
+            | LaneRequest::Hello(_)
+            | LaneRequest::Relay(_)
+            | LaneRequest::WhichIncarnation { .. } => {
                 refused("this request is not allowed on this stream")
             }
         }
+    }
+
+    /// Forwards a relayed request, or handles it if this lane is its recipient.
+    async fn relay(
+        &self,
+        peer: &PeerId,
+        caller: &StreamGuard,
+        class: StreamClass,
+        relayed: Box<RelayedRequest>,
+    ) -> LaneResponse {
+        let core = &self.core;
+        let is_own = (relayed.lane, relayed.incarnation) == (caller.lane, caller.incarnation);
+        let origin = match relayed.path.as_slice() {
+            [only] if *only == peer.0 && is_own => peer.clone(),
+            [first, .., last] if *last == peer.0 => PeerId(first.clone()),
+            _ => return refused("the request's path does not end with its sender"),
+        };
+        if !is_relayable(&relayed.request) || core.address_book.has_left(&origin) {
+            return refused("this request cannot be relayed");
+        }
+        let seen = core.incarnations.live_incarnation(relayed.lane);
+        if seen.is_some_and(|seen| seen.active && seen.incarnation != relayed.incarnation) {
+            return refused("another process of your lane is active");
+        }
+        if relayed.to != core.network.local_peer().0 {
+            let forwarded = core.router.forward(class, relayed).await;
+            return forwarded.unwrap_or_else(refused);
+        }
+        core.router.record_relayed_request(&origin);
+        self.handle_peer_request(origin, relayed.lane, class, relayed.request)
+            .await
+    }
+
+    async fn release_vote(&self, lane: LaneId) -> LaneResponse {
+        let lanes = self.core.publish_closed_lanes().unwrap_or_default();
+        let Some(record) = lanes.iter().find(|record| record.lane == lane) else {
+            return refused("your lane is not known here yet");
+        };
+        let release = self.core.consensus.release_vote(record.node).await;
+        LaneResponse::Agreed(release == VoteRelease::Released)
     }
 
     /// Executes this lane's pending command after it was approved at another lane.
@@ -404,7 +467,6 @@ impl RpcHandlers {
             Outcome::Admitted { node, number } => Ok(JoinWelcome {
                 store: self.core.identity.store,
                 store_name: self.core.identity.store_name.clone(),
-                epoch: self.core.identity.epoch,
                 node,
                 number,
                 members: self.core.address_book.contacts(),

@@ -20,7 +20,10 @@ impl Applier for StoreStateMachine {
     ) -> Result<Vec<u8>, TableError> {
         let outcome = match Proposal::decode(payload) {
             Ok(command) => {
-                if let Proposal::Ingest { entries } | Proposal::Claim { entries, .. } = &command {
+                if let Proposal::Ingest { entries }
+                | Proposal::Replay { entries }
+                | Proposal::Claim { entries, .. } = &command
+                {
                     self.hybrid_clock.observe_entries(entries);
                 }
                 apply(tables, index, &command)?

@@ -1,4 +1,4 @@
-//! Carries Raft messages over the RPC client.
+//! Carries Raft messages between lanes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,9 +10,10 @@ use providers::{PeerId, StreamClass};
 use serde_bytes::ByteBuf;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::cluster::rpc_client::{RpcClient, RpcError};
+use crate::cluster::relay::Router;
+use crate::cluster::rpc_client::RpcError;
 
-pub struct RaftTransport(pub Arc<RpcClient>);
+pub struct RaftTransport(pub Arc<Router>);
 
 #[async_trait]
 impl Transport for RaftTransport {

@@ -1,5 +1,5 @@
 //! Shares gift cards, points and coupons between the stores of a chain. Any lane can request these resources
-//! from head office. The leader transfers balances to and from head office (see `ledger::Transfer`).
+//! from head office. The lane that syncs transfers balances to and from head office (see `ledger::Transfer`).
 //!
 //! A command never waits for head office if the previous request to head office failed, or if the chain has
 //! only one store.
@@ -12,6 +12,7 @@ use ledger::{Outcome, Proposal, StoreView};
 use model::LimitedResource;
 use providers::timeout;
 use sync::HqLink;
+use tokio::sync::watch;
 use wire::{HqReservationRequest, HqReservationResponse};
 
 use crate::Core;
@@ -177,12 +178,16 @@ impl ChainReservations {
         }
     }
 
-    /// Transfers balances to and from head office while this lane is the leader. If a transfer fails, head
-    /// office requests it again.
-    pub async fn run_exchange(self: Arc<Self>) {
-        let (mut raft, clock) = (self.core.consensus.watch_status(), &self.core.clock);
+    /// Transfers balances to and from head office while this lane is syncing and has a quorum. If a transfer
+    /// fails, head office requests it again.
+    pub async fn run_exchange(self: Arc<Self>, mut is_syncing: watch::Receiver<bool>) {
+        let (raft, clock) = (self.core.consensus.watch_status(), &self.core.clock);
         let mut done = (Vec::new(), Vec::new());
-        while raft.wait_for(|raft| raft.is_leader).await.is_ok() {
+        while is_syncing.wait_for(|is_syncing| *is_syncing).await.is_ok() {
+            if !raft.borrow().has_quorum {
+                clock.sleep(RETRY_DELAY).await;
+                continue;
+            }
             let (began, (sent, received)) = (clock.monotonic_time(), std::mem::take(&mut done));
             let pause = match self
                 .call(HqReservationRequest::Exchange { sent, received })

@@ -199,18 +199,29 @@ impl HqReceiptCache {
         }
     }
 
-    /// Decodes head office's response. Returns `None` for a receipt written by a newer release. Also returns
-    /// `None` for another store's receipt if the code printed on it differs from `code`.
+    /// Decodes head office's response. Returns `None` for a receipt that is invalid or was written by a newer
+    /// release. Also returns `None` for another store's receipt if the code printed on it differs from `code`.
     fn decode(&self, code: &str, found: HqReceipt) -> Option<RemoteReceipt> {
         let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = found.entry.event() else {
+            let error = found.entry.body().err().map(|error| error.to_string());
+            tracing::warn!(
+                error,
+                code,
+                "head office sent a receipt that cannot be used"
+            );
             return None;
         };
         let receipt = *receipt;
         let is_match = receipt.full_code() == code || !self.is_from_other_store(code);
+        let clamp = |sums: BTreeMap<u32, i64>, max| {
+            let sums = sums.into_iter();
+            sums.map(|(number, sum)| (number, sum.clamp(0, max)))
+                .collect()
+        };
         is_match.then_some(RemoteReceipt {
             receipt,
-            returned_milli: found.returned_milli,
-            refunded_minor: found.refunded_minor,
+            returned_milli: clamp(found.returned_milli, money::MILLI_MAX),
+            refunded_minor: clamp(found.refunded_minor, i64::MAX),
         })
     }
 
@@ -279,7 +290,7 @@ impl Lane {
             return self.find_receipt(lookup).await;
         }
         let found = self.query(|queries| Ok(queries.receipt(&code)))?;
-        let settings = self.read_committed(|tables| Ok(StoreView::new(tables).settings()))?;
+        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
         match found {
             Some(sold) => Ok((sold, Arc::unwrap_or_clone(settings))),
             None if cache.is_unanswered(&code) => Err(PrintRequestError::NoHeadOffice(code)),

@@ -4,7 +4,7 @@
 //! The ledger's own rules must give the same result in every release. This module holds only the checks that
 //! depend on the release.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{OfflineCards, Record, Reference, Settings, TenderRule, UnreceiptedReturns};
 use devices::{Bitmap, QR_BYTES_MAX};
@@ -16,6 +16,10 @@ pub fn record_error(record: &Record, currency: Currency) -> Option<String> {
     if let Some(reason) = card_data_error(record) {
         return Some(reason);
     }
+    file_error(record, currency).or_else(|| Some(record.validate().err()?.0))
+}
+
+fn file_error(record: &Record, currency: Currency) -> Option<String> {
     match record {
         Record::Promotions(text) => {
             let checked =
@@ -203,22 +207,29 @@ fn receipt_image_error(settings: &Settings) -> Option<String> {
     })
 }
 
-/// Builds the proposal that applies a head office publication. Returns the proposal and a summary of its
+/// Builds the edit that applies a head office publication. Returns the edit and a summary of its
 /// changes. `store` must have applied all publications up to number `after`.
-pub fn publication_proposal(
+pub fn publication_edit(
     publication: wire::HqPublication,
     after: u64,
     store: &ledger::StoreView<'_>,
-) -> Result<(ledger::Proposal, catalog::ImportSummary), ledger::TableError> {
+) -> Result<(ledger::Edit, catalog::ImportSummary), ledger::TableError> {
     let mut summary = catalog::ImportSummary::default();
     let (settings, mut merger) = (store.settings(), catalog::Merger::new(store.taxes()?));
-    let (mut records, mut skipped) = (Vec::new(), Vec::new());
+    let (mut records, mut skipped, mut stated) = (Vec::new(), Vec::new(), BTreeSet::new());
     for (sent, place) in publication.records.iter().zip(1..) {
         let merged = match sent.to_record() {
-            Ok(Record::Row(row)) => merger.merge_row(*row, Some(store)).map_err(|problems| {
-                Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
-            }),
+            Ok(Record::Row(row)) => {
+                stated.extend(
+                    row.columns()
+                        .map(|column| Record::field_of_column(column).to_owned()),
+                );
+                merger.merge_row(*row, Some(store)).map_err(|problems| {
+                    Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
+                })
+            }
             Ok(Record::SettingsPatch(text)) => {
+                stated.extend(named_settings(&text));
                 merged_settings(&settings, &text).map(|(merged, changes)| {
                     summary.merge(changes);
                     vec![Record::Settings(merged)]
@@ -247,28 +258,59 @@ pub fn publication_proposal(
     }
     store.check_read_errors()?;
     summary.merge(merger.summary());
-    let wire::HqPublication {
-        number,
-        author,
-        at_ms,
-        ..
-    } = publication;
-    Ok((
-        ledger::Proposal::Publish {
+    let (number, at_ms) = (publication.number, publication.at_ms);
+    let edit = ledger::Edit {
+        source: ledger::ChangeSource::Publication {
             number,
             after,
-            author,
             at_ms,
-            records,
-            skipped,
         },
-        summary,
-    ))
+        stated,
+        skipped,
+        ..ledger::Edit::new(format!("head office: {}", publication.author), records)
+    };
+    Ok((edit, summary))
+}
+
+/// Returns the names of the settings in a settings file.
+pub fn named_settings(text: &str) -> BTreeSet<String> {
+    let named: toml::Table = toml::from_str(text).unwrap_or_default();
+    named.into_iter().map(|(name, _)| name).collect()
+}
+
+/// Parses the start time of an import into Unix milliseconds. A time without an offset is in the store's time
+/// zone. The error is a human-readable reason.
+pub fn parse_start_time(text: &str, time_zone: &str, now_ms: u64) -> Result<u64, String> {
+    let local = || text.parse::<jiff::civil::DateTime>()?.in_tz(time_zone);
+    let time = text
+        .parse::<jiff::Timestamp>()
+        .or_else(|_| local().map(|time| time.timestamp()));
+    let time = time
+        .map_err(|_| format!("'{text}' is not a start time: write one such as 2026-11-27T06:00"))?;
+    let ms = u64::try_from(time.as_millisecond())
+        .ok()
+        .filter(|ms| *ms > now_ms);
+    ms.ok_or_else(|| format!("the start time {text} has passed: omit it to make the change now"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn start_times_are_local_unless_they_have_an_offset() {
+        const TEN_UTC_MS: u64 = 1_795_773_600_000;
+        let parse = |text| parse_start_time(text, "Europe/Berlin", TEN_UTC_MS - 1);
+        assert_eq!(parse("2026-11-27T11:00"), Ok(TEN_UTC_MS));
+        assert_eq!(parse("2026-11-27T05:00-05:00"), Ok(TEN_UTC_MS));
+        assert_eq!(parse("2026-11-28"), Ok(TEN_UTC_MS + 13 * 3_600_000));
+        assert!(
+            parse("2026-11-27T10:59")
+                .unwrap_err()
+                .contains("has passed")
+        );
+        assert!(parse("Friday").unwrap_err().contains("not a start time"));
+    }
 
     #[test]
     fn validates_the_receipt_logo_and_qr_code() {

@@ -21,14 +21,14 @@ use devices::nexo::TerminalPreferences;
 use futures::future::BoxFuture;
 use ledger::StoreView;
 use model::{
-    CardRequest, CardResponse, CardState, Cart, OfflineCardPayment, PendingCardRequest, Refusal,
-    Register,
+    CardOperation, CardRequest, CardResponse, CardState, Cart, InheritedCardRequest,
+    OfflineCardPayment, PendingCardRequest, Refusal, Register,
 };
 use providers::SharedClock;
-use storage::StateReader;
 
 use crate::register::RegisterHandle;
 use crate::replication::journal_mirror::ReplicaWatch;
+use crate::tentative::TentativeReader;
 use crate::{Core, await_optional};
 use display::CustomerDisplay;
 use offline_payments::OfflinePaymentQueue;
@@ -93,7 +93,7 @@ pub struct CardTerminalActor {
     /// The number of the last request that the terminal was told to abort.
     last_aborted: u64,
     offline_payments: OfflinePaymentQueue,
-    state: StateReader,
+    state: TentativeReader,
     display: CustomerDisplay,
     replicas: ReplicaWatch,
     /// Whether the lane was down or stalled while the open request was in flight.
@@ -107,6 +107,30 @@ enum TerminalOperation {
 }
 
 type InFlight = BoxFuture<'static, (TerminalOperation, CardResponse)>;
+
+/// Makes the status query for a request go to the terminal that received the request, as after a takeover.
+///
+/// A spare machine that runs from a lane's disk may have another terminal. That terminal would report that it
+/// never saw the request, and the customer would pay twice.
+fn address_to_original_terminal(
+    mut request: CardRequest,
+    delivery: DeliveryState,
+    own_terminal: &str,
+) -> CardRequest {
+    // A reversal always goes to the terminal that made the charge.
+    let is_reversal = matches!(request.operation, CardOperation::Reverse { .. });
+    if delivery == DeliveryState::MaybeSent
+        && request.terminal != own_terminal
+        && !is_reversal
+        && !failpoints::is("spare-asks-wrong-terminal")
+    {
+        request.inherited.get_or_insert(InheritedCardRequest {
+            number: request.number,
+            takeover_id: request.cart.takeover_id(0),
+        });
+    }
+    request
+}
 
 impl CardTerminalActor {
     /// Creates the actor. It assumes that any request already in the journal may have reached the terminal.
@@ -125,8 +149,12 @@ impl CardTerminalActor {
             .chain(cards.deferred.values());
         let sent = pending.map(|open| (open.request.number, Duration::ZERO));
         CardTerminalActor {
-            display: CustomerDisplay::new(terminal.clone(), core.state.clone(), core.clock.clone()),
-            state: core.state.clone(),
+            display: CustomerDisplay::new(
+                terminal.clone(),
+                core.tentative.clone(),
+                core.clock.clone(),
+            ),
+            state: core.tentative.clone(),
             clock: core.clock.clone(),
             terminal,
             offline_payments: OfflinePaymentQueue::new(core),
@@ -206,6 +234,7 @@ impl CardTerminalActor {
                 DeliveryState::NotSent
             };
             self.sent.insert(request.number, Duration::MAX);
+            let request = address_to_original_terminal(request, delivery, self.terminal.name());
             let is_new_for_sale =
                 delivery == DeliveryState::NotSent && register.cards.in_flight.is_some();
             let cart = register.cart.as_ref().filter(|_| is_new_for_sale);
@@ -268,7 +297,7 @@ impl CardTerminalActor {
             // If this read misses a takeover, the card is charged for a sale that this lane no longer owns.
             // That charge is reversed later.
             state
-                .read(|tables| StoreView::new(tables).takeover_lane(&takeover_id))
+                .read(|tables| StoreView::new(tables.committed()).takeover_lane(&takeover_id))
                 .ok()?
                 .ok()?
         })

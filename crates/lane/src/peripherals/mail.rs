@@ -116,7 +116,7 @@ impl MailQueue {
         let count = self.waiting().len();
         let settings = self
             .core
-            .state
+            .tentative
             .read(|tables| StoreView::new(tables).settings())
             .ok()?;
         Some(i18n::mail::Waiting { count, why }.localize(settings.language))
@@ -153,7 +153,7 @@ impl MailQueue {
     async fn send(&self, id: &str, mailer: &dyn Mailer) -> Result<(), MailError> {
         let settings = self
             .core
-            .state
+            .tentative
             .read(|tables| StoreView::new(tables).settings())
             .map_err(temporary_error)?;
         let bytes = self

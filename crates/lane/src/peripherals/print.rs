@@ -251,7 +251,7 @@ impl PrintSpooler {
         let Core {
             identity,
             journal,
-            state,
+            tentative: state,
             clock,
             disk,
             ..
@@ -681,7 +681,7 @@ impl Lane {
             let last = self.working_register().last_receipt?;
             (last.detail.training && last.id == id).then(|| SoldReceipt::new(*last))
         });
-        let settings = self.read_committed(|tables| Ok(StoreView::new(tables).settings()))?;
+        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
         let found = found.ok_or(PrintRequestError::UnknownReceipt)?;
         Ok((found, Arc::unwrap_or_clone(settings)))
     }

@@ -215,7 +215,7 @@ impl FiscalSigner {
                 return Ok(None);
             }
             for entry in page {
-                // Decoding cannot fail here, because the register decoded its whole journal at startup.
+                // A quarantined entry is not signed.
                 if let Ok(body) = entry.body()
                     && let Fact::Register { event, .. } = body.fact
                 {

@@ -312,7 +312,7 @@ impl Lane {
             min_role,
         };
         self.shared.register.submit(proof).await?;
-        let found = self.read_committed(|tables| {
+        let found = self.read_tentative(|tables| {
             let store = StoreView::new(tables);
             Ok(store
                 .badge_holder(&pin.0)

@@ -1,27 +1,12 @@
-//! Authenticates managers by number and PIN before they change the store's membership.
+//! Finds out whether a store has a manager who must authorize changes.
 
-use catalog::{Employee, EmployeeId, Reference};
+use catalog::Employee;
 use ledger::{StoreView, TableError, Tables};
-use model::Pin;
-
-use crate::register::PinCheck;
 
 /// The author that is recorded for changes made while the store has no manager.
 pub const NO_MANAGER_AUTHOR: &str = "no manager";
 
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum AuthorityError {
-    #[error(
-        "only a manager may do this: give a manager's number and PIN (--manager and --pin-file)"
-    )]
-    CredentialsRequired,
-    #[error("this is not the number and PIN of a manager of the store: nothing was changed")]
-    WrongCredentials,
-    #[error("the store's employees cannot be read: {0}")]
-    Unreadable(String),
-}
-
-/// Looks up and authenticates the store's managers.
+/// Looks up the store's managers.
 pub struct Authority<'a> {
     store: StoreView<'a>,
 }
@@ -40,25 +25,5 @@ impl<'a> Authority<'a> {
             .employees()?
             .iter()
             .any(Employee::is_active_manager))
-    }
-
-    /// Verifies a manager's number and PIN, and returns the author to record in the ledger.
-    pub fn verify_manager(
-        &self,
-        credentials: Option<(&str, &Pin)>,
-        pin_check: &PinCheck,
-    ) -> Result<String, AuthorityError> {
-        let unreadable = |error: TableError| AuthorityError::Unreadable(error.to_string());
-        if !self.has_managers().map_err(unreadable)? {
-            return Ok(NO_MANAGER_AUTHOR.to_owned());
-        }
-        let (number, pin) = credentials.ok_or(AuthorityError::CredentialsRequired)?;
-        let person = self.store.employee(&EmployeeId(number.to_owned()));
-        match person {
-            Some(person) if person.is_active_manager() && pin_check(&person, pin) => {
-                Ok(person.id.0)
-            }
-            _ => Err(AuthorityError::WrongCredentials),
-        }
     }
 }

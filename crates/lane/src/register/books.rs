@@ -10,10 +10,15 @@ use promotions::{CompiledBook, PromotionFile};
 /// The maximum number of compiled books to cache. An older book is recompiled if a cart needs it.
 const CACHED_BOOKS_MAX: usize = 4;
 
+/// The promotion file, if any, and the currency that a book was compiled for.
+type PromotionSource = (Option<String>, money::Currency);
+
 /// The promotion books that open carts need.
 #[derive(Default)]
 pub struct BookCache {
-    compiled: BTreeMap<BookVersion, (Option<String>, Arc<CompiledBook>)>,
+    /// The key is the store's version together with the requested one, because a lane that lacks some of
+    /// a version's change sets can only approximate it.
+    compiled: BTreeMap<(BookVersion, BookVersion), (PromotionSource, Arc<CompiledBook>)>,
 }
 
 impl BookCache {
@@ -26,19 +31,20 @@ impl BookCache {
         version: BookVersion,
         store: &StoreView<'_>,
     ) -> Result<Arc<CompiledBook>, TableError> {
-        if let Some((_, book)) = self.compiled.get(&version) {
+        let key = (store.version(), version);
+        if let Some((_, book)) = self.compiled.get(&key) {
             return Ok(book.clone());
         }
-        let text = store.promotions_at(version)?;
-        let same = self.compiled.values().find(|(known, _)| *known == text);
+        let source = (store.promotions_at(version)?, store.settings().currency);
+        let same = self.compiled.values().find(|(known, _)| *known == source);
         let book = match same {
             Some((_, book)) => book.clone(),
-            None => Arc::new(compile(text.as_deref(), store)),
+            None => Arc::new(compile(source.0.as_deref(), store)),
         };
         if self.compiled.len() >= CACHED_BOOKS_MAX {
             self.compiled.pop_first();
         }
-        self.compiled.insert(version, (text, book.clone()));
+        self.compiled.insert(key, (source, book.clone()));
         Ok(book)
     }
 }

@@ -4,16 +4,15 @@ use std::sync::Arc;
 
 use api::LaneProblem;
 use catalog::{Reference, Settings};
-use ledger::{Head, StoreView, TableError};
+use ledger::{Head, StoreView, TableError, contain_panic};
 use model::{
     CardEvent, Event, FiscalEvent, LimitedResource, LocalTime, Refusal, SessionEvent, SigningEvent,
 };
-use sale::{Context, DecideError, Need, Reservations, price_cart};
+use sale::{Context, DecideError, Need, price_cart};
 
 use super::{CartPricing, RegisterRequest, RegisterTask};
 use crate::CardTerminal;
 use crate::queries::LaneQueries;
-use crate::register::reservations::is_offline;
 use crate::tentative::LaneTables;
 
 /// The store's state, settings and current time, captured once for a group of commands.
@@ -30,7 +29,7 @@ pub fn unreadable_problem(error: &dyn std::fmt::Display) -> LaneProblem {
 }
 
 /// The result of deciding a command.
-pub enum Decision {
+pub enum DecideOutcome {
     /// The command's events, and the problem if it was refused.
     Made(Vec<Event>, Option<LaneProblem>),
     /// This data must be fetched before the command can be decided.
@@ -64,16 +63,21 @@ impl RegisterTask {
         &mut self,
         snapshot: &StoreSnapshot<'_>,
         request: &RegisterRequest,
-    ) -> Decision {
-        let decided = self.try_decide(snapshot, request);
-        decided.unwrap_or_else(|problem| Decision::Made(Vec::new(), Some(problem)))
+    ) -> DecideOutcome {
+        // The window resends an unanswered command, so restarting after a panic here would only repeat it.
+        let decided = contain_panic(|| self.try_decide(snapshot, request)).unwrap_or_else(|| {
+            let message = i18n::register::INTERNAL_ERROR.localize(snapshot.settings.language);
+            let message = message.to_owned();
+            Err(LaneProblem::Unavailable { message })
+        });
+        decided.unwrap_or_else(|problem| DecideOutcome::Made(Vec::new(), Some(problem)))
     }
 
     fn try_decide(
         &mut self,
         snapshot: &StoreSnapshot<'_>,
         RegisterRequest { input, lookups }: &RegisterRequest,
-    ) -> Result<Decision, LaneProblem> {
+    ) -> Result<DecideOutcome, LaneProblem> {
         let RegisterTask { parts, books, .. } = self;
         let register = &self.current.register;
         let StoreSnapshot {
@@ -104,7 +108,9 @@ impl RegisterTask {
             lane_name: &parts.core.identity.lane_name,
             queries,
             lookups: Some(lookups),
-            reservations: Reservations::from_shares(&shares, is_offline(&parts.raft.borrow())),
+            reservations: parts
+                .core
+                .reservations(&parts.raft.borrow(), &shares, store),
             terminal: parts.terminal.as_ref().map(|terminal| terminal.name()),
             keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
             pin_matches: parts.pin_check.as_ref(),
@@ -123,24 +129,38 @@ impl RegisterTask {
                 {
                     *at = self.time.correct_offset(*at, &settings.time_zone);
                 }
-                Decision::Made(events, None)
+                DecideOutcome::Made(events, None)
             }
             Err(DecideError::Refused(refusal)) => {
-                let missing = missing_resource(&refusal).filter(|_| queries.is_behind());
-                let refusal = missing.map_or(refusal, |what| Refusal::NotConfirmed {
-                    what: what.display_name().localize(settings.language),
-                });
+                let refusal = unless_outdated(refusal, queries, settings);
+                crate::outages::log_refusal(&refusal);
                 let events = input.events_of_refusal(register, &refusal, &context);
-                Decision::Made(
+                DecideOutcome::Made(
                     events,
                     Some(LaneProblem::from_refusal(refusal, settings.language)),
                 )
             }
-            Err(DecideError::Needs(needs)) => Decision::Needs(needs),
+            Err(DecideError::Needs(needs)) => DecideOutcome::Needs(needs),
         })
     }
 
+    /// Prices the open cart for display. A cart that cannot be priced is shown without totals, so that the
+    /// lane still starts and the cashier can void it.
     pub(super) fn price_cart(
+        &mut self,
+        snapshot: &StoreSnapshot<'_>,
+    ) -> Result<Option<CartPricing>, TableError> {
+        contain_panic(|| self.try_price_cart(snapshot)).unwrap_or(Ok(None))
+    }
+
+    pub(super) fn set_pricing(&mut self, priced: Result<Option<CartPricing>, TableError>) {
+        match priced {
+            Ok(priced) => self.priced = priced,
+            Err(error) => tracing::error!(%error, "the cart cannot be priced for the screen"),
+        }
+    }
+
+    fn try_price_cart(
         &mut self,
         snapshot: &StoreSnapshot<'_>,
     ) -> Result<Option<CartPricing>, TableError> {
@@ -157,8 +177,12 @@ impl RegisterTask {
                 (snapshot.now, total)
             }
         };
-        let used_up =
-            sale::unavailable_promotions(cart, &book, at, is_offline(&self.parts.raft.borrow()));
+        let used_up = sale::unavailable_promotions(
+            cart,
+            &book,
+            at,
+            self.parts.core.is_offline(&self.parts.raft.borrow()),
+        );
         let totals = price_cart(cart, &book, at, snapshot.settings.currency);
         let hints = sale::promotion_hints(cart, &book, at, &totals);
         Ok(Some(CartPricing {
@@ -170,8 +194,15 @@ impl RegisterTask {
     }
 }
 
-/// Returns the resource that a refusal reports as missing, if any. Such a refusal may be wrong while the lane
-/// is still applying its peers' entries.
+/// Replaces a refusal that may be wrong, because the lane is still applying its peers' entries.
+fn unless_outdated(refusal: Refusal, queries: &LaneQueries<'_>, settings: &Settings) -> Refusal {
+    let missing = missing_resource(&refusal).filter(|_| queries.is_behind());
+    missing.map_or(refusal, |what| Refusal::NotConfirmed {
+        what: what.display_name().localize(settings.language),
+    })
+}
+
+/// Returns the resource that a refusal reports as missing, if any.
 fn missing_resource(refusal: &Refusal) -> Option<LimitedResource> {
     match refusal {
         Refusal::UnknownTicket { slip } => Some(LimitedResource::SuspendedSale(slip.clone())),

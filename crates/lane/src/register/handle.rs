@@ -18,6 +18,7 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::register::inputs::Input;
 use crate::register::needs::{NeedSources, WAIT_BUDGET};
+use crate::replication::flush_signal::FlushSignal;
 
 /// The register's current durable state.
 #[derive(Clone, Debug, Default)]
@@ -78,6 +79,9 @@ pub struct RegisterHandle {
     pub state: watch::Receiver<Arc<RegisterState>>,
     pub(super) events: broadcast::Sender<Arc<LaneEvent>>,
     pub sources: Arc<NeedSources>,
+    pub(crate) flush_signal: FlushSignal,
+    /// Held while an edit is being journaled, so that each edit sees the one before it.
+    pub(crate) edit_turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl RegisterHandle {
@@ -144,22 +148,12 @@ impl RegisterHandle {
 
     /// Appends to the audit trail and returns the last entry's sequence number once it is durable.
     pub async fn append_audit(&self, by: &str, action: AuditAction) -> Result<Seq, String> {
-        /// The number of changes that fit in one entry, even if each has the maximum length.
-        const CHANGES_PER_ENTRY: usize = 125;
-        let actions = match action {
-            AuditAction::Changed(all) => all
-                .chunks(CHANGES_PER_ENTRY)
-                .map(|part| AuditAction::Changed(part.to_vec()))
-                .collect(),
-            other => vec![other],
-        };
-        let facts = actions
-            .into_iter()
-            .map(|action| Fact::Audit {
-                by: by.to_owned(),
-                action,
-            })
-            .collect();
+        self.append_facts(audit_facts(by, action)).await
+    }
+
+    /// Appends facts in one write and returns the last entry's sequence number once it is durable. Fails if
+    /// the lane has stopped or is closing.
+    pub(crate) async fn append_facts(&self, facts: Vec<Fact>) -> Result<Seq, String> {
         let mut state = self.state.clone();
         let stopped = async move {
             state
@@ -191,4 +185,22 @@ impl RegisterHandle {
     pub fn events(&self) -> broadcast::Receiver<Arc<LaneEvent>> {
         self.events.subscribe()
     }
+}
+
+/// Splits an action into facts that each fit in one entry.
+pub fn audit_facts(by: &str, action: AuditAction) -> Vec<Fact> {
+    /// The number of changes that fit in one entry, even if each has the maximum length.
+    const CHANGES_PER_ENTRY: usize = 125;
+    let actions = match action {
+        AuditAction::Changed(all) => all
+            .chunks(CHANGES_PER_ENTRY)
+            .map(|part| AuditAction::Changed(part.to_vec()))
+            .collect(),
+        other => vec![other],
+    };
+    let fact = |action| Fact::Audit {
+        by: by.to_owned(),
+        action,
+    };
+    actions.into_iter().map(fact).collect()
 }

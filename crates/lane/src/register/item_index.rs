@@ -357,8 +357,6 @@ mod tests {
             brand: None,
             sold_by: money::Unit::Each,
             price: money::Money::from_minor(100, money::Currency::USD),
-            earlier_prices: Vec::new(),
-            price_since: BookVersion(1),
             tax: "none".into(),
             age_min: None,
             deposit: None,

@@ -10,7 +10,6 @@ use money::Money;
 use sale::{Context, Reservations, explain_promotions, price_check};
 
 use crate::register::books::BookCache;
-use crate::register::reservations::is_offline;
 use crate::replies::unavailable;
 use crate::store_time::StoreTime;
 use crate::{Lane, LaneError};
@@ -48,7 +47,10 @@ impl Lane {
             // A read-only query does not request reservations, so a connected lane assumes that they would be
             // granted.
             let shares = shared.register.sources.reservations.shares();
-            let reservations = if is_offline(&shared.core.consensus.watch_status().borrow()) {
+            let reservations = if shared
+                .core
+                .is_offline(&shared.core.consensus.watch_status().borrow())
+            {
                 Reservations::from_shares(&shares, true)
             } else {
                 Reservations::UNCONTENDED
@@ -87,7 +89,7 @@ impl Lane {
         };
         let caches = shared.prices.0.lock();
         let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
-        self.read_committed(|tables| {
+        self.read_tentative(|tables| {
             let store = StoreView::new(tables);
             let book = books.get_or_compile(cart.book, &store)?;
             let settings = store.settings();

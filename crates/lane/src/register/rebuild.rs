@@ -1,8 +1,8 @@
 //! Rebuilds the register from its journal at startup, and writes the checkpoints that keep rebuilding fast.
 
-use ledger::{Entry, EntryBody, Fact, Head, Hlc, Seq};
+use ledger::{Entry, EntryError, Fact, Head, Hlc, Seq};
 use model::{Event, Register, SaleEvent};
-use sale::evolve;
+use sale::{evolve, skip_quarantined};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{broadcast, mpsc};
 
@@ -44,6 +44,7 @@ impl RegisterTask {
             cluster_version: 0,
             responses: ResponseCache::default(),
             stopped: None,
+            unwritten_start: None,
             priced: None,
             checkpointed: 0,
             events: broadcast::channel(1).0,
@@ -62,38 +63,53 @@ impl RegisterTask {
         // Start reading before the checkpoint. The earlier entries are used only to recover their command
         // ids.
         let ids_from = fold_from.saturating_sub(CACHED_RESPONSES_MAX as Seq).max(1);
-        task.replay(ids_from, |task, entry, body| {
+        task.replay(ids_from, |task, entry, fact| {
             if entry.seq >= fold_from {
-                task.current.head = Head {
-                    next_seq: entry.seq + 1,
-                    hash: entry.hash(),
-                };
-                task.parts.core.hybrid_clock.resume_from(body.hlc);
-                if let Fact::Register { event, .. } = &body.fact {
-                    evolve(&mut task.current.register, event);
-                }
+                task.fold_entry(entry, fact.as_ref());
             }
-            if let Fact::Register {
+            if let Some(Fact::Register {
                 event,
                 request: Some(id),
-            } = body.fact
+            }) = fact
             {
                 task.responses.insert_event(id, entry.seq, event);
             }
         })?;
         let store = task.parts.core.tentative.clone();
-        task.priced = store.read(|tables| {
+        let priced = store.read(|tables| {
             let snapshot = task.store_snapshot(tables);
             task.price_cart(&snapshot)
-        })??;
+        })?;
+        task.set_pricing(priced);
         Ok(task)
     }
 
-    /// Reads this lane's journal, starting at sequence number `from`.
+    /// Applies the next journal entry to the register. `fact` is `None` if the entry is quarantined.
+    fn fold_entry(&mut self, entry: &Entry, fact: Option<&Fact>) {
+        self.current.head = Head {
+            next_seq: entry.seq + 1,
+            hash: entry.hash(),
+        };
+        let timestamp = entry.timestamp().unwrap_or_default();
+        self.parts.core.hybrid_clock.resume_from(timestamp);
+        let register = &mut self.current.register;
+        match fact {
+            Some(Fact::Register { event, .. }) => evolve(register, event),
+            Some(_) => {}
+            None => match entry.decode().map(|body| body.fact) {
+                Ok(Fact::Register { event, .. }) => skip_quarantined(register, Some(&event)),
+                Ok(_) => {}
+                Err(_) => skip_quarantined(register, None),
+            },
+        }
+    }
+
+    /// Reads this lane's journal, starting at sequence number `from`. The fact of an invalid or unreadable
+    /// entry is passed as `None`.
     fn replay(
         &mut self,
         mut from: Seq,
-        mut each: impl FnMut(&mut RegisterTask, &Entry, EntryBody),
+        mut each: impl FnMut(&mut RegisterTask, &Entry, Option<Fact>),
     ) -> Result<(), RegisterError> {
         let lane = self.parts.core.identity.lane;
         loop {
@@ -107,8 +123,15 @@ impl RegisterTask {
             };
             from = last.seq + 1;
             for entry in &page {
-                let body = entry.body()?;
-                each(self, entry, body);
+                let fact = match entry.body() {
+                    Ok(body) => Some(body.fact),
+                    Err(newer @ EntryError::UnsupportedVersion { .. }) => return Err(newer.into()),
+                    Err(error) => {
+                        tracing::error!(%error, "skipping an entry in this lane's journal");
+                        None
+                    }
+                };
+                each(self, entry, fact);
             }
         }
     }
@@ -133,8 +156,8 @@ impl RegisterTask {
 
     pub(super) fn receipts_from(&mut self, from: Seq) -> Result<Vec<ReceiptMark>, RegisterError> {
         let mut marks = Vec::new();
-        self.replay(from, |_, entry, body| {
-            marks.extend(receipt_mark(entry.seq, &body.fact));
+        self.replay(from, |_, entry, fact| {
+            marks.extend(fact.and_then(|fact| receipt_mark(entry.seq, &fact)));
         })?;
         Ok(marks)
     }

@@ -38,9 +38,32 @@ fn is_sole_leader(raft: &RaftStatus) -> bool {
     raft.is_leader && is_only_voter(raft)
 }
 
-/// Returns whether this lane is cut off from a quorum. If so, the store cannot grant it reservations.
-pub fn is_offline(raft: &RaftStatus) -> bool {
-    !raft.has_quorum && !is_only_voter(raft)
+impl Core {
+    /// Whether this lane is cut off from a quorum. If so, the store cannot grant it reservations.
+    pub(crate) fn is_offline(&self, raft: &RaftStatus) -> bool {
+        !raft.has_quorum && !self.can_lead_alone(raft)
+    }
+
+    /// Returns what a command may spend, given this lane's `shares`.
+    pub(crate) fn reservations<'a>(
+        &self,
+        raft: &RaftStatus,
+        shares: &'a [Share],
+        store: &StoreView<'_>,
+    ) -> sale::Reservations<'a> {
+        let is_offline = self.is_offline(raft);
+        let is_risk_accepted = if is_offline {
+            self.custody.status.borrow().is_vote_unconfirmed
+        } else {
+            let missing = store.defer_error(store.missing_lanes());
+            // Until its first snapshot arrives, a lane does not know why the epoch was started.
+            let newest = self.consensus.newest_epoch();
+            let is_unknown = newest != ledger::Epoch::FIRST && raft.applied <= newest.base();
+            (is_unknown || missing.is_some_and(|lanes| !lanes.is_empty()))
+                && !failpoints::is("missing-lane-risk-not-capped")
+        };
+        sale::Reservations::from_shares(shares, is_offline).at_accepted_risk(is_risk_accepted)
+    }
 }
 
 /// Claims and returns reservations for this lane. Clones use the same wallet.
@@ -62,7 +85,9 @@ impl ReservationClient {
     }
 
     pub fn wallet(&self) -> MutexGuard<'_, Wallet> {
-        self.wallet.lock().unwrap_or_else(PoisonError::into_inner)
+        let mut wallet = self.wallet.lock().unwrap_or_else(PoisonError::into_inner);
+        wallet.enter_epoch(self.core.consensus.newest_epoch());
+        wallet
     }
 
     /// Returns the shares that this lane can spend now.
@@ -71,7 +96,7 @@ impl ReservationClient {
     }
 
     fn now_ms(&self) -> u64 {
-        u64::try_from(self.core.clock.monotonic_time().as_millis()).unwrap_or(u64::MAX)
+        self.core.time.lease_time_ms()
     }
 
     /// Reduces this lane's shares by the units that `events` reserved. If the events are never journaled, the
@@ -103,12 +128,6 @@ impl ReservationClient {
             })
             .collect();
         let claim = providers::spawn(self.clone().claim(share_requests));
-        // If this lane is the only voter, the claim needs only the local disk, so it gets the full timeout.
-        let limit = if is_sole_leader(&self.core.consensus.watch_status().borrow()) {
-            CLAIM_TIMEOUT
-        } else {
-            limit
-        };
         let answered = async {
             let (index, grants) = claim.await.ok()??;
             let mut is_short = false;
@@ -129,11 +148,12 @@ impl ReservationClient {
                 .ok()
                 .map(drop)
         };
-        if timeout(self.core.clock.as_ref(), limit, answered)
-            .await
-            .is_none()
-        {
-            failpoints::sometimes!("a command stops waiting for a reservation");
+        tokio::select! {
+            biased;
+            _ = answered => {}
+            () = self.wait_until_overdue(limit) => {
+                failpoints::sometimes!("a command stops waiting for a reservation");
+            }
         }
         let (count, waited) = &mut *self
             .round_trips
@@ -141,6 +161,24 @@ impl ReservationClient {
             .unwrap_or_else(PoisonError::into_inner);
         *count += 1;
         *waited += self.core.clock.monotonic_time() - began;
+    }
+
+    /// Completes when a command must stop waiting for its claim, which is normally after `limit`.
+    ///
+    /// The only voter needs just its own disk to grant a claim. It waits longer for a disk that is slow, but
+    /// not for one that rejects writes.
+    async fn wait_until_overdue(&self, limit: Duration) {
+        let (clock, consensus) = (self.core.clock.as_ref(), &self.core.consensus);
+        clock.sleep(limit).await;
+        let mut raft = consensus.watch_status();
+        let mut rejected_writes = consensus.watch_rejected_writes();
+        tokio::select! {
+            biased;
+            _ = raft.wait_for(|raft| !is_sole_leader(raft)) => {}
+            _ = rejected_writes.wait_for(|writes| *writes > 0),
+                if !failpoints::is("scan-waits-for-full-disk") => {}
+            () = clock.sleep(CLAIM_TIMEOUT.saturating_sub(limit)) => {}
+        }
     }
 
     async fn claim(self, share_requests: Vec<ShareRequest>) -> Option<(u64, Vec<Grant>)> {
@@ -314,6 +352,11 @@ impl ReservationClient {
 }
 
 impl crate::Lane {
+    /// Returns the shares that this lane can spend now without asking the store.
+    pub fn spendable_shares(&self) -> Vec<Share> {
+        self.shared.register.sources.reservations.shares()
+    }
+
     /// Returns the number of reservation requests that commands have sent to the store, and the total time
     /// spent waiting for them. Both are counted since this process started.
     pub fn reservation_wait_stats(&self) -> (u64, Duration) {

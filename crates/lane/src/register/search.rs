@@ -4,13 +4,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use api::{ItemMatch, format_unit_price};
 use catalog::{Customer, CustomerId, Item, ItemCode, ItemId, Reference};
 use ledger::StoreView;
-use providers::Clock;
-use storage::StateReader;
 use tokio::sync::Mutex;
 
 use crate::LaneError;
@@ -21,32 +18,22 @@ use crate::tentative::TentativeReader;
 pub const PAGE_SIZE: usize = 1000;
 /// The maximum number of items or customers that one search returns.
 const RESULTS_MAX: usize = 30;
-/// How long an index is reused without checking for changes. This avoids constant rebuilds during an import.
-const INDEX_TTL: Duration = Duration::from_secs(5);
 
 /// Searches for items, using an index that is cached between keystrokes.
 #[derive(Default)]
 pub struct ItemSearch {
-    cached: Mutex<Option<CachedIndex>>,
+    cached: Mutex<Option<Arc<ItemIndex>>>,
     /// Held while a new index is being built. Searches use the old index in the meantime.
     building: Mutex<()>,
-}
-
-#[derive(Clone)]
-struct CachedIndex {
-    index: Arc<ItemIndex>,
-    /// When the index was built, on the lane's monotonic clock.
-    at: Duration,
 }
 
 impl ItemSearch {
     pub async fn find(
         &self,
-        state: &StateReader,
-        clock: &dyn Clock,
+        state: &TentativeReader,
         words: &str,
     ) -> Result<Vec<ItemMatch>, LaneError> {
-        let index = self.index(state, clock).await?;
+        let index = self.index(state).await?;
         let ids = index.find(words, RESULTS_MAX);
         let found = state.read(|tables| {
             let store = StoreView::new(tables);
@@ -57,31 +44,24 @@ impl ItemSearch {
         Ok(found)
     }
 
-    async fn index(
-        &self,
-        state: &StateReader,
-        clock: &dyn Clock,
-    ) -> Result<Arc<ItemIndex>, LaneError> {
+    async fn index(&self, state: &TentativeReader) -> Result<Arc<ItemIndex>, LaneError> {
         let cached = self.cached.lock().await.clone();
-        match cached.filter(|cached| {
-            self.building.try_lock().is_err() || clock.monotonic_time() < cached.at + INDEX_TTL
-        }) {
-            Some(cached) => Ok(cached.index),
-            None => self.refresh_index(state, clock).await,
+        match cached.filter(|_| self.building.try_lock().is_err()) {
+            Some(cached) => Ok(cached),
+            None => self.refresh_index(state).await,
         }
     }
 
     /// Returns an up-to-date index, rebuilding it if necessary.
     pub async fn refresh_index(
         &self,
-        state: &StateReader,
-        clock: &dyn Clock,
+        state: &TentativeReader,
     ) -> Result<Arc<ItemIndex>, LaneError> {
         let _building = self.building.lock().await;
         let version = state.read(|tables| StoreView::new(tables).version())?;
         let cached = self.cached.lock().await.clone();
-        if let Some(cached) = cached.filter(|cached| cached.index.version == version) {
-            return Ok(cached.index);
+        if let Some(cached) = cached.filter(|cached| cached.version == version) {
+            return Ok(cached);
         }
         let mut index = ItemIndex::new(version);
         let mut after: Option<ItemId> = None;
@@ -96,10 +76,7 @@ impl ItemSearch {
             tokio::task::yield_now().await;
         }
         let index = Arc::new(index);
-        *self.cached.lock().await = Some(CachedIndex {
-            index: index.clone(),
-            at: clock.monotonic_time(),
-        });
+        *self.cached.lock().await = Some(index.clone());
         Ok(index)
     }
 }

@@ -20,13 +20,17 @@ const COLLECT_TIMEOUT: Duration = Duration::from_millis(25);
 
 impl Core {
     /// Whether a peer is connected and was heard from in the last few seconds.
-    pub(crate) fn can_reach(&self, lane: &LaneRecord) -> bool {
+    pub(crate) fn has_link_to(&self, lane: &LaneRecord) -> bool {
+        let peer = PeerId(lane.peer.clone());
         lane.is_member()
-            && self
-                .network
-                .connected_peers()
-                .contains(&PeerId(lane.peer.clone()))
+            && self.network.connected_peers().contains(&peer)
             && self.incarnations.live_incarnation(lane.lane).is_some()
+    }
+
+    /// Whether a peer was heard from in the last few seconds, directly or through another lane.
+    pub(crate) fn can_reach(&self, lane: &LaneRecord) -> bool {
+        let is_relayed = || self.router.is_relayed(&PeerId(lane.peer.clone()));
+        self.has_link_to(lane) || (lane.is_member() && is_relayed())
     }
 }
 

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ledger::{Entry, Head, LaneId, Outcome, Proposal, Seq, StoreView};
+use ledger::{Entry, Epoch, Head, LaneId, Outcome, Proposal, Seq, StoreView};
 use providers::{PeerId, StreamClass};
 use storage::StorageError;
 use tokio::sync::watch;
@@ -53,11 +53,24 @@ impl Ingestor {
     pub async fn offer_own_entries(self, mut commits: watch::Receiver<u64>) {
         let mut next = self.applied_next();
         let mut batch = BatchSizer::new();
+        let mut applied = self.core.consensus.watch_applied_index();
+        let mut epoch = Epoch::of(*applied.borrow());
         loop {
+            // A new epoch may lack entries that the previous one had committed.
+            let current = Epoch::of(*applied.borrow());
+            if std::mem::replace(&mut epoch, current) != current {
+                next = self.applied_next();
+                self.committed_seq.send_replace(next - 1);
+            }
             commits.mark_unchanged();
             let end = self.core.journal.head(self.core.identity.lane).next_seq;
             if end <= next {
-                if commits.changed().await.is_err() {
+                let is_open = tokio::select! {
+                    biased;
+                    changed = commits.changed() => changed.is_ok(),
+                    changed = applied.wait_for(|index| Epoch::of(*index) != epoch) => changed.is_ok(),
+                };
+                if !is_open {
                     return;
                 }
                 continue;

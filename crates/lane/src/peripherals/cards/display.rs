@@ -8,10 +8,10 @@ use catalog::Reference;
 use futures::future::BoxFuture;
 use ledger::StoreView;
 use providers::SharedClock;
-use storage::StateReader;
 
 use super::CardTerminal;
 use crate::register::RegisterState;
+use crate::tentative::TentativeReader;
 
 /// The delay before trying again after the terminal failed to show text. Many terminals have no customer
 /// display.
@@ -19,7 +19,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(60);
 
 pub struct CustomerDisplay {
     terminal: Arc<dyn CardTerminal>,
-    state: StateReader,
+    state: TentativeReader,
     clock: SharedClock,
     /// The rows currently displayed. Empty if the terminal is showing its own content.
     rows: Vec<String>,
@@ -29,7 +29,7 @@ pub struct CustomerDisplay {
 impl CustomerDisplay {
     pub fn new(
         terminal: Arc<dyn CardTerminal>,
-        state: StateReader,
+        state: TentativeReader,
         clock: SharedClock,
     ) -> CustomerDisplay {
         CustomerDisplay {

@@ -12,13 +12,13 @@ use model::{
     CartEvent, DrawerEvent, Event, LocalTime, Receipt, SaleEvent, Tally, Tender, TrainingEvent,
 };
 use promotions::PromotionFile;
-use storage::StateReader;
 
 use super::{ReprintLog, Signatures};
+use crate::tentative::TentativeReader;
 
 /// Lays out the documents that are printed automatically.
 pub struct Layout {
-    pub state: StateReader,
+    pub state: TentativeReader,
     pub reprint_log: Arc<ReprintLog>,
     pub lane_name: String,
     pub signatures: Signatures,

@@ -147,7 +147,7 @@ impl PrintRedirector {
     }
 
     fn settings(&self) -> Arc<Settings> {
-        let state = &self.core.state;
+        let state = &self.core.tentative;
         let settings = state.read(|tables| StoreView::new(tables).settings());
         settings.unwrap_or_default()
     }

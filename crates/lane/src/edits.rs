@@ -1,0 +1,202 @@
+//! Journals edits of reference data as change sets, and starts scheduled change sets when they are due.
+//!
+//! An edit needs no quorum. It is in effect on this lane when the call returns, on peers once they hold a
+//! replica, and on all other lanes once the store has applied it.
+
+use std::time::Duration;
+
+use catalog::{BookVersion, Reference};
+use futures::channel::oneshot;
+use ledger::{AuditAction, ChangeSet, ChangeSource, Edit, Fact, Seq, StoreView};
+use providers::timeout;
+
+use crate::register::RegisterHandle;
+use crate::register::handle::audit_facts;
+use crate::{Core, LaneError, MANAGER_TIMEOUT, audit_trail};
+
+/// The number of entries in one journal write. A scan waits for at most one such write.
+const ENTRIES_PER_WRITE: usize = 8;
+/// How long a lane that has a quorum waits for the store to apply its entries before it continues anyway.
+const APPLY_TIMEOUT: Duration = Duration::from_secs(2);
+/// How often a new lane checks whether it has received the store's state.
+const ADMISSION_POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// The longest interval between checks for scheduled change sets.
+const SCHEDULE_POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum EditError {
+    /// The edit breaks a rule. Nothing was changed.
+    #[error("{0}")]
+    Refused(String),
+    #[error("the change could not be completed: {0}. It is safe to make it again")]
+    Failed(String),
+}
+
+fn failed(error: impl ToString) -> EditError {
+    EditError::Failed(error.to_string())
+}
+
+/// Journals an edit and returns the price book version afterward. The edit continues if the future is
+/// dropped.
+pub async fn submit(register: &RegisterHandle, edit: Edit) -> Result<BookVersion, EditError> {
+    let (reply, result) = oneshot::channel();
+    let handle = register.clone();
+    // A large import takes too long to run on the threads that also send heartbeats.
+    let work = async move { drop(reply.send(journal_edit(&handle, edit).await)) };
+    register
+        .sources
+        .core
+        .disk
+        .spawn_worker("edit", Box::pin(work));
+    result.await.map_err(failed)?
+}
+
+async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersion, EditError> {
+    let core = &register.sources.core;
+    let _turn = register.edit_turn.lock().await;
+    let admitted = async {
+        while applied_next(core).is_none() {
+            core.clock.sleep(ADMISSION_POLL_INTERVAL).await;
+        }
+    };
+    timeout(core.clock.as_ref(), MANAGER_TIMEOUT, admitted)
+        .await
+        .ok_or_else(|| failed("this lane has not received the store's data yet"))?;
+    if let Some((set, audit)) = prepare(core, edit)
+        .map_err(failed)?
+        .map_err(EditError::Refused)?
+    {
+        let is_large = write(register, set, audit).await.map_err(failed)?;
+        // Building the tentative state for a large change set is wasted if the store is about to apply it.
+        if !is_large {
+            core.tentative.refresh_changes().map_err(failed)?;
+        }
+        let seq = core.journal.head(core.identity.lane).next_seq - 1;
+        register.flush_signal.flush(seq);
+        wait_until_applied(core, seq).await;
+        core.tentative.refresh_changes().map_err(failed)?;
+    }
+    let version = core
+        .tentative
+        .read(|tables| StoreView::new(tables).version());
+    version.map_err(failed)
+}
+
+/// A change set and its audit entries, `None` if there is nothing to do, or the reason for refusing an edit.
+type Prepared = Result<Option<(ChangeSet, Vec<Fact>)>, String>;
+
+fn prepare(core: &Core, edit: Edit) -> Result<Prepared, LaneError> {
+    core.tentative.refresh_changes()?;
+    let now_ms = core.hybrid_clock.next_timestamp().wall_ms;
+    let prepared = core.tentative.read(|tables| {
+        let store = StoreView::new(tables);
+        if let ChangeSource::Publication { number, .. } = edit.source
+            && number <= store.applied_publications()?.last
+        {
+            return Ok(Ok(None));
+        }
+        let set = match store.prepare_change_set(edit, core.identity.number, now_ms)? {
+            Ok(set) => set,
+            Err(reason) => return Ok(Err(reason)),
+        };
+        let changes = audit_trail::change_set_changes(&set, &store)?;
+        let audit = audit_facts(&set.author, AuditAction::Changed(changes));
+        Ok::<_, ledger::TableError>(Ok(Some((set, audit))))
+    });
+    Ok(prepared??)
+}
+
+/// Writes a change set to the journal, and returns whether it needed parts.
+async fn write(
+    register: &RegisterHandle,
+    mut set: ChangeSet,
+    audit: Vec<Fact>,
+) -> Result<bool, String> {
+    let core = &register.sources.core;
+    let mut is_store_keeping_up = true;
+    for group in set.split_off_parts().chunks(ENTRIES_PER_WRITE) {
+        let last = register.append_facts(group.to_vec()).await?;
+        let first = last + 1 - group.len() as Seq;
+        set.parts.extend(first..=last);
+        // The store applies a journal in order, so a backlog of parts would delay this lane's sales.
+        is_store_keeping_up = is_store_keeping_up && wait_until_applied(core, first - 1).await;
+    }
+    let is_large = !set.parts.is_empty();
+    // Unless the audit trail is very long, it becomes durable together with the change set.
+    let facts = Vec::from_iter([Fact::ChangeSet(Box::new(set))].into_iter().chain(audit));
+    for group in facts.chunks(ENTRIES_PER_WRITE) {
+        register.append_facts(group.to_vec()).await?;
+    }
+    Ok(is_large)
+}
+
+/// Returns the next sequence number of this lane's journal that the committed state expects.
+fn applied_next(core: &Core) -> Option<Seq> {
+    let record = core
+        .state
+        .read(|tables| StoreView::new(tables).lane(core.identity.lane));
+    Some(record.ok()?.ok()??.head.next_seq)
+}
+
+/// Waits until the store has applied this lane's entries through `seq`. Returns `false` immediately without a
+/// quorum, or after [`APPLY_TIMEOUT`].
+async fn wait_until_applied(core: &Core, seq: Seq) -> bool {
+    let mut status = core.consensus.watch_status();
+    let applied = async {
+        while status.borrow_and_update().has_quorum {
+            if applied_next(core).is_some_and(|next| next > seq) {
+                return true;
+            }
+            if status.changed().await.is_err() {
+                break;
+            }
+        }
+        false
+    };
+    timeout(core.clock.as_ref(), APPLY_TIMEOUT, applied).await == Some(true)
+}
+
+/// Journals that a scheduled change set is due once its start time has come. Every lane does this for itself,
+/// so a change set starts on time even on a lane that is offline.
+pub async fn start_scheduled(register: RegisterHandle) {
+    let core = &register.sources.core;
+    let (mut changes, raft) = (
+        core.tentative.watch_changes(),
+        core.consensus.watch_status(),
+    );
+    let (mut next, mut read_at, mut reported) = (None, None, None);
+    loop {
+        let applied = Some(raft.borrow().applied);
+        if applied != read_at || changes.has_changed().unwrap_or(false) {
+            changes.mark_unchanged();
+            let read = core
+                .tentative
+                .read(|tables| StoreView::new(tables).scheduled_change_sets());
+            if let Ok(Ok(scheduled)) = read {
+                (next, read_at) = (scheduled.first().copied(), applied);
+            }
+        }
+        let mut pause = SCHEDULE_POLL_INTERVAL;
+        if let Some(id) = next.filter(|id| reported != Some(*id) && !core.time.is_in_doubt()) {
+            let wait = Duration::from_millis(id.ms.saturating_sub(core.clock.wall_ms()));
+            if !wait.is_zero() {
+                pause = pause.min(wait);
+            } else if report_due(&register, Fact::ChangeSetDue { id }).await {
+                (read_at, reported, pause) = (None, Some(id), Duration::ZERO);
+            }
+        }
+        core.clock.sleep(pause).await;
+    }
+}
+
+/// Journals `due` and waits until it is in effect. Returns whether that succeeded.
+async fn report_due(register: &RegisterHandle, due: Fact) -> bool {
+    if register.append_facts(vec![due]).await.is_err() {
+        return false;
+    }
+    let core = &register.sources.core;
+    let ((reply, refreshed), tentative) = (oneshot::channel(), core.tentative.clone());
+    let work = async move { drop(reply.send(tentative.refresh_changes())) };
+    core.disk.spawn_worker("edit", Box::pin(work));
+    matches!(refreshed.await, Ok(Ok(())))
+}

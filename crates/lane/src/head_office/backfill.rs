@@ -1,0 +1,130 @@
+//! Fills this lane's replicas with the entries that their own lane cannot send.
+//!
+//! Entries that arrived only through Raft or a snapshot are copied from the committed state. The journal can
+//! then upload them, and keeps them if the committed state is replaced. If a lane has left the store, its
+//! last entries may exist only at head office. They are downloaded, so that the store counts them too.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ledger::{Entry, LaneId, LaneRecord, Seq, StoreView};
+use sync::{HqLink, UploaderHandle};
+
+use crate::head_office::upload::lane_records;
+use crate::{Core, LaneError};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// While nothing is applied, the state is read only once in this many rounds.
+const IDLE_ROUNDS: u64 = 5;
+/// The delay after an attempt that left entries missing.
+const RETRY_DELAY: Duration = Duration::from_secs(5);
+/// The number of applied entries read at once, and the pause that lets other tasks run between reads.
+const PAGE_ENTRIES: u64 = 200;
+const PAGE_PAUSE: Duration = Duration::from_millis(1);
+
+/// Keeps copying the applied entries of lanes without a direct link. Any other lane sends its entries itself.
+pub async fn run_copy(core: Core) {
+    let mut applied = core.consensus.watch_applied_index();
+    for round in 0_u64.. {
+        if !applied.has_changed().unwrap_or(false) && !round.is_multiple_of(IDLE_ROUNDS) {
+            core.clock.sleep(POLL_INTERVAL).await;
+            continue;
+        }
+        applied.mark_unchanged();
+        let pause = match copy_applied(&core, |lane| !core.has_link_to(lane)).await {
+            Ok(true) => POLL_INTERVAL,
+            Ok(false) => RETRY_DELAY,
+            Err(error) => {
+                tracing::warn!(%error, "failed to copy applied entries into the journal");
+                RETRY_DELAY
+            }
+        };
+        core.clock.sleep(pause).await;
+    }
+}
+
+/// Copies the selected lanes' applied entries that the journal lacks. Returns `false` if some are still
+/// missing, because a replica is on a fork or the committed state was replaced in the meantime.
+pub async fn copy_applied(
+    core: &Core,
+    select: impl Fn(&LaneRecord) -> bool,
+) -> Result<bool, LaneError> {
+    let held = |lane: LaneId| core.journal.head(lane).next_seq;
+    let mut lanes = core.state.read(|tables| StoreView::new(tables).lanes())??;
+    lanes.retain(|lane| {
+        lane.lane != core.identity.lane && held(lane.lane) < lane.head.next_seq && select(lane)
+    });
+    if lanes.is_empty() {
+        return Ok(true);
+    }
+    let read = |after: u64, count: u64| {
+        let page = core
+            .state
+            .read(|tables| StoreView::new(tables).entries_after(after, count as usize))??;
+        Ok::<_, LaneError>(page.into_iter().map(|(_, entry)| entry))
+    };
+    // Applied entries are stored in global order, so search backward for each lane's first missing entry.
+    let end = core
+        .state
+        .read(|tables| StoreView::new(tables).entry_count())??;
+    let mut wanted: BTreeMap<LaneId, Seq> = lanes
+        .iter()
+        .map(|lane| (lane.lane, held(lane.lane)))
+        .collect();
+    let mut after = end;
+    while after > 0 && !wanted.is_empty() {
+        let count = after.min(PAGE_ENTRIES);
+        after -= count;
+        for entry in read(after, count)? {
+            wanted.retain(|lane, seq| *lane != entry.lane || *seq < entry.seq);
+        }
+        core.clock.sleep(PAGE_PAUSE).await;
+    }
+    while after < end {
+        let is_wanted = |entry: &Entry| lanes.iter().any(|lane| lane.lane == entry.lane);
+        let entries = read(after, PAGE_ENTRIES)?.filter(is_wanted).collect();
+        core.journal.store_replicas(entries).await?;
+        after += PAGE_ENTRIES;
+        core.clock.sleep(PAGE_PAUSE).await;
+    }
+    Ok(lanes
+        .iter()
+        .all(|lane| held(lane.lane) >= lane.head.next_seq))
+}
+
+/// While this lane is syncing, downloads the entries of former and missing lanes that only head office
+/// holds. They are then offered to the store like any other replica.
+pub async fn run_download(core: Core, link: Arc<dyn HqLink>, mut uploader: UploaderHandle) {
+    while uploader
+        .is_syncing
+        .wait_for(|is_syncing| *is_syncing)
+        .await
+        .is_ok()
+    {
+        let mut pause = RETRY_DELAY;
+        let missing = core
+            .state
+            .read(|tables| StoreView::new(tables).missing_lanes());
+        let missing = missing.ok().and_then(Result::ok).unwrap_or_default();
+        for record in lane_records(&core) {
+            let (lane, from) = (record.lane, core.journal.head(record.lane).next_seq);
+            let at_hq = uploader.status.borrow().missing_from.get(&lane).copied();
+            let is_absent =
+                (!record.is_member() || missing.contains(&lane)) && lane != core.identity.lane;
+            if !is_absent || from < record.head.next_seq || at_hq <= Some(from) {
+                continue;
+            }
+            let entries = link.fetch_entries(core.identity.store, lane, from).await;
+            let mut entries = entries.unwrap_or_default();
+            entries.retain(|entry| entry.lane == lane);
+            core.hybrid_clock.observe_entries(&entries);
+            let stored = core.journal.store_replicas(entries).await;
+            if stored.is_ok_and(|next| next.get(&lane) > Some(&from)) {
+                tracing::info!(lane = %lane.short(), from, "restored an absent lane's entries from head office");
+                pause = PAGE_PAUSE;
+            }
+        }
+        core.clock.sleep(pause).await;
+    }
+}

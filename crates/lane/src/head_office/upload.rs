@@ -1,0 +1,153 @@
+//! Connects the uploader to this lane's journals and to its peers.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use ledger::{Entry, Head, LaneId, LaneRecord, Seq, StoreView};
+use providers::{StreamClass, timeout};
+use sync::{CommittedStateError, SyncRole, UploadSource, UploadStatus, UploaderHandle};
+use tokio::sync::watch;
+use wire::{Heads, HqJournals, HqLane, HqRoster, HqSyncReport, LaneRequest};
+
+use crate::Core;
+use crate::cluster::heartbeat::MembershipFault;
+use crate::head_office::backfill;
+
+/// The file that holds head office's last known heads. It affects only the status, and can be deleted.
+const HEADS_FILE: &str = "hq-heads";
+const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// A handle to this lane's synchronization with head office.
+#[derive(Clone)]
+pub struct HqSync {
+    pub(super) core: Core,
+    pub(super) uploader: UploaderHandle,
+}
+
+impl HqSync {
+    pub fn status(&self) -> watch::Receiver<UploadStatus> {
+        self.uploader.status.clone()
+    }
+
+    /// Makes this lane upload now, whatever its role. Returns `true` once head office holds everything that
+    /// this lane holds or has applied. Returns `false` if `limit` passes, head office is unreachable, or a
+    /// journal is forked or stuck.
+    ///
+    /// This does not need Raft, but it must be called before the lane's tasks are aborted.
+    pub async fn flush(&self, limit: Duration) -> bool {
+        let core = &self.core;
+        let flushed = async {
+            // Upload what this lane holds even if it cannot copy the rest, for example on a full disk.
+            let is_copied = backfill::copy_applied(core, |_| true).await;
+            let lanes = lane_records(core);
+            if !self.uploader.flush().await || lanes.is_empty() {
+                return false;
+            }
+            let has_all = || {
+                let status = self.uploader.status.borrow();
+                let mut lanes = lanes.iter();
+                lanes.all(|lane| status.missing_entries(lane.lane, lane.head.next_seq) == 0)
+            };
+            // More entries may have been applied while the others were being copied.
+            is_copied.is_ok()
+                && (has_all()
+                    || (backfill::copy_applied(core, |_| true).await.is_ok()
+                        && self.uploader.flush().await))
+        };
+        timeout(core.clock.as_ref(), limit, Box::pin(flushed)).await == Some(true)
+    }
+}
+
+/// Returns the lanes in the committed state, or none if it cannot be read.
+pub fn lane_records(core: &Core) -> Vec<LaneRecord> {
+    let lanes = core.state.read(|tables| StoreView::new(tables).lanes());
+    lanes.ok().and_then(Result::ok).unwrap_or_default()
+}
+
+pub fn saved_heads(core: &Core) -> HqJournals {
+    let bytes = core.disk.read(HEADS_FILE).ok().flatten();
+    bytes
+        .and_then(|bytes| wire::decode(&bytes).ok())
+        .unwrap_or_default()
+}
+
+/// The journals on this lane: its own and the replicas.
+pub struct LocalJournals {
+    pub core: Core,
+    pub fault: watch::Receiver<Option<MembershipFault>>,
+}
+
+impl UploadSource for LocalJournals {
+    fn heads(&self) -> Heads {
+        self.core.journal.heads()
+    }
+
+    fn read(
+        &self,
+        lane: LaneId,
+        from: Seq,
+        entries_max: usize,
+        bytes_max: usize,
+    ) -> Result<Vec<Entry>, CommittedStateError> {
+        let entries = self.core.journal.read(lane, from, entries_max, bytes_max);
+        entries.map_err(|error| CommittedStateError(error.to_string()))
+    }
+
+    fn committed_head(&self, lane: LaneId) -> Option<Head> {
+        let record = self
+            .core
+            .state
+            .read(|tables| StoreView::new(tables).lane(lane));
+        Some(record.ok()?.ok()??.head)
+    }
+
+    fn roster(&self) -> HqRoster {
+        let lanes = lane_records(&self.core).into_iter().map(|record| HqLane {
+            lane: record.lane,
+            number: record.number,
+            name: record.name,
+        });
+        HqRoster {
+            store_name: self.core.identity.store_name.clone(),
+            lanes: lanes.collect(),
+        }
+    }
+
+    fn role(&self) -> SyncRole {
+        let raft = self.core.consensus.watch_status();
+        let raft = raft.borrow();
+        if self
+            .fault
+            .borrow()
+            .as_ref()
+            .is_some_and(MembershipFault::stops_selling)
+        {
+            SyncRole::Excluded
+        } else if raft.is_leader && raft.has_quorum {
+            SyncRole::Leader
+        } else {
+            SyncRole::Member
+        }
+    }
+
+    fn save(&self, journals: &HqJournals) {
+        let bytes = wire::encode(journals).unwrap_or_default();
+        if let Err(error) = self.core.disk.write(HEADS_FILE, &bytes) {
+            tracing::debug!(%error, "failed to save head office's heads");
+        }
+    }
+}
+
+/// Sends each new report to the connected peers. A lost report is replaced by the next one.
+pub async fn send_reports(core: Core, mut reports: watch::Receiver<HqSyncReport>) {
+    while reports.changed().await.is_ok() {
+        let report = Box::new(reports.borrow_and_update().clone());
+        let (connected, members) = (core.network.connected_peers(), core.address_book.members());
+        let requests = connected.intersection(&members).map(|peer| {
+            let request = LaneRequest::HqSync(report.clone());
+            core.rpc
+                .call(peer, StreamClass::Control, request, REPORT_TIMEOUT)
+        });
+        join_all(requests).await;
+    }
+}
