@@ -46,8 +46,10 @@ fn main() -> Result<(), ui::WindowError> {
             state.hq = HqStatus {
                 configured: true,
                 lag_entries: 214,
-                published: 0,
+                lag_sales: 12,
+                lag_since: since,
                 problem: Some("connection refused".to_owned()),
+                ..HqStatus::default()
             };
             let warning = "No multicast on this network: lanes are found by the static list.";
             state.warnings = vec![warning.to_owned()];

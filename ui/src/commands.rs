@@ -127,6 +127,8 @@ pub enum Action {
     Exceptions,
     Invite,
     ImportItems,
+    /// Continues without the lanes that the store is waiting for. It is offered only during that wait.
+    ContinueWithoutLanes,
     /// Adds a scanned item that is not in the catalog yet.
     AddItem,
     GiftCard,
@@ -394,6 +396,8 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Invite, "do-invite", Icon::MonitorUp).in_menus(&[Menu::Day]).managers_only().sends(&["invite"]),
     row(Action::ImportItems, "do-import", Icon::FileInput).in_menus(&[Menu::Day]).managers_only()
         .sends(&["item-files", "import-items"]),
+    row(Action::ContinueWithoutLanes, "do-continue", Icon::Unplug).in_menus(&[Menu::Day]).requires(Role::Manager)
+        .sends(&["continue-without-lanes"]),
 
     row(Action::GiftCard, "do-gift-card", Icon::Gift).in_menus(&[Menu::Pay]).sends(&["tender", "gift-card"]),
     row(Action::Points, "do-points", Icon::Star).in_menus(&[Menu::Pay]).sends(&["tender"]),

@@ -120,6 +120,8 @@ pub enum FormKind {
     },
     /// A manager's decision on an exception.
     ResolveException(api::OpenException),
+    /// A manager accepts the risk of continuing without the lanes that the store is waiting for.
+    ContinueWithoutLanes,
     CloseWindow,
     /// The first setup step. The user picks a language and chooses between creating a store and joining one.
     Welcome {
@@ -376,6 +378,7 @@ impl FormKind {
             FormKind::Approval { .. } => "ask-approval",
             FormKind::RemoteApproval { .. } => "do-approvals",
             FormKind::ResolveException { .. } => "do-exceptions",
+            FormKind::ContinueWithoutLanes => "do-continue",
             FormKind::CloseWindow => "ask-close-window",
             FormKind::Welcome { .. } => "first-welcome",
             FormKind::NewStore { .. } => "first-new",
@@ -411,6 +414,7 @@ impl FormKind {
                 | FormKind::EraseCustomer { .. }
                 | FormKind::Confirm { .. }
                 | FormKind::ResolveException { .. }
+                | FormKind::ContinueWithoutLanes
                 | FormKind::CloseWindow
         )
     }
@@ -547,6 +551,11 @@ impl FormKind {
                 reason.into_iter().chain(approver()).collect()
             }
             FormKind::RemoteApproval { .. } => approver(),
+            FormKind::ContinueWithoutLanes => vec![
+                f.one_of("ask-sure", &["accept-risk"]),
+                f.number("ask-manager"),
+                f.field("ask-pin", FieldKind::Secret),
+            ],
             FormKind::ResolveException(open) if open.blocks_publication => {
                 vec![f.one_of("ask-version", VERSIONS)]
             }
@@ -589,69 +598,58 @@ impl FormKind {
     /// Converts the entered values to a result. Returns `None` if the values are invalid, which should not
     /// happen because each field is validated on entry.
     pub fn build_result(&self, values: &[String], language: Language) -> Option<FormResult> {
-        let command = match self {
+        Some(match self {
             FormKind::PriceCheck => {
                 let code = text(values, 0);
-                return Some(FormResult::Show(Query::Price { code }));
+                FormResult::Show(Query::Price { code })
             }
             FormKind::Receipt => {
                 let receipt = text(values, 0);
-                return Some(FormResult::Show(Query::Receipt { receipt }));
+                FormResult::Show(Query::Receipt { receipt })
             }
-            FormKind::RemoteApproval { id, .. } => {
-                return Some(FormResult::Query(Query::Approve {
-                    id: id.clone(),
-                    employee: text(values, 0).as_str().into(),
-                    pin: Pin(text(values, 1)),
-                }));
-            }
-            FormKind::ResolveException(open) => {
-                return Some(resolve_exception(open, text(values, 0), language));
-            }
-            FormKind::CloseWindow => return Some(FormResult::Close),
-            FormKind::Welcome { .. } => {
-                return Some(FormResult::Next(match text(values, 1).as_str() {
-                    "join" => FormKind::JoinStore,
-                    _ => FormKind::NewStore { asks_tax: false },
-                }));
-            }
+            FormKind::RemoteApproval { id, .. } => FormResult::Query(Query::Approve {
+                id: id.clone(),
+                employee: text(values, 0).as_str().into(),
+                pin: Pin(text(values, 1)),
+            }),
+            FormKind::ResolveException(open) => resolve_exception(open, text(values, 0), language),
+            FormKind::ContinueWithoutLanes => FormResult::Query(Query::ContinueWithoutLanes {
+                employee: text(values, 1).as_str().into(),
+                pin: Pin(text(values, 2)),
+            }),
+            FormKind::CloseWindow => FormResult::Close,
+            FormKind::Welcome { .. } => FormResult::Next(match text(values, 1).as_str() {
+                "join" => FormKind::JoinStore,
+                _ => FormKind::NewStore { asks_tax: false },
+            }),
             FormKind::NewStore { asks_tax } => {
-                return Some(FormResult::Query(new_store_query(
-                    values, language, *asks_tax,
-                )));
+                FormResult::Query(new_store_query(values, language, *asks_tax))
             }
-            FormKind::JoinStore => {
-                return Some(FormResult::Query(Query::Join {
-                    code: text(values, 0),
-                    lane_name: text(values, 1),
-                }));
-            }
+            FormKind::JoinStore => FormResult::Query(Query::Join {
+                code: text(values, 0),
+                lane_name: text(values, 1),
+            }),
             FormKind::Email { receipt, .. } => {
                 let (receipt, to) = (receipt.clone(), text(values, 0));
-                return Some(FormResult::Query(Query::Email { receipt, to }));
+                FormResult::Query(Query::Email { receipt, to })
             }
-            FormKind::NewItem { code, .. } => {
-                return Some(FormResult::Query(Query::AddItem {
-                    code: code.clone(),
-                    description: text(values, 0),
-                    price: text(values, 1),
-                    tax: optional_value(values, 2).map(catalog::TaxId),
-                }));
-            }
+            FormKind::NewItem { code, .. } => FormResult::Query(Query::AddItem {
+                code: code.clone(),
+                description: text(values, 0),
+                price: text(values, 1),
+                tax: optional_value(values, 2).map(catalog::TaxId),
+            }),
             FormKind::Return { receipt, lines } => {
-                return Some(FormResult::Commands(return_commands(
-                    receipt,
-                    lines,
-                    &text(values, 0),
-                    language,
-                )));
+                FormResult::Commands(return_commands(receipt, lines, &text(values, 0), language))
             }
-            _ => self
-                .sale_command(values, language)
-                .or_else(|| self.money_command(values))
-                .or_else(|| self.other_command(values, language))?,
-        };
-        Some(FormResult::Commands(vec![command]))
+            _ => {
+                let command = self
+                    .sale_command(values, language)
+                    .or_else(|| self.money_command(values))
+                    .or_else(|| self.other_command(values, language))?;
+                FormResult::Commands(vec![command])
+            }
+        })
     }
 
     fn sale_command(&self, values: &[String], language: Language) -> Option<Command> {

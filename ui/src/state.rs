@@ -330,6 +330,12 @@ impl Model {
         Some(self.view.as_ref()?.register.cashier.as_ref()?.role)
     }
 
+    /// Returns whether the store needs absent lanes in order to commit.
+    pub fn is_waiting_for_lanes(&self) -> bool {
+        let view = self.view.as_ref();
+        view.is_some_and(|view| !view.status.waiting_for.is_empty())
+    }
+
     /// Returns whether the lane is stopped and must not sell.
     pub fn is_stopped(&self) -> bool {
         let view = self.view.as_ref();

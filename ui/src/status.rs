@@ -5,6 +5,9 @@ use model::ApprovalRequest;
 
 use crate::texts::{localize, localize_with_args};
 
+/// The maximum length of the register names in the status bar. Longer lists are shown as a count.
+const NAMES_CHARS_MAX: usize = 24;
+
 /// How much attention a status needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusLevel {
@@ -33,6 +36,10 @@ pub fn status_text(view: &LaneView) -> StatusText {
     };
     let plain = |id| localize(language, id).to_owned();
     match &view.status.mode {
+        Mode::Partial { .. } | Mode::Offline { .. } if !view.status.waiting_for.is_empty() => {
+            let detail = plain("state-waiting-detail");
+            make_text(StatusLevel::Offline, waiting_headline(view), detail)
+        }
         Mode::Connected => make_text(StatusLevel::Good, plain("state-together"), String::new()),
         Mode::Partial { reachable, lanes } if reachable == lanes => make_text(
             StatusLevel::Notice,
@@ -65,6 +72,17 @@ pub fn status_text(view: &LaneView) -> StatusText {
     }
 }
 
+/// Says which registers to switch on.
+fn waiting_headline(view: &LaneView) -> String {
+    let awaited = view.status.awaited_lane_names();
+    let (names, count) = (awaited.join(", "), awaited.len().to_string());
+    if awaited.len() > 1 && names.chars().count() > NAMES_CHARS_MAX {
+        localize_with_args(view.language, "state-waiting-many", &[("count", &count)])
+    } else {
+        localize_with_args(view.language, "state-waiting", &[("names", &names)])
+    }
+}
+
 /// Returns the printer warning for the cashier, or `None` if the printer is working.
 pub fn printer_warning(view: &LaneView, printer: &PrinterStatus) -> Option<String> {
     let count = printer.waiting.to_string();
@@ -90,32 +108,62 @@ pub fn status_rows(view: &LaneView) -> Vec<(String, String)> {
         .map(|warning| (plain("warning"), warning.clone()))
         .collect();
     for lane in &view.status.lanes {
-        let description = match (lane.this_lane, lane.reachable) {
-            (true, _) => plain("lane-this"),
-            (false, true) => plain("lane-reached"),
-            (false, false) => plain("lane-away"),
+        let description = if lane.this_lane {
+            "lane-this"
+        } else if lane.reachable {
+            "lane-reached"
+        } else if view.status.waiting_for.contains(&lane.number) {
+            "lane-awaited"
+        } else if lane.switched_off {
+            "lane-switched-off"
+        } else {
+            "lane-away"
         };
-        rows.push((lane.name.clone(), description));
+        rows.push((lane.name.clone(), plain(description)));
     }
-    let hq = &view.status.hq;
-    if hq.configured {
-        let lag = hq.lag_entries.to_string();
-        let description = match (&hq.problem, hq.lag_entries) {
-            (Some(problem), _) => localize_with_args(
-                language,
-                "hq-away",
-                &[("count", &lag), ("problem", problem)],
-            ),
-            (None, 0) => plain("hq-up-to-date"),
-            (None, _) => localize_with_args(language, "hq-behind", &[("count", &lag)]),
-        };
-        rows.push((plain("head-office"), description));
+    if view.status.hq.configured {
+        rows.push((plain("head-office"), head_office_text(view)));
     }
     let printer = view.status.printer.as_ref();
     if let Some(words) = printer.and_then(|printer| printer_warning(view, printer)) {
         rows.push((plain("printer"), words));
     }
     rows
+}
+
+/// Describes what head office lacks, since when and why, and which register is syncing.
+fn head_office_text(view: &LaneView) -> String {
+    let hq = &view.status.hq;
+    let text = |id, name, value: &str| localize_with_args(view.language, id, &[(name, value)]);
+    let mut parts = Vec::new();
+    if hq.lag_sales > 0 {
+        parts.push(text("hq-sales", "count", &hq.lag_sales.to_string()));
+    } else if hq.lag_entries > 0 {
+        parts.push(text("hq-behind", "count", &hq.lag_entries.to_string()));
+    } else if hq.problem.is_none() {
+        parts.push(localize(view.language, "hq-up-to-date").to_owned());
+    }
+    parts.extend(hq.lag_since.map(|since| {
+        let is_today = since.business_day() == view.now.business_day();
+        let time = if is_today {
+            since.format_time()
+        } else {
+            since.to_string()
+        };
+        text("hq-since", "time", &time)
+    }));
+    parts.extend(hq.problem.clone());
+    parts.extend(
+        hq.syncing_lane
+            .iter()
+            .map(|lane| text("hq-syncing", "lane", lane)),
+    );
+    parts.extend(
+        hq.forked_lanes
+            .iter()
+            .map(|lane| text("hq-forked", "lane", lane)),
+    );
+    parts.join(" · ")
 }
 
 /// Reorders a fault message so that the remedy comes first. The remedy is the part after the last colon, as

@@ -76,6 +76,8 @@ do-stock = Bestand
 do-exceptions = Zu prüfen
 do-receipt-number = Nach Nummer
 do-invite = Kasse hinzufügen
+do-continue = Ohne Kasse fortfahren
+do-continue-help = Nur mit der Filialleitung
 do-name-item = Artikel anlegen
 do-gift-card = Geschenkkarte
 do-points = Punkte
@@ -160,6 +162,9 @@ ask-version = Was soll gelten?
 mark-exceptions = Prüfung durch Filialleitung
 ask-decision = Ergebnis
 ask-at-risk = Offline annehmen
+ask-manager = Personalnummer der Filialleitung
+ask-continue-risk = Die Filiale arbeitet ohne { $names } weiter. Dort eingelöste Geschenkkarten, Coupons und Erstattungen könnten erneut angenommen werden, bis { $limit } je Kasse und Tag. Die Verkäufe werden bei der Rückkehr nachgetragen. Wenn möglich, schalten Sie die Kasse stattdessen ein.
+accept-risk = Risiko übernehmen
 decided-in-order = Geprüft, in Ordnung
 decided-put-right = Korrigiert
 decided-ours = Stand der Filiale behalten
@@ -252,6 +257,9 @@ told-day-closed = Der Tag ist abgeschlossen.
 told-day-unreplicated = Der Tag ist abgeschlossen. Noch nicht übertragen: { $count }
 told-day-unreplicated-hint = Diese Kasse anlassen, bis sie wieder verbunden ist.
 told-approved = Freigegeben.
+told-not-waiting = Die Filiale wartet auf keine Kasse.
+told-continued = Die Filiale arbeitet wieder.
+told-continued-hint = Eine fehlende Kasse verbindet sich beim Einschalten.
 told-exceptions = Die Filialleitung muss etwas prüfen.
 told-exceptions-hint = Sie kann sich an dieser oder einer anderen Kasse anmelden.
 told-printing = An den Drucker gesendet.
@@ -374,6 +382,9 @@ scans-wait = Wartende Scans: { $count }
 state-together = Verbunden
 state-catching-up = Synchronisiert …
 state-partial = { $reachable } von { $lanes } Kassen verbunden
+state-waiting = { $names } einschalten
+state-waiting-many = { $count } Kassen einschalten
+state-waiting-detail = Verkauf möglich. Für Details tippen.
 state-alone = Offline seit { $since }. Verkauf ist möglich.
 state-alone-detail = { $count ->
     [one] { $count } Bon zu übertragen. Geschenkkarten, Punkte und Retouren nur mit Filialleitung.
@@ -390,16 +401,21 @@ no-printer = Diese Kasse hat keinen Drucker.
 lane-this = diese Kasse
 lane-reached = verbunden
 lane-away = nicht erreichbar
+lane-switched-off = ausgeschaltet
+lane-awaited = wird benötigt: einschalten oder Kabel prüfen
 head-office = Zentrale
 hq-up-to-date = aktuell
 hq-behind = { $count ->
     [one] { $count } Eintrag zu übertragen
    *[other] { $count } Einträge zu übertragen
 }
-hq-away = { $count ->
-    [one] { $count } Eintrag wartet: { $problem }
-   *[other] { $count } Einträge warten: { $problem }
+hq-sales = { $count ->
+    [one] { $count } Verkauf zu übertragen
+   *[other] { $count } Verkäufe zu übertragen
 }
+hq-since = seit { $time }
+hq-syncing = { $lane } überträgt
+hq-forked = ein zweites Gerät lief als { $lane }; seine Verkäufe werden getrennt aufbewahrt
 printer = Drucker
 warning = Warnung
 

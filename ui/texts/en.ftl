@@ -76,6 +76,8 @@ do-stock = Inventory
 do-exceptions = Needs attention
 do-receipt-number = By number
 do-invite = Add a register
+do-continue = Continue without a register
+do-continue-help = Needs a manager
 do-name-item = Add item
 do-gift-card = Gift card
 do-points = Points
@@ -160,6 +162,9 @@ ask-version = Which version should apply?
 mark-exceptions = Manager review needed
 ask-decision = Resolution
 ask-at-risk = Accept offline
+ask-manager = Manager's employee ID
+ask-continue-risk = The store will continue without { $names }. Gift cards, coupons, and refunds already used there could be accepted again, up to { $limit } per register per day. Its sales are added when it returns. If you can switch it on or reconnect it, do that instead.
+accept-risk = Accept the risk
 decided-in-order = Reviewed, no issue
 decided-put-right = Corrected
 decided-ours = Keep store version
@@ -252,6 +257,9 @@ told-day-closed = The day is closed.
 told-day-unreplicated = The day is closed. Sales not synced yet: { $count }
 told-day-unreplicated-hint = Leave this register on until it reconnects.
 told-approved = Approved.
+told-not-waiting = The store is not waiting for any register.
+told-continued = The store is working again.
+told-continued-hint = A missing register rejoins when it is switched on.
 told-exceptions = Something needs a manager's attention.
 told-exceptions-hint = Ask a manager to sign in at any register.
 told-printing = Sent to the printer.
@@ -374,6 +382,9 @@ scans-wait = Queued scans: { $count }
 state-together = Connected
 state-catching-up = Syncing
 state-partial = { $reachable } of { $lanes } registers connected
+state-waiting = Switch on { $names }
+state-waiting-many = Switch on { $count } registers
+state-waiting-detail = Keep selling. Tap for details.
 state-alone = Offline since { $since }. You can keep selling.
 state-alone-detail = { $count ->
     [one] { $count } sale to sync. Gift cards, points, and refunds need a manager.
@@ -390,16 +401,21 @@ no-printer = This register has no printer.
 lane-this = this register
 lane-reached = connected
 lane-away = unreachable
+lane-switched-off = switched off
+lane-awaited = needed: switch it on or check its cable
 head-office = Head office
 hq-up-to-date = up to date
 hq-behind = { $count ->
     [one] { $count } entry to upload
    *[other] { $count } entries to upload
 }
-hq-away = { $count ->
-    [one] { $count } entry waiting: { $problem }
-   *[other] { $count } entries waiting: { $problem }
+hq-sales = { $count ->
+    [one] { $count } sale to upload
+   *[other] { $count } sales to upload
 }
+hq-since = since { $time }
+hq-syncing = { $lane } is syncing
+hq-forked = a second machine ran as { $lane }; its sales are kept separately
 printer = Printer
 warning = Warning
 

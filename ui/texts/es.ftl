@@ -76,6 +76,8 @@ do-stock = Existencias
 do-exceptions = Por revisar
 do-receipt-number = Por número
 do-invite = Añadir una caja
+do-continue = Continuar sin una caja
+do-continue-help = Requiere un encargado
 do-name-item = Crear artículo
 do-gift-card = Tarjeta regalo
 do-points = Puntos
@@ -160,6 +162,9 @@ ask-version = ¿Cuál debe aplicarse?
 mark-exceptions = Pendiente del encargado
 ask-decision = Resolución
 ask-at-risk = Aceptar sin conexión
+ask-manager = Número del encargado
+ask-continue-risk = La tienda continuará sin { $names }. Las tarjetas regalo, los cupones y los reembolsos ya usados allí podrían aceptarse de nuevo, hasta { $limit } por caja y día. Sus ventas se añadirán cuando vuelva. Si puede encenderla o reconectarla, es mejor hacerlo.
+accept-risk = Aceptar el riesgo
 decided-in-order = Revisado, correcto
 decided-put-right = Corregido
 decided-ours = Mantener la de la tienda
@@ -252,6 +257,9 @@ told-day-closed = Día cerrado.
 told-day-unreplicated = Día cerrado. Ventas sin sincronizar: { $count }
 told-day-unreplicated-hint = Deje esta caja encendida hasta que vuelva a conectarse.
 told-approved = Autorizado.
+told-not-waiting = La tienda no espera a ninguna caja.
+told-continued = La tienda vuelve a funcionar.
+told-continued-hint = Una caja ausente se reconecta al encenderla.
 told-exceptions = El encargado tiene algo que revisar.
 told-exceptions-hint = Pídale que inicie sesión, en esta caja o en otra.
 told-printing = Enviado a la impresora.
@@ -377,6 +385,9 @@ scans-wait = Lecturas en espera: { $count }
 state-together = Conectada
 state-catching-up = Sincronizando
 state-partial = { $reachable } de { $lanes } cajas
+state-waiting = Encienda { $names }
+state-waiting-many = Encienda { $count } cajas
+state-waiting-detail = Puede vender. Toque para ver más.
 state-alone = Sin conexión desde { $since }. Puede vender.
 state-alone-detail = { $count ->
     [one] { $count } venta por sincronizar. Tarjetas regalo, puntos y devoluciones: con un encargado.
@@ -393,16 +404,21 @@ no-printer = Esta caja no tiene impresora.
 lane-this = esta caja
 lane-reached = conectada
 lane-away = sin conexión
+lane-switched-off = apagada
+lane-awaited = necesaria: enciéndala o revise su cable
 head-office = Central
 hq-up-to-date = al día
 hq-behind = { $count ->
     [one] { $count } registro por enviar
    *[other] { $count } registros por enviar
 }
-hq-away = { $count ->
-    [one] { $count } registro en espera: { $problem }
-   *[other] { $count } registros en espera: { $problem }
+hq-sales = { $count ->
+    [one] { $count } venta por enviar
+   *[other] { $count } ventas por enviar
 }
+hq-since = desde { $time }
+hq-syncing = { $lane } sincroniza
+hq-forked = una segunda máquina funcionó como { $lane }; sus ventas se conservan aparte
 printer = Impresora
 warning = Aviso
 

@@ -76,6 +76,8 @@ do-stock = Stock
 do-exceptions = À vérifier
 do-receipt-number = Par numéro
 do-invite = Ajouter une caisse
+do-continue = Continuer sans une caisse
+do-continue-help = Nécessite un directeur
 do-name-item = Créer l'article
 do-gift-card = Carte cadeau
 do-points = Points
@@ -160,6 +162,9 @@ ask-version = Quelle version appliquer ?
 mark-exceptions = En attente du directeur
 ask-decision = Résolution
 ask-at-risk = Accepter hors ligne
+ask-manager = Matricule du directeur
+ask-continue-risk = Le magasin continuera sans { $names }. Les cartes cadeaux, coupons et remboursements qui y ont servi pourraient être acceptés à nouveau, jusqu'à { $limit } par caisse et par jour. Ses ventes seront ajoutées à son retour. Si possible, allumez-la ou reconnectez-la plutôt.
+accept-risk = Accepter le risque
 decided-in-order = Vérifié, conforme
 decided-put-right = Corrigé
 decided-ours = Garder celle du magasin
@@ -252,6 +257,9 @@ told-day-closed = Journée clôturée.
 told-day-unreplicated = Journée clôturée. Ventes non transmises : { $count }
 told-day-unreplicated-hint = Laissez cette caisse allumée jusqu’à sa reconnexion.
 told-approved = Autorisé.
+told-not-waiting = Le magasin n'attend aucune caisse.
+told-continued = Le magasin fonctionne à nouveau.
+told-continued-hint = Une caisse absente se reconnecte dès qu'elle est allumée.
 told-exceptions = Le directeur a quelque chose à vérifier.
 told-exceptions-hint = Demandez-lui de se connecter, à cette caisse ou à une autre.
 told-printing = Envoyé à l'imprimante.
@@ -377,6 +385,9 @@ scans-wait = Scans en attente : { $count }
 state-together = Connecté
 state-catching-up = Synchronisation
 state-partial = { $reachable } caisses sur { $lanes }
+state-waiting = Allumez { $names }
+state-waiting-many = Allumez { $count } caisses
+state-waiting-detail = Vente possible. Touchez pour les détails.
 state-alone = Hors ligne depuis { $since }. Vente possible.
 state-alone-detail = { $count ->
     [one] { $count } vente à synchroniser. Cartes cadeaux, points et retours : avec un responsable.
@@ -393,16 +404,21 @@ no-printer = Cette caisse n'a pas d'imprimante.
 lane-this = cette caisse
 lane-reached = connectée
 lane-away = injoignable
+lane-switched-off = éteinte
+lane-awaited = nécessaire : allumez-la ou vérifiez son câble
 head-office = Siège
 hq-up-to-date = à jour
 hq-behind = { $count ->
     [one] { $count } écriture à envoyer
    *[other] { $count } écritures à envoyer
 }
-hq-away = { $count ->
-    [one] { $count } écriture en attente : { $problem }
-   *[other] { $count } écritures en attente : { $problem }
+hq-sales = { $count ->
+    [one] { $count } vente à envoyer
+   *[other] { $count } ventes à envoyer
 }
+hq-since = depuis { $time }
+hq-syncing = { $lane } synchronise
+hq-forked = une deuxième machine a fonctionné comme { $lane } ; ses ventes sont conservées à part
 printer = Imprimante
 warning = Avertissement
 

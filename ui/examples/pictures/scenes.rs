@@ -12,7 +12,7 @@ use crate::support::{self, Handle};
 pub const ITEMS: [&str; 5] = ["10001", "10004", "10009", "10005", "10012"];
 
 /// Each scene is a screen name and the steps that lead to that screen. A step is a key name or text to type.
-/// The steps run after [`ITEMS`] have been scanned.
+/// The step `@waiting` makes the store wait for another lane. The steps run after [`ITEMS`] have been scanned.
 pub const SCENES: &[(&str, &[&str])] = &[
     ("sale", &[]),
     (
@@ -52,6 +52,13 @@ pub const SCENES: &[(&str, &[&str])] = &[
     ),
     ("line", &["Up", "Enter"]),
     ("state", &["F9", "13", "Enter"]),
+    ("waiting", &["@waiting", "F9", "13", "Enter"]),
+    ("waiting-day", &["@waiting", "F9", "2", "Enter"]),
+    ("continue", &["@waiting", "F9", "2", "Enter", "12", "Enter"]),
+    (
+        "continue-manager",
+        &["@waiting", "F9", "2", "Enter", "12", "Enter", "1", "Enter"],
+    ),
     ("true-size", &["F9", "21", "Enter"]),
     ("twice", &["4225", "Enter", "4225", "Enter"]),
     (
@@ -74,6 +81,11 @@ pub fn open_scene(context: &Context, language: Language, steps: &[&str]) -> (Che
     let items = items.iter().flat_map(|item| [item.as_str(), "Enter"]);
     let begin = ["101", "Enter", "1234", "Enter"].into_iter().chain(items);
     for step in begin.chain(steps.iter().copied()) {
+        if step == "@waiting" {
+            handle.update_state(support::FakeLaneState::wait_for_lane_2);
+            checkout.poll(context);
+            continue;
+        }
         for input in keys::decode_event(&step_to_event(step)) {
             if let Some(message) = keys::message_for_input(input) {
                 checkout.handle_message(context, message);

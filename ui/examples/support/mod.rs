@@ -173,8 +173,6 @@ fn item((id, description, department, price, unit): &Row) -> Item {
         brand: None,
         sold_by: *unit,
         price: usd(price),
-        earlier_prices: Vec::new(),
-        price_since: BookVersion(0),
         tax: TaxId::from(match *department {
             "drinks" | "wine" | "household" => "standard",
             _ => "food",
@@ -294,6 +292,8 @@ pub struct FakeLaneState {
     /// The receipts that were printed on request.
     pub printed: Vec<String>,
     pub warnings: Vec<String>,
+    /// The lanes that the store is waiting for.
+    pub waiting_for: Vec<u32>,
     pub exceptions: u64,
     /// Whether the store has yet to be set up.
     is_new: bool,
@@ -353,13 +353,12 @@ pub fn fake_lane() -> (Box<dyn LanePort>, Handle) {
         mode: Mode::Connected,
         hq: HqStatus {
             configured: true,
-            lag_entries: 0,
-            published: 0,
-            problem: None,
+            ..HqStatus::default()
         },
         printer: None,
         printed: Vec::new(),
         warnings: Vec::new(),
+        waiting_for: Vec::new(),
         exceptions: 0,
         is_new: false,
         is_paused: false,
@@ -420,6 +419,29 @@ impl Handle {
 impl FakeLaneState {
     pub fn set_language(&mut self, language: Language) {
         self.store.settings.language = language;
+    }
+
+    /// Makes the store wait for lane 2, while lane 3 is switched off.
+    pub fn wait_for_lane_2(&mut self) {
+        let names = "Lane 2".to_owned();
+        let warning = i18n::membership::SwitchOn { names }.localize(self.store.settings.language);
+        (self.waiting_for, self.warnings) = (vec![2], vec![warning]);
+        self.mode = Mode::Offline {
+            unreplicated: 0,
+            since: Some(NOW),
+        };
+    }
+
+    fn continue_as(&mut self, employee: &EmployeeId, pin: &str) -> Result<QueryReply, Refusal> {
+        let known = self.store.employee(employee);
+        let known = known.filter(|known| known.pin_hash == pin);
+        let known = self.store.badge_holder(pin).or(known);
+        let needs = catalog::Role::Manager;
+        if known.ok_or(Refusal::WrongPin)?.role < needs {
+            return Err(Refusal::NotAllowed { needs });
+        }
+        (self.mode, self.waiting_for, self.warnings) = (Mode::Connected, Vec::new(), Vec::new());
+        Ok(QueryReply::Continued)
     }
 
     /// Executes, refuses or defers a command.
@@ -677,6 +699,9 @@ impl FakeLaneState {
                 code: "4F7K-2MPX".to_owned(),
                 valid_minutes: 10,
             }),
+            Query::ContinueWithoutLanes { employee, pin } => {
+                self.continue_as(&employee, &pin.0).map_err(refused)
+            }
             Query::SetUp { .. } => {
                 self.is_new = false;
                 let employee = "101".into();
@@ -762,6 +787,7 @@ impl FakeLaneState {
             lane_number: 1,
             lane_name: "Lane 1".to_owned(),
             currency: Currency::USD,
+            daily_risk_limit: usd("1000.00"),
             now: NOW,
             hints: cart.map_or(Vec::new(), |cart| {
                 let totals = price_cart(cart, &self.book, NOW, Currency::USD);
@@ -795,6 +821,7 @@ impl FakeLaneState {
         };
         let leader = if is_unreachable(2) { 1 } else { 2 };
         let lanes = (1..=3).map(|number| PeerStatus {
+            switched_off: number == 3 && !self.waiting_for.is_empty(),
             lane: LaneId([u8::try_from(number).unwrap_or(0); 16]),
             number,
             name: format!("Lane {number}"),
@@ -824,6 +851,7 @@ impl FakeLaneState {
             lanes: lanes.collect(),
             hq: self.hq.clone(),
             printer: self.printer.clone(),
+            waiting_for: self.waiting_for.clone(),
             warnings: self.warnings.clone(),
         }
     }

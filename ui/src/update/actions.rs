@@ -46,6 +46,10 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Approvals => lists::open_approvals(model),
         Action::Status => lists::open_status(model),
         Action::Invite => await_reply(model, Query::Invite),
+        Action::ContinueWithoutLanes if model.is_waiting_for_lanes() => {
+            open_form(model, FormKind::ContinueWithoutLanes)
+        }
+        Action::ContinueWithoutLanes => show_info(model, "told-not-waiting", &[], ""),
         Action::ImportItems => lists::open_list(model, ListKind::ItemImport, Query::ItemFiles),
         Action::AddItem => add_last_unknown_item(model),
         Action::ExplainPrice => {

@@ -69,6 +69,7 @@ fn handle_badge(model: &mut Model) {
         let reasons = match &form.kind {
             FormKind::Approval { command } => Some(usize::from(!has_reason(command))),
             FormKind::RemoteApproval { .. } => Some(0),
+            FormKind::ContinueWithoutLanes => Some(1),
             _ => None,
         };
         if let Some(reasons) = reasons.filter(|count| *count <= form.values.len()) {
@@ -485,6 +486,9 @@ fn fill_field(model: &mut Model, value: String) {
         }
         Some(FormResult::Query(query) | FormResult::Show(query)) => {
             first_run::save_form(model, &form, &query);
+            if form.kind == FormKind::ContinueWithoutLanes {
+                show_info(model, "first-wait", &[], "");
+            }
             await_reply(model, query);
         }
         Some(FormResult::Next(form_kind)) => open_form(model, form_kind),

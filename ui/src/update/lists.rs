@@ -186,8 +186,20 @@ pub(super) fn open_status(model: &mut Model) {
             amount: String::new(),
             action: RowAction::Nothing,
         });
+    let mut rows: Vec<ListRow> = rows.collect();
+    if model.is_waiting_for_lanes() {
+        let action = Action::ContinueWithoutLanes;
+        let row = ListRow {
+            title: model.localize(command_info(action).label_id).to_owned(),
+            detail: model.localize("do-continue-help").to_owned(),
+            amount: String::new(),
+            action: RowAction::Do(action),
+        };
+        // The first warning says what the store is waiting for.
+        rows.insert(view.status.warnings.len().min(1), row);
+    }
     let list = ListPanel {
-        rows: rows.collect(),
+        rows,
         ..ListPanel::new(ListKind::Status)
     };
     open_panel(model, Panel::List(list));

@@ -121,6 +121,7 @@ fn handle_outcome(model: &mut Model, ticket: RequestId, reply: QueryReply) {
         QueryReply::SetUp { employee } => first_run::finish_setup(model, &employee),
         QueryReply::Joined => first_run::finish_join(model),
         QueryReply::Settled => show_info(model, "told-done", &[], ""),
+        QueryReply::Continued => show_info(model, "told-continued", &[], "told-continued-hint"),
         QueryReply::Added => sell_added_item(model),
         QueryReply::Unlocked(_) => {
             model.locked = false;

@@ -81,24 +81,36 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
             pos2(right, inner.bottom()),
         )
     };
-    show_indicators(c, &view, indicator_rect, text_color);
+    let used_slot = show_indicators(c, &view, indicator_rect, text_color);
+    // The status keeps its place, unless it needs the room to name the registers to switch on.
+    let last_slot = if view.status.waiting_for.is_empty() {
+        3.0
+    } else {
+        used_slot
+    };
     let state_at = Rect::from_min_max(
         pos2(store.right() + theme::SPACE_M, inner.top()),
-        pos2(indicator_rect(3.0).left() - 4.0, inner.bottom()),
+        pos2(indicator_rect(last_slot).left() - 4.0, inner.bottom()),
     );
     show_status(c, state_at, text_color);
 }
 
-/// Draws the indicators for things that need attention, each in a fixed slot.
+/// Draws the indicators for things that need attention, each in a fixed slot. Returns the leftmost slot in
+/// use, so that the status can have the rest of the bar.
 fn show_indicators(
     c: &mut Canvas<'_>,
     view: &LaneView,
     place: impl Fn(f32) -> Rect,
     text_color: Color32,
-) {
+) -> f32 {
+    let mut last_slot = 0.0;
     if !c.model.is_signed_in() {
-        return;
+        return last_slot;
     }
+    let mut place = |slot| {
+        last_slot = slot;
+        place(slot)
+    };
     show_indicator(c, place(0.0), Icon::Lock, Action::Lock, 0, text_color);
     let approval_count = c.model.approval_requests().len();
     if approval_count > 0 {
@@ -130,6 +142,7 @@ fn show_indicators(
         let icon = Icon::TriangleAlert;
         show_indicator(c, place(3.0), icon, Action::Exceptions, open, text_color);
     }
+    last_slot
 }
 
 /// Draws the status dot and headline, with any details in small text below.
@@ -155,7 +168,12 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, text_color: Color32) {
     let headline = training.unwrap_or(state.headline);
     let detail = if state.detail.is_empty() {
         printer
-            .or_else(|| view.status.warnings.first().cloned())
+            .or_else(|| {
+                view.status
+                    .warnings
+                    .first()
+                    .map(|text| first_sentence(text))
+            })
             .unwrap_or_default()
     } else {
         state.detail
@@ -191,6 +209,12 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, text_color: Color32) {
         let below = text_rect.with_min_y(text_rect.center().y + 2.0);
         c.draw_text_left(below, &detail, theme::text(13.0), text_color);
     }
+}
+
+/// Shortens a warning for the status bar. The status list has the whole text.
+fn first_sentence(text: &str) -> String {
+    let first = text.split_once(". ");
+    first.map_or_else(|| text.to_owned(), |(first, _)| format!("{first} …"))
 }
 
 /// Draws one indicator with a badge that shows its count.

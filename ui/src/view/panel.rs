@@ -11,12 +11,14 @@ use crate::commands::{Action, COMMANDS, CommandInfo, Menu};
 use crate::fit::BANK_CARD_SIZE_MM;
 use crate::form::{Choice, FieldKind, Form, FormKind, RETURN_REASONS};
 use crate::message::Message;
-use crate::panel::{ListPanel, ListRow, Panel, ReturnSelection, RowAction};
+use crate::panel::{ListKind, ListPanel, ListRow, Panel, ReturnSelection, RowAction};
 use crate::state::{ItemPrompt, MissingInput};
 use crate::theme;
 
 const TITLE_HEIGHT: f32 = 44.0;
 const ROW_HEIGHT: f32 = 52.0;
+/// The longest detail that fits on one line of a status row. A row with more is twice as high.
+const DETAIL_CHARS_MAX: usize = 64;
 const CHOICE_HEIGHT: f32 = 92.0;
 /// The height of the row that shows a form's completed fields.
 const ANSWER_HEIGHT: f32 = 24.0;
@@ -121,7 +123,8 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
     let high = rows.len().div_ceil(columns).max(3);
     let role = c.model.signed_in_role();
     for (i, (place, row)) in grid_cells(body, columns, high).zip(&rows).enumerate() {
-        if row.is_restricted && role < Some(row.role) {
+        let is_moot = row.action == Action::ContinueWithoutLanes && !c.model.is_waiting_for_lanes();
+        if is_moot || (row.is_restricted && role < Some(row.role)) {
             continue;
         }
         let label = c.localize(row.label_id);
@@ -264,10 +267,9 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
     let words = c.localize(form.kind.title_id());
     let mut body = show_title(c, rect, words);
     if let Some(about) = form_description(c, form) {
-        let rows: u8 = if matches!(form.kind, FormKind::ResolveException { .. }) {
-            5
-        } else {
-            2
+        let rows: u8 = match form.kind {
+            FormKind::ResolveException { .. } | FormKind::ContinueWithoutLanes => 5,
+            _ => 2,
         };
         let (above, below) = split_top(body, 23.0 * f32::from(rows));
         c.draw_paragraph(
@@ -340,6 +342,18 @@ fn form_description(c: &Canvas<'_>, form: &Form) -> Option<String> {
         }
         FormKind::RemoteApproval { about: details, .. }
         | FormKind::ResolveException(api::OpenException { details, .. }) => Some(details.clone()),
+        // The keypad needs this space once the manager has accepted the risk.
+        FormKind::ContinueWithoutLanes if form.values.is_empty() => {
+            let view = c.model.view.as_ref()?;
+            let names = view.status.awaited_lane_names().join(", ");
+            let limit = c.format_total(view.daily_risk_limit);
+            let args = [("names", names.as_str()), ("limit", limit.as_str())];
+            Some(if names.is_empty() {
+                c.localize("told-not-waiting").to_owned()
+            } else {
+                c.localize_with_args("ask-continue-risk", &args)
+            })
+        }
         FormKind::CloseWindow => Some(c.localize("ask-close-window-help").to_owned()),
         FormKind::Quantity { line }
         | FormKind::QuantityReason { line, .. }
@@ -385,7 +399,13 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
         return;
     }
     let fit = (body.height() / ROW_HEIGHT).floor().max(1.0) as usize;
-    if list.rows.len() > fit {
+    let span = |row: &ListRow| {
+        let is_long =
+            list.kind == ListKind::Status && row.detail.chars().count() > DETAIL_CHARS_MAX;
+        (1 + usize::from(is_long)).min(fit)
+    };
+    let spans: Vec<usize> = list.rows.iter().map(span).collect();
+    if spans.iter().sum::<usize>() > fit {
         let keys;
         (body, keys) = split_right(body, ROW_HEIGHT);
         let (up, down) = if fit < 6 {
@@ -401,11 +421,18 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
             }
         }
     }
-    let first = list.selected.saturating_sub(fit - 1);
-    for (i, row) in list.rows.iter().enumerate().skip(first).take(fit) {
-        let top = body.top() + (i - first) as f32 * ROW_HEIGHT;
-        let place =
-            Rect::from_min_size(pos2(body.left(), top), vec2(body.width(), ROW_HEIGHT - 4.0));
+    let last = list.selected.min(spans.len() - 1);
+    let shows_selection = |first: &usize| spans[*first..=last].iter().sum::<usize>() <= fit;
+    let first = (0..last).find(shows_selection).unwrap_or(last);
+    let mut used = 0;
+    for (i, row) in list.rows.iter().enumerate().skip(first) {
+        let top = body.top() + used as f32 * ROW_HEIGHT;
+        used += spans[i];
+        if used > fit {
+            break;
+        }
+        let size = vec2(body.width(), spans[i] as f32 * ROW_HEIGHT - 4.0);
+        let place = Rect::from_min_size(pos2(body.left(), top), size);
         show_row(c, place, row, i, i == list.selected);
     }
 }
@@ -448,32 +475,39 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &ListRow, place: usize, chosen:
         c.draw_item_image(picture, &row.title);
         text_rect = inner.with_min_x(picture.right() + theme::SPACE_S);
     }
-    let (text_rect, amount) = split_right(text_rect, 120.0);
-    let text = c.model.language().format_decimal(&row.amount);
-    c.draw_text_right(
-        amount,
-        &text,
-        theme::bold_font(theme::FONT_SIZE_BODY),
-        c.palette.text,
-    );
+    if !row.amount.is_empty() {
+        let amount;
+        (text_rect, amount) = split_right(text_rect, 120.0);
+        let text = c.model.language().format_decimal(&row.amount);
+        let font = theme::bold_font(theme::FONT_SIZE_BODY);
+        c.draw_text_right(amount, &text, font, c.palette.text);
+    }
+    show_row_text(c, text_rect, row);
+}
+
+/// Draws a row's title with its detail below. The detail wraps if the row is twice the usual height.
+fn show_row_text(c: &mut Canvas<'_>, rect: Rect, row: &ListRow) {
+    const TITLE_LINE_HEIGHT: f32 = 24.0;
+    let font = theme::bold_font(theme::FONT_SIZE_BODY);
     if row.detail.is_empty() {
-        c.draw_text_left(
-            text_rect,
-            &row.title,
-            theme::bold_font(theme::FONT_SIZE_BODY),
-            c.palette.text,
-        );
+        c.draw_text_left(rect, &row.title, font, c.palette.text);
         return;
     }
-    let above = text_rect.with_max_y(text_rect.center().y + 2.0);
-    c.draw_text_left(
-        above,
-        &row.title,
-        theme::bold_font(theme::FONT_SIZE_BODY),
-        c.palette.text,
-    );
-    let below = text_rect.with_min_y(above.bottom());
-    c.draw_text_left(below, &row.detail, theme::text(14.0), c.palette.text_muted);
+    let above = rect.with_max_y(rect.top() + TITLE_LINE_HEIGHT);
+    c.draw_text_left(above, &row.title, font, c.palette.text);
+    let (below, font) = (rect.with_min_y(above.bottom()), theme::text(14.0));
+    if rect.height() > ROW_HEIGHT {
+        c.draw_paragraph(
+            below,
+            Align2::LEFT_TOP,
+            &row.detail,
+            font,
+            c.palette.text,
+            4,
+        );
+    } else {
+        c.draw_text_left(below, &row.detail, font, c.palette.text_muted);
+    }
 }
 
 /// Draws a receipt so that items can be returned from it. This includes the selectable lines, the refund

@@ -8,6 +8,7 @@
 //! - `!NoSale` triggers the named action through its key or menu.
 //! - `@hold` makes the lane defer its responses, and `@release` delivers them.
 //! - `@cut` cuts the lane off from the quorum.
+//! - `@waiting` makes the store wait for another lane.
 
 use expect_test::Expect;
 use model::{Command, ItemCommand};
@@ -107,6 +108,7 @@ impl TestCheckout {
                         lanes: 5,
                     }
                 }),
+                "@waiting" => self.handle.update_state(|state| state.wait_for_lane_2()),
                 "@show" => self.handle.publish_view(),
                 _ => self.enter_token(token),
             }

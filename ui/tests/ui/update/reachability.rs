@@ -157,6 +157,10 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
     ("item-files", "!ImportItems"),
     ("import-items", "!ImportItems <Enter>"),
     ("invite", "!Invite"),
+    (
+        "continue-without-lanes",
+        "@waiting !ContinueWithoutLanes 1 <Enter> 401 <Enter> 4444 <Enter>",
+    ),
     ("set-up", SETUP_SCRIPT),
     (
         "join",

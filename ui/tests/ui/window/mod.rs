@@ -285,6 +285,59 @@ fn all_four_lane_modes_are_shown() {
 }
 
 #[test]
+fn a_manager_continues_without_an_absent_register_by_touch() {
+    const CONTINUE: &str = "Continue without a register";
+    let mut window = TestWindow::signed_in();
+    window.scan_item("10001").touch("Registers and devices");
+    assert!(!window.visible_text().contains(CONTINUE));
+    window.touch("More").touch("Day and reports");
+    assert!(!window.visible_text().contains(CONTINUE));
+    window.set(|state| state.wait_for_lane_2());
+    window.assert_shows(&["Switch on Lane 2", CONTINUE]);
+    for (credentials, outcome) in [
+        ("101 1234", "Switch on Lane 2"),
+        ("401 4444", "working again"),
+    ] {
+        window.touch("Registers and devices");
+        window.assert_shows(&["needed: switch it on", "switched off"]);
+        // A stray Enter does not accept the risk.
+        window.touch(CONTINUE).press(egui::Key::Enter);
+        window.assert_shows(&["without Lane 2", "per register per day", "$1000.00"]);
+        window.touch("Accept the risk");
+        for number in credentials.split(' ') {
+            for digit in number.chars() {
+                window.touch(&digit.to_string());
+            }
+            window.touch("Enter");
+        }
+        window.assert_shows(&[outcome, "Whole wheat bread 500 g"]);
+    }
+    let state = window.handle.0.borrow();
+    let cashier = state.register.cashier.as_ref().expect("a cashier");
+    assert_eq!(cashier.employee.0, "101");
+}
+
+#[test]
+fn the_wait_for_a_register_is_explained_in_full() {
+    let mut window = TestWindow::signed_in();
+    for language in Language::ALL {
+        for screen in [SCREENS[1], SCREENS[4]] {
+            for (name, steps) in SCENES
+                .iter()
+                .filter(|(_, steps)| steps.contains(&"@waiting"))
+            {
+                window.open(size_in_points(screen), language, steps);
+                let checkout = &window.screen.state().checkout;
+                let status = ui::status::status_text(checkout.model().view.as_ref().unwrap());
+                let mut truncated = checkout.truncated_texts().to_vec();
+                truncated.retain(|text| text.contains("Lane 2") || *text == status.detail);
+                assert!(truncated.is_empty(), "{name} at {screen:?}: {truncated:?}");
+            }
+        }
+    }
+}
+
+#[test]
 fn a_burst_inside_one_frame_keeps_its_order() {
     let mut window = TestWindow::signed_in();
     let items = ["10001", "10002", "10003", "10004", "10012"];
