@@ -84,8 +84,7 @@ enum Command {
         /// The number of cards.
         count: u16,
     },
-    /// Recover a store from one lane after most of its lanes are permanently lost. Shows the missing data
-    /// first.
+    /// Continue without the lanes that the store is waiting for. Shows the risk first.
     Recover(RecoverArgs),
     /// Run head office, or publish data to its stores.
     Hq(HqArgs),
@@ -95,6 +94,12 @@ enum Command {
     Status {
         /// The data directory of a running lane.
         dir: PathBuf,
+        /// Show the lane's outages and other status changes instead.
+        #[arg(long)]
+        history: bool,
+        /// The number of days that the history covers.
+        #[arg(long, default_value_t = 7, requires = "history")]
+        days: u32,
     },
     /// List or resolve exceptions that need review.
     Exceptions(commands::exceptions::ExceptionsArgs),
@@ -144,7 +149,8 @@ pub fn run() -> ExitCode {
         Command::Recover(args) => commands::recover::run(&args, json),
         Command::Hq(args) => commands::hq::run(&args, json),
         Command::Import(args) => commands::import::run(&args),
-        Command::Status { dir } => commands::status::run(&dir),
+        Command::Status { dir, history, days } if history => commands::status::history(&dir, days),
+        Command::Status { dir, .. } => commands::status::run(&dir),
         Command::Exceptions(args) => commands::exceptions::run(&args),
         Command::Printer(args) => commands::printer::run(&args),
         Command::Terminal(args) => commands::terminal::run(&args, json),

@@ -175,7 +175,8 @@ fn print_summary(count: &ExportCounts, format: ExportFormat, file: Option<&PathB
     }
 }
 
-const UNREADABLE_NOTE: &str = "entries cannot be read by this release and were omitted";
+const UNREADABLE_NOTE: &str =
+    "entries cannot be read by this release or are invalid, and were omitted";
 
 /// Parses the `--day` argument.
 fn day(args: &ExportArgs) -> anyhow::Result<Option<BusinessDay>> {
@@ -552,15 +553,17 @@ fn write_poslog(
 fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
     let hash = entry.hash().to_string();
     let read = entry
-        .body()
+        .decode()
         .map_err(|error| error.to_string())
         .and_then(|body| {
-            let fact = serde_json::to_value(&body.fact).map_err(|error| error.to_string())?;
-            Ok((body.hlc, fact))
+            let invalid = body.fact.validate().err();
+            let fact =
+                serde_json::to_value(body.fact.redacted()).map_err(|error| error.to_string())?;
+            Ok((body.hlc, fact, invalid))
         });
     match read {
-        Ok((hlc, fact)) => {
-            let line = json!({
+        Ok((hlc, fact, invalid)) => {
+            let mut line = json!({
                 "lane": entry.lane,
                 "number": number,
                 "seq": entry.seq,
@@ -569,6 +572,9 @@ fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
                 "at": format_utc(hlc),
                 "fact": fact,
             });
+            if let Some(invalid) = invalid {
+                line["invalid"] = invalid.0.into();
+            }
             (line, true)
         }
         Err(reason) => {

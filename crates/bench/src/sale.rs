@@ -95,8 +95,6 @@ pub(super) fn item(product: &Product, body: u64) -> Item {
         brand: Some(product.brand.clone()),
         sold_by: Unit::Each,
         price: Money::from_minor(product.price_minor, Currency::USD),
-        earlier_prices: Vec::new(),
-        price_since: BookVersion(1),
         tax: TaxId::from(TAX),
         age_min: None,
         deposit: None,

@@ -437,6 +437,8 @@ async fn failovers(
     let mut recoveries = Vec::new();
     let mut gaps = Vec::new();
     for _ in 0..kills {
+        // A lane that was restarted may not be a voter again yet.
+        wait_until_connected(lanes).await?;
         let leader = leader(lanes).await?;
         let others: Vec<usize> = (0..lanes.len()).filter(|i| *i != leader).collect();
         let stop = Arc::new(AtomicBool::new(false));

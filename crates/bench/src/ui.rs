@@ -8,11 +8,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use anyhow::{bail, ensure};
+use anyhow::ensure;
 use catalog::{BookVersion, Employee, Item, Record, Role, TaxCategory};
 use clap::Args;
 use lane::{ItemIndex, Lane};
-use ledger::Outcome;
 use measurements::{Measurement, format_table, machine_info};
 use model::{CartCommand, Command, ItemCommand, Pin, SessionCommand};
 use money::Rate;
@@ -176,7 +175,7 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<S
     };
     let promotions = workload::sparse_book(&products, args.promotions);
     let others = [Record::Tax(tax), Record::Employee(employee)];
-    propose_records(lane, others.into()).await?;
+    import_records(lane, others.into()).await?;
     let items: Vec<Record> = inventory
         .items
         .values()
@@ -184,9 +183,9 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<S
         .map(Record::Item)
         .collect();
     for records in items.chunks(RECORDS_PER_CHANGE) {
-        propose_records(lane, records.to_vec()).await?;
+        import_records(lane, records.to_vec()).await?;
     }
-    propose_records(lane, vec![Record::Promotions(promotions)]).await?;
+    import_records(lane, vec![Record::Promotions(promotions)]).await?;
     let sign_in = Command::Session(SessionCommand::SignIn {
         employee: CASHIER.into(),
         pin: Pin(PIN.to_owned()),
@@ -197,19 +196,9 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<S
         .collect()
 }
 
-async fn propose_records(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
-    let author = "bench".to_owned();
-    match lane
-        .propose(&ledger::Proposal::Reference {
-            at_ms: 0,
-            author,
-            records,
-        })
-        .await?
-    {
-        Outcome::Refused { reason } => bail!("{reason}"),
-        _ => Ok(()),
-    }
+async fn import_records(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
+    lane.edit(ledger::Edit::new("bench", records)).await?;
+    Ok(())
 }
 
 async fn command(lane: &Lane, command: Command) -> anyhow::Result<()> {

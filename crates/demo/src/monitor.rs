@@ -273,7 +273,7 @@ impl LaneMonitor {
             },
             leader: up.is_some_and(|status| status.is_leader),
             robot,
-            applied: up.map(|status| status.applied_index),
+            applied: up.map(|status| ledger::Epoch::offset_of(status.applied_index)),
             unreplicated: status.map_or(0, |status| status.unreplicated_sales),
             receipts: status.map_or(0, |status| status.receipts),
             sales_per_minute: if up.is_some() {

@@ -27,7 +27,7 @@ use crate::sample;
 /// How long a process may take to start responding.
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long processes left over from an interrupted demo may take to exit.
-const LEFTOVER_TIMEOUT: Duration = Duration::from_secs(15);
+const LEFTOVER_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a lane may go without progress while it connects and catches up.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long to search for the store over multicast before falling back to explicit addresses.

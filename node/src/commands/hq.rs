@@ -10,7 +10,7 @@ use clap::{Args, Subcommand};
 use hq_http::{HqConfig, serve};
 use serde_json::json;
 
-use crate::production::log_to_files;
+use crate::production::{log_to_files, restart_on_panic};
 use crate::report::Report;
 use publish::{HeadOfficeArgs, PublishArgs};
 
@@ -51,6 +51,7 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
     if args.until_stdin_closes {
         super::shut_down_on_stdin_eof();
     }
+    restart_on_panic();
     let _log = log_to_files(dir, "hq");
     super::runtime()?.block_on(async {
         let running = serve(HqConfig {

@@ -31,6 +31,10 @@ pub struct ImportArgs {
     /// Show what would change, without changing anything.
     #[arg(long)]
     pub dry_run: bool,
+    /// When the import takes effect, such as 2026-11-27T06:00 in the store's time zone [default:
+    /// immediately].
+    #[arg(long, value_name = "TIME")]
+    pub starts_at: Option<String>,
     /// A TOML file that maps columns to fields. If the file does not exist, a suggested mapping is written to
     /// it and nothing is imported.
     #[arg(long, value_name = "FILE")]
@@ -57,6 +61,7 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
             ("dry_run", if dry_run { "true" } else { "false" }),
         ];
         options.extend(kind.as_deref().map(|kind| ("kind", kind)));
+        options.extend(args.starts_at.as_deref().map(|time| ("starts_at", time)));
         let mut meter = ProgressMeter::default();
         let report =
             runtime.block_on(
@@ -70,15 +75,12 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
         confirm_large_import(&args.file, &send(true)?)?;
     }
     let report = send(dry_run)?;
-    let mut text = describe_import(
-        &args.file,
-        &report,
-        if dry_run {
-            "would take effect"
-        } else {
-            "took effect"
-        },
-    );
+    let outcome = match &args.starts_at {
+        _ if dry_run => "would take effect".to_owned(),
+        Some(time) => format!("will take effect at {time}"),
+        None => "took effect".to_owned(),
+    };
+    let mut text = describe_import(&args.file, &report, &outcome);
     if let Some(file) = to_propose {
         text += &propose_map(file, &report)?;
     }

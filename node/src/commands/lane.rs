@@ -6,7 +6,9 @@ use anyhow::Context;
 use clap::Args;
 use serde_json::json;
 
-use crate::production::{LaneOptions, RunningLane, log_to_files, start_lane};
+use crate::production::{
+    LaneOptions, RunningLane, log_to_files, restart_on_panic, restart_process, start_lane,
+};
 use crate::report::Report;
 
 mod first_run;
@@ -44,11 +46,30 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     if args.window && !args.supervised {
         return runtime.block_on(supervisor::run(args, json));
     }
+    // When a login session ends, systemd sends SIGHUP right after SIGTERM. That must not cut the shutdown
+    // short. A child process needs no hangup signal, because it exits with its parent.
+    #[cfg(unix)]
+    if args.until_stdin_closes || args.supervised {
+        use tokio::signal::unix::{SignalKind, signal};
+        let _context = runtime.enter();
+        // The handler stays installed after the stream is dropped.
+        drop(signal(SignalKind::hangup()).context("cannot handle SIGHUP")?);
+    }
+    restart_on_panic();
     let _log = log_to_files(&args.dir, "lane");
     let needs_setup = args.window && first_run::has_no_lane(&args.dir);
     let mut running = None;
     if !needs_setup {
         let started = runtime.block_on(start_lane(&args.dir, &args.options));
+        if let Err(error) = &started
+            && storage::is_disk_full(&args.dir)
+        {
+            // Not even the reserved space was enough, so keep trying until someone frees space.
+            let dir = args.dir.display();
+            let reason = format!("the disk is full: free up space in {dir} ({error})");
+            eprintln!("error: {reason}");
+            restart_process(&reason);
+        }
         let started =
             started.with_context(|| format!("cannot start the lane in {}", args.dir.display()))?;
         announce(&started, json);

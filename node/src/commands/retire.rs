@@ -4,8 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::anyhow;
 use clap::Args;
-use lane_http::{ClientError, LaneClient};
-use reqwest::StatusCode;
+use lane_http::LaneClient;
 use serde_json::json;
 
 use super::pin::PinArg;
@@ -42,12 +41,7 @@ async fn retire(dir: &Path, args: &RetireArgs) -> anyhow::Result<Report> {
     })?;
     let pin = super::pin::read(args.pin.pin_file.as_deref())?;
     let retired = client.retire_lane(lane.lane, &args.manager, &pin.0).await;
-    retired.map_err(|error| match error {
-        ClientError::Failed { status, message } if status == StatusCode::CONFLICT => {
-            anyhow!(message)
-        }
-        other => other.into(),
-    })?;
+    retired.map_err(super::access::into_user_error)?;
     let text = format!(
         "Lane {} ({}) was removed from the store. Its sales still count. If its machine \
          comes back, it must join again as a new lane.",

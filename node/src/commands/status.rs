@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
-use api::LaneView;
+use api::{LaneView, PeerStatus};
 use lane_http::LaneClient;
+use ledger::Epoch;
 use serde_json::json;
 
 use crate::report::Report;
@@ -22,6 +23,48 @@ pub fn run(dir: &Path) -> anyhow::Result<Report> {
     Ok(Report::success(describe(&view), json))
 }
 
+fn describe_head_office(hq: &api::HqStatus) -> String {
+    if !hq.configured {
+        return "not set up".to_owned();
+    }
+    let mut text = match (hq.lag_entries, &hq.problem) {
+        (0, None) => "is up to date".to_owned(),
+        (0, Some(_)) => "was up to date at the last contact".to_owned(),
+        (entries, _) => format!("lacks {} sales, {entries} entries", hq.lag_sales),
+    };
+    text.extend(hq.lag_since.map(|since| format!(" since {since}")));
+    text.extend(hq.problem.iter().map(|problem| format!(": {problem}")));
+    text.extend(
+        hq.syncing_lane
+            .iter()
+            .map(|lane| format!(" · {lane} is syncing")),
+    );
+    for lane in &hq.forked_lanes {
+        text.push_str(&format!(
+            "\nthe journal of {lane} forked; head office keeps the other branch as evidence"
+        ));
+    }
+    text
+}
+
+/// Shows the lane's outage history for the last `days` days.
+pub fn history(dir: &Path, days: u32) -> anyhow::Result<Report> {
+    let history =
+        super::runtime()?.block_on(async { LaneClient::from_dir(dir)?.outages(days).await })?;
+    let mut lines = Vec::from_iter(history.records.iter().map(|record| {
+        let at = record.at.to_civil().strftime("%Y-%m-%d %H:%M:%S");
+        format!("{at}  {}", record.summary)
+    }));
+    if history.truncated {
+        let note = "Older changes are left out. `lanemesh export` writes all of them.";
+        lines.insert(0, note.to_owned());
+    } else if lines.is_empty() {
+        lines.push("Nothing changed in this period.".to_owned());
+    }
+    let json = json!({ "ok": true, "records": history.records, "truncated": history.truncated });
+    Ok(Report::success(lines.join("\n"), json))
+}
+
 fn describe(view: &LaneView) -> String {
     let status = &view.status;
     let mut text = format!(
@@ -29,12 +72,13 @@ fn describe(view: &LaneView) -> String {
         view.store_name, view.lane_name, view.lane_number, status.mode,
     );
     text.push_str(&format!(
-        "leader {} · term {} · applied {} of {} · journal {} · unreplicated {} entries, {} \
-         sales\n",
+        "leader {} · epoch {} · term {} · applied {} of {} · journal {} · unreplicated {} \
+         entries, {} sales\n",
         status.leader.as_deref().unwrap_or("none"),
-        status.term,
-        status.applied_index,
-        status.committed_index,
+        Epoch::of(status.applied_index).number(),
+        Epoch::offset_of(status.term),
+        Epoch::offset_of(status.applied_index),
+        Epoch::offset_of(status.committed_index),
         status.journal_seq,
         status.unreplicated_entries,
         status.unreplicated_sales,
@@ -45,11 +89,7 @@ fn describe(view: &LaneView) -> String {
         status.book_version,
         status.receipts,
         status.exceptions,
-        match (status.hq.configured, &status.hq.problem) {
-            (false, _) => "not set up".to_owned(),
-            (true, None) => format!("{} entries behind", status.hq.lag_entries),
-            (true, Some(problem)) => format!("{} entries behind: {problem}", status.hq.lag_entries),
-        },
+        describe_head_office(&status.hq),
     ));
     if status.hq.published > 0 {
         let published = status.hq.published;
@@ -58,17 +98,12 @@ fn describe(view: &LaneView) -> String {
         ));
     }
     for lane in &status.lanes {
+        text.push_str(&describe_lane(lane));
+    }
+    if !status.waiting_for.is_empty() {
         text.push_str(&format!(
-            "  {:>2}  {:<16} {}{}{}\n",
-            lane.number,
-            lane.name,
-            if lane.reachable {
-                "reachable"
-            } else {
-                "not reachable"
-            },
-            if lane.leader { ", leader" } else { "" },
-            if lane.voter { ", voter" } else { "" },
+            "waiting for {} to be switched on: if that is not possible, see `lanemesh recover`\n",
+            status.awaited_lane_names().join(", ")
         ));
     }
     if let Some(printer) = &status.printer {
@@ -83,4 +118,21 @@ fn describe(view: &LaneView) -> String {
         text.push_str(&format!("note: {warning}\n"));
     }
     text.trim_end().to_owned()
+}
+
+fn describe_lane(lane: &PeerStatus) -> String {
+    let presence = if lane.reachable {
+        "reachable"
+    } else if lane.switched_off {
+        "switched off"
+    } else {
+        "not reachable"
+    };
+    format!(
+        "  {:>2}  {:<16} {presence}{}{}\n",
+        lane.number,
+        lane.name,
+        if lane.leader { ", leader" } else { "" },
+        if lane.voter { ", voter" } else { "" },
+    )
 }

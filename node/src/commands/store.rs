@@ -6,7 +6,6 @@ use std::sync::Arc;
 use anyhow::{Context, bail};
 use clap::Subcommand;
 use lane::{Identity, LANE_FILE};
-use ledger::Epoch;
 use model::{LaneId, StoreId};
 use providers::{Random, SharedDisk};
 use serde_json::json;
@@ -101,8 +100,6 @@ pub fn create(
         node: FOUNDER_NODE,
         hq_url,
         founding: true,
-        epoch: Epoch::FIRST,
-        recovering: None,
     };
     identity.write(&disk)?;
     Ok(identity)

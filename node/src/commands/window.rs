@@ -20,7 +20,7 @@ use tokio::runtime::Runtime;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use ui::{Context, DemoEmployee, WindowError, WindowOptions};
 
-use crate::production::{SystemRandom, log_to_files};
+use crate::production::{PANIC_EXIT_CODE, SystemRandom, log_to_files};
 use crate::report::Report;
 use link::WindowRequest;
 
@@ -51,6 +51,7 @@ pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
         let dir = args.dir.display();
         anyhow::bail!("there is no lane in {dir}: set one up with `lanemesh lane {dir} --window`");
     }
+    exit_on_panic();
     let _log = log_to_files(&args.dir, "window");
     let announce = move |_: &Context, _| {
         tracing::info!("the window is on the screen");
@@ -63,6 +64,16 @@ pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
     };
     show(&super::runtime()?, args, announce)?;
     Ok(Report::success("", json!({ "ok": true })))
+}
+
+/// Makes a panic in any thread end the process, which the supervisor then restarts. Otherwise the window could
+/// stay open without its connection to the lane.
+fn exit_on_panic() {
+    let print = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        print(panic);
+        std::process::exit(PANIC_EXIT_CODE);
+    }));
 }
 
 /// Shows the window on this thread until it is closed. See [`ui::run`] for the `on_frame` callback.

@@ -1,6 +1,7 @@
 //! Writes logs to daily files in the lane's data directory, which keeps the terminal readable.
 
 use std::path::Path;
+use std::sync::{Mutex, PoisonError};
 
 use tracing_appender::non_blocking::WorkerGuard;
 use tracing_appender::rolling::{Builder, Rotation};
@@ -13,9 +14,26 @@ const LOG_FILES_MAX: usize = 14;
 const DEFAULT_FILTER: &str =
     "warn,lane=info,consensus=info,storage=info,mesh=info,sync=info,hq=info";
 
+/// The guard of the thread that writes the log. It is global so that any thread can flush the log.
+static WRITER: Mutex<Option<WorkerGuard>> = Mutex::new(None);
+
+/// Flushes the log when dropped.
+pub struct LogGuard(());
+
+impl Drop for LogGuard {
+    fn drop(&mut self) {
+        flush();
+    }
+}
+
+/// Writes all buffered lines and closes the log.
+pub fn flush() {
+    drop(WRITER.lock().unwrap_or_else(PoisonError::into_inner).take());
+}
+
 /// Sends this process's log to `<dir>/logs/<name>.<date>.log`. The guard flushes the log when dropped. If the
 /// directory is not writable, prints one warning and runs without a log.
-pub fn to_files(dir: &Path, name: &str) -> Option<WorkerGuard> {
+pub fn to_files(dir: &Path, name: &str) -> Option<LogGuard> {
     // Create the directory first. The appender would create it too, but would also print an error saying that
     // it is missing.
     let made = std::fs::create_dir_all(dir.join("logs"));
@@ -44,5 +62,6 @@ pub fn to_files(dir: &Path, name: &str) -> Option<WorkerGuard> {
     if tracing::subscriber::set_global_default(subscriber).is_err() {
         eprintln!("logging is already initialized");
     }
-    Some(guard)
+    *WRITER.lock().unwrap_or_else(PoisonError::into_inner) = Some(guard);
+    Some(LogGuard(()))
 }

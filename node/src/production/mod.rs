@@ -8,6 +8,7 @@ mod discovery;
 mod logs;
 mod mail;
 mod printer;
+mod restart;
 mod scale;
 mod signer;
 mod terminal;
@@ -16,7 +17,7 @@ mod test_overrides;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use api::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 use clap::Args;
@@ -42,6 +43,7 @@ pub use dir_binding::{BINDING_FILE, DirBindingError, DirCheck, MovedArg};
 pub use discovery::CombinedDiscovery;
 pub use logs::to_files as log_to_files;
 pub use printer::EscposPrinter;
+pub use restart::{PANIC_EXIT_CODE, RestartBackoff, restart_on_panic, restart_process};
 pub use scale::ToledoScale;
 pub use signer::KeyFileSigner;
 pub use terminal::{NexoTerminal, TerminalAddress};
@@ -55,7 +57,6 @@ const HQ_TOKEN_FILE: &str = "hq-token";
 const PORT_FILE: &str = "port";
 
 pub struct SystemClock {
-    started: Instant,
     /// The runtime whose timer is used for sleeping. It is stored because workers sleep on their own threads.
     runtime: Handle,
 }
@@ -64,7 +65,6 @@ impl SystemClock {
     /// Creates a clock that uses the current runtime's timer.
     pub fn new() -> SystemClock {
         SystemClock {
-            started: Instant::now(),
             runtime: Handle::current(),
         }
     }
@@ -77,13 +77,29 @@ impl Clock for SystemClock {
     }
 
     fn monotonic_time(&self) -> Duration {
-        self.started.elapsed()
+        elapsed_time()
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
         let _entered = self.runtime.enter();
         Box::pin(tokio::time::sleep(duration))
     }
+}
+
+/// Reads `CLOCK_BOOTTIME`. Unlike the clock behind [`std::time::Instant`], it keeps counting while the system
+/// is suspended, so leases expire during a suspend.
+#[cfg(target_os = "linux")]
+fn elapsed_time() -> Duration {
+    let time = rustix::time::clock_gettime(rustix::time::ClockId::Boottime);
+    Duration::try_from(time).expect("the time since boot is not negative")
+}
+
+/// Returns the time since the first call. This clock may stop during a suspend, so the lane also counts
+/// forward jumps of the wall clock against its leases.
+#[cfg(not(target_os = "linux"))]
+fn elapsed_time() -> Duration {
+    static ORIGIN: std::sync::OnceLock<std::time::Instant> = std::sync::OnceLock::new();
+    ORIGIN.get_or_init(std::time::Instant::now).elapsed()
 }
 
 /// The operating system's random number generator.
@@ -227,7 +243,9 @@ async fn start_mesh(
         }
         started => started?,
     };
-    disk.write(PORT_FILE, mesh.port().to_string().as_bytes())?;
+    if last != Some(mesh.port()) {
+        disk.write(PORT_FILE, mesh.port().to_string().as_bytes())?;
+    }
     Ok(mesh)
 }
 
@@ -294,7 +312,11 @@ pub async fn start_lane(dir: &Path, options: &LaneOptions) -> Result<RunningLane
         .then(|| KeyFileSigner::open(disk, random.as_ref()));
     let signer = signer.transpose()?;
     let signer = signer.map(|signer| Arc::new(signer) as Arc<dyn Signer>);
-    start_lane_with(env, dir, options, signer).await
+    let running = start_lane_with(env, dir, options, signer).await?;
+    if let Err(error) = storage::fill_reserve(dir) {
+        tracing::warn!(%error, "cannot reserve disk space for the next start");
+    }
+    Ok(running)
 }
 
 /// Starts the lane in an open data directory, with the given signing device.
@@ -332,7 +354,7 @@ async fn start_lane_with(
         pin_check: Arc::new(pins::verify_pin),
         release: RELEASE_VERSION.to_owned(),
         log_limits: LogLimits::default(),
-        timeouts: test_overrides::apply()?,
+        timeouts: test_overrides::apply(&disk)?,
         supports: ledger::CLUSTER_VERSION,
         terminal,
         printer,

@@ -1,4 +1,4 @@
-//! Lets tests override a lane's timeouts and the cost of hashing PINs.
+//! Lets tests override a lane's timeouts and the cost of hashing PINs, and make it panic.
 //!
 //! `LANEMESH_TEST_OVERRIDES` holds comma-separated settings, such as `dead_after_ms=5000,pin_memory_kib=8`.
 //! [`parse`] lists their names. Only debug builds honor the variable, so it cannot weaken a packaged lane. A
@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use lane::LaneTimeouts;
 use lane_http::pins;
+use providers::SharedDisk;
 
 use super::StartError;
 
@@ -17,10 +18,12 @@ pub const VARIABLE: &str = "LANEMESH_TEST_OVERRIDES";
 struct TestOverrides {
     timeouts: LaneTimeouts,
     pin_memory_kib: Option<u32>,
+    /// How often to check for the files that trigger a panic.
+    panic_poll: Option<Duration>,
 }
 
-/// Applies the override of the PIN hashing cost, if any, and returns the timeouts to use.
-pub fn apply() -> Result<LaneTimeouts, StartError> {
+/// Applies the overrides, and returns the timeouts to use.
+pub fn apply(disk: &SharedDisk) -> Result<LaneTimeouts, StartError> {
     let text = std::env::var(VARIABLE).unwrap_or_default();
     if text.is_empty() {
         return Ok(LaneTimeouts::default());
@@ -34,7 +37,20 @@ pub fn apply() -> Result<LaneTimeouts, StartError> {
     if let Some(kib) = overrides.pin_memory_kib {
         pins::set_memory_cost_for_tests(kib);
     }
+    if let Some(poll) = overrides.panic_poll {
+        let watch = |file| panic_when_created(disk.clone(), file, poll);
+        disk.spawn_worker("test", Box::pin(watch("panic-in-worker")));
+        tokio::spawn(watch("panic-in-task"));
+    }
     Ok(overrides.timeouts)
+}
+
+/// Waits until `file` appears in the data directory, then removes it and panics.
+async fn panic_when_created(disk: SharedDisk, file: &'static str, poll: Duration) {
+    while !matches!(disk.read(file), Ok(Some(_))) || disk.remove(file).is_err() {
+        tokio::time::sleep(poll).await;
+    }
+    panic!("a test created {file}");
 }
 
 fn parse(text: &str) -> Result<TestOverrides, StartError> {
@@ -53,6 +69,7 @@ fn parse(text: &str) -> Result<TestOverrides, StartError> {
             "dead_after_ms" => timeouts.raft.dead_after = duration,
             "offline_cards_poll_ms" => timeouts.offline_cards_poll = duration,
             "adopt_cards_after_ms" => timeouts.adopt_cards_after = duration,
+            "panic_poll_ms" => overrides.panic_poll = Some(duration),
             "pin_memory_kib" => overrides.pin_memory_kib = Some(value),
             _ => return Err(invalid()),
         }

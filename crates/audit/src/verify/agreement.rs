@@ -17,15 +17,15 @@ type Group = Vec<usize>;
 /// Compares the states with each other.
 pub fn check_agreement(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]) {
     let mut groups: Vec<Group> = Vec::new();
-    let newest = states.iter().map(|(state, _)| state.epoch.number).max();
+    let newest = states.iter().map(|(state, _)| state.epoch).max();
     for (i, (state, _)) in states.iter().enumerate() {
         if state.hashes.is_empty() {
             continue;
         }
-        if Some(state.epoch.number) != newest {
+        if Some(state.epoch) != newest {
             audit.findings.add_note(format!(
-                "{} is from the epoch before the store was recovered, so it was not \
-                 compared with other states. Rejoin this lane to the store.",
+                "{} was switched off before the store began its current epoch, so it was not \
+                 compared with other states. It catches up when it is switched on.",
                 state.location
             ));
             continue;

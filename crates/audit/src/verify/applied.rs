@@ -37,8 +37,8 @@ pub fn check_state(
     let view = StoreView::new(tables);
     let applied = StateSummary {
         location: location.to_owned(),
+        epoch: Epoch::of(hashes.keys().next_back().copied().unwrap_or(0)),
         hashes,
-        epoch: view.store()?.map_or(Epoch::FIRST, |record| record.epoch()),
     };
     match view.store()? {
         None => {
@@ -68,7 +68,7 @@ pub fn check_state(
         audit,
         location,
         chains: BTreeMap::new(),
-        tally: EntryTally::default(),
+        tally: EntryTally::in_currency(view.fixed_currency()?),
         last: 0,
         gaps: false,
     };
@@ -366,7 +366,7 @@ impl StateCheck<'_> {
         }
         if self.tally.unreadable > 0 {
             findings.add_note(format!(
-                "{}: {} entries are from a newer release and are not yet included in any total.",
+                "{}: {} entries are from a newer release or invalid, and are not included in any total.",
                 self.location, self.tally.unreadable
             ));
         }

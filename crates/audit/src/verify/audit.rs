@@ -103,7 +103,10 @@ impl Audit {
                 )
             }
             ChainFault::Repeated { seq } => format!("Entry {seq} of {lane} is duplicated."),
-            ChainFault::Invalid(EntryError::Unreadable { seq, reason, .. }) => format!(
+            ChainFault::Invalid(
+                EntryError::Unreadable { seq, reason, .. }
+                | EntryError::Invalid { seq, reason, .. },
+            ) => format!(
                 "Entry {seq} of {lane} cannot be read ({reason}): it was changed after it was \
                  written."
             ),

@@ -79,7 +79,7 @@ impl Chain {
         let hash = if self.linked {
             self.head.hash
         } else {
-            match entry.body() {
+            match entry.decode() {
                 Ok(body) => body.prev,
                 // This release cannot decode the entry, so its link to the previous entry cannot be checked.
                 // The next entry's link still verifies this entry's hash.

@@ -106,7 +106,7 @@ impl HeadOffice {
         }
     }
 
-    /// Returns a page of a lane's entries. Stored entries never change.
+    /// Returns a page of a lane's entries.
     pub fn read_entries(
         &self,
         store: StoreId,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::ItemId;
 use ledger::{DayTotal, Entry, EntryError, Fact, LaneId};
 use model::{BusinessDay, Event, Receipt, ReceiptId, SaleEvent};
-use money::Money;
+use money::{Currency, Money};
 
 /// Totals by business day and lane.
 pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayTotal>;
@@ -24,9 +24,15 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
         Fact::Register { event, .. } => Some(event),
         Fact::LaneStarted { .. }
         | Fact::LaneClosed
+        | Fact::Decided(_)
+        | Fact::Rejoined { .. }
+        | Fact::StatusChanged { .. }
         | Fact::SharesReturned { .. }
         | Fact::ClockCorrected { .. }
         | Fact::Audit { .. }
+        | Fact::ChangePart(_)
+        | Fact::ChangeSet(_)
+        | Fact::ChangeSetDue { .. }
         | Fact::SellingResumed { .. }
         | Fact::Salvaged { .. } => None,
     })
@@ -40,9 +46,11 @@ pub struct EntryTally {
     /// decreased.
     pub stock_milli: BTreeMap<ItemId, i64>,
     receipts: BTreeSet<ReceiptId>,
+    /// The store's currency, if it is known. The store quarantines a receipt in any other.
+    currency: Option<Currency>,
     /// Receipts whose amounts could not be added to their day's total.
     pub uncountable: Vec<String>,
-    /// Entries that this release cannot read.
+    /// Entries that are invalid or that this release cannot read.
     pub unreadable: u64,
 }
 
@@ -55,11 +63,23 @@ pub enum TallyEffect {
 }
 
 impl EntryTally {
+    pub fn in_currency(currency: Option<Currency>) -> EntryTally {
+        EntryTally {
+            currency,
+            ..EntryTally::default()
+        }
+    }
+
+    fn is_foreign(&self, event: &Event) -> bool {
+        matches!(event, Event::Sale(SaleEvent::Completed { receipt, .. })
+            if self.currency.is_some_and(|own| own != receipt.change.currency()))
+    }
+
     pub fn add_entry(&mut self, entry: &Entry) -> TallyEffect {
         let event = match event(entry) {
-            Ok(Some(event)) => event,
+            Ok(Some(event)) if !self.is_foreign(&event) => event,
             Ok(None) => return TallyEffect::NoSale,
-            Err(_) => {
+            Ok(Some(_)) | Err(_) => {
                 self.unreadable += 1;
                 return TallyEffect::NoSale;
             }

@@ -189,6 +189,7 @@ impl HeadOfficeCheck<'_> {
         self.check_heads(snapshot);
         self.check_totals(snapshot);
         self.check_quarantined(snapshot);
+        self.note_forks(snapshot);
     }
 
     /// Checks that each chain ends at the head that head office reports.
@@ -221,6 +222,25 @@ impl HeadOfficeCheck<'_> {
                 self.audit.lane_name(lane)
             );
             self.report_problem(AuditCheck::HeadOfficeTotals, message);
+        }
+    }
+
+    /// Notes the forks that head office keeps. If it counts the wrong branch, the comparison with the
+    /// journals reports that as a problem.
+    fn note_forks(&mut self, snapshot: &HqSnapshot) {
+        for (lane, summary) in &snapshot.lanes {
+            for fork in &summary.forks {
+                let note = format!(
+                    "{}: The journal of {} forked at entry {}. The other branch is kept as \
+                     evidence and is not included in any total: {} entries, {} sales.",
+                    self.hq.name(),
+                    self.audit.lane_name(*lane),
+                    fork.from,
+                    fork.entries,
+                    fork.sales
+                );
+                self.audit.findings.add_note(note);
+            }
         }
     }
 

@@ -67,7 +67,7 @@ const MAY_USE: [(&str, &[&str]); 11] = [
     ("devices", &["money", "i18n", "catalog", "model"]),
     ("storage", &["model", "ledger", "wire", "providers"]),
     ("mesh", &["providers"]),
-    ("sync", &["ledger", "wire", "providers"]),
+    ("sync", &["model", "ledger", "wire", "providers"]),
     (
         "hq",
         &[

@@ -51,18 +51,13 @@ impl Preview {
 
     fn apply_publication(&mut self, publication: HqPublication) -> anyhow::Result<ImportSummary> {
         let after = std::mem::replace(&mut self.last, publication.number);
-        let (proposal, mut summary) = lane::validation::publication_proposal(
-            publication,
-            after,
-            &StoreView::new(&self.tables),
-        )?;
-        ledger::apply(&mut self.tables, self.last, &proposal)?;
-        if let Proposal::Publish { skipped, .. } = proposal {
-            let reasons = skipped.into_iter();
-            summary.notes.extend(
-                reasons.map(|reason| format!("Skipped unless a store has the record: {reason}")),
-            );
-        }
+        let store = StoreView::new(&self.tables);
+        let (edit, mut summary) = lane::validation::publication_edit(publication, after, &store)?;
+        let reasons = edit.skipped.iter();
+        summary.notes.extend(
+            reasons.map(|reason| format!("Skipped unless a store has the record: {reason}")),
+        );
+        ledger::apply_edit(&mut self.tables, self.last, edit, 0)?.map_err(anyhow::Error::msg)?;
         Ok(summary)
     }
 }

@@ -217,6 +217,7 @@ fn read_file(
         bytes: bytes.into(),
         map: read_column_map(args.map.as_deref())?,
         dry_run: false,
+        starts_at: None,
     };
     Ok(read_records(&source, currency, Arc::new(SystemRandom))?)
 }

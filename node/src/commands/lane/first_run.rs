@@ -10,7 +10,7 @@ use jiff::tz::TimeZone;
 use lane::{LANE_FILE, Lane};
 use lane_http::import::{ImportSource, import};
 use lane_http::pins;
-use ledger::{Outcome, Proposal, StoreView};
+use ledger::{Edit, StoreView};
 use money::Rate;
 
 use super::LaneArgs;
@@ -76,7 +76,7 @@ pub fn required_step(lane: Option<&Lane>) -> Option<FirstRun> {
     let Some(lane) = lane else {
         return Some(FirstRun::NoLane);
     };
-    let people = lane.read_committed(|tables| StoreView::new(tables).employees());
+    let people = lane.read_tentative(|tables| StoreView::new(tables).employees());
     // Only the first lane needs setup. A lane that has joined will receive the employees shortly.
     let is_first = lane.identity().number == 1;
     let nobody = people.is_ok_and(|people| people.is_empty());
@@ -135,7 +135,7 @@ pub async fn set_up_store(lane: &Lane, query: Query) -> anyhow::Result<QueryRepl
     let here = here
         .iana_name()
         .filter(|name| name.contains('/') && !name.starts_with("Etc/"));
-    let current_settings = lane.read_committed(|tables| Ok(StoreView::new(tables).settings()))?;
+    let current_settings = lane.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
     let settings = Settings {
         store_name: name,
         currency: country.currency.parse()?,
@@ -161,11 +161,12 @@ pub async fn set_up_store(lane: &Lane, query: Query) -> anyhow::Result<QueryRepl
     let mut records = vec![Record::Settings(settings)];
     records.extend(taxes.into_iter().map(Record::Tax));
     // Add the employee last, so that everything else is ready by the time anyone can sign in.
-    propose_records(lane, records).await?;
+    lane.edit(Edit::new(FIRST_EMPLOYEE, records)).await?;
     if catalog == InitialCatalog::Sample {
         import_sample(lane).await?;
     }
-    propose_records(lane, vec![Record::Employee(employee)]).await?;
+    lane.edit(Edit::new(FIRST_EMPLOYEE, vec![Record::Employee(employee)]))
+        .await?;
     Ok(QueryReply::SetUp { employee: id })
 }
 
@@ -202,21 +203,6 @@ fn taxes(country: &Country, percent: Option<&str>) -> anyhow::Result<Vec<TaxCate
         })
     });
     taxes.into_iter().collect()
-}
-
-async fn propose_records(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
-    let author = FIRST_EMPLOYEE.to_owned();
-    match lane
-        .propose(&Proposal::Reference {
-            author,
-            at_ms: lane.providers().clock.wall_ms(),
-            records,
-        })
-        .await?
-    {
-        Outcome::Refused { reason } => bail!("{reason}"),
-        _ => Ok(()),
-    }
 }
 
 #[cfg(test)]

@@ -34,6 +34,7 @@ pub async fn handle_query(
     let source = ImportSource {
         map,
         dry_run,
+        starts_at: None,
         kind: Some("items".to_owned()),
         author: manager.employee.0,
         bytes: bytes.into(),

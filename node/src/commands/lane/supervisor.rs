@@ -15,16 +15,11 @@ use tokio::sync::watch;
 
 use super::{LaneArgs, first_run};
 use crate::commands::shutdown_requested;
+use crate::production::{PANIC_EXIT_CODE, RestartBackoff};
 use crate::report::Report;
 
-/// A crash within this time of starting counts as a quick crash. The supervisor stops restarting a process
-/// after `QUICK_CRASHES_MAX` quick crashes in a row.
-const QUICK_CRASH_TIME: Duration = Duration::from_secs(1);
-const QUICK_CRASHES_MAX: u32 = 10;
-/// The exit code of a Rust program that panicked.
-const PANIC_EXIT_CODE: i32 = 101;
-/// The time that a process has to exit before it is killed. Killing it loses no data.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(20);
+/// The time that a process has to exit before it is killed. A lane may need 25 s to hand over its vote.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     let mut lane = Command::from(current_exe_command()?);
@@ -68,8 +63,8 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     ))
 }
 
-/// Runs a process, restarting it after crashes, until it exits on its own, crashes repeatedly, or `stop` is
-/// set.
+/// Runs a process, restarting it after crashes, until it exits on its own or `stop` is set. Repeated crashes
+/// delay the restart but never end the attempts, because nobody may be there to start the register.
 async fn keep_running(
     name: &str,
     mut command: Command,
@@ -81,7 +76,7 @@ async fn keep_running(
     #[cfg(unix)]
     command.process_group(0);
     let mut stop = stop.subscribe();
-    let mut quick_crashes = 0;
+    let mut backoff = RestartBackoff::default();
     loop {
         let (started, mut child) = (Instant::now(), command.spawn()?);
         let lifeline = child.stdin.take();
@@ -93,15 +88,15 @@ async fn keep_running(
             drop(lifeline);
             return tokio::time::timeout(CLOSE_TIMEOUT, child.wait()).await?;
         };
-        quick_crashes = if started.elapsed() < QUICK_CRASH_TIME {
-            quick_crashes + 1
-        } else {
-            0
-        };
         let crashed = status.code().is_none_or(|code| code == PANIC_EXIT_CODE);
-        if !crashed || quick_crashes == QUICK_CRASHES_MAX {
+        if !crashed {
             return Ok(status);
         }
         eprintln!("The {name} exited ({status}) and is being restarted.");
+        backoff = backoff.after_failure(started.elapsed());
+        let stopped = stop.wait_for(|stop| *stop);
+        if tokio::time::timeout(backoff.delay(), stopped).await.is_ok() {
+            return Ok(status);
+        }
     }
 }

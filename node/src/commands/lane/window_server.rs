@@ -236,7 +236,7 @@ fn update_for_event(lane: &Lane, event: &Event) -> Option<Update> {
             number, report, at, ..
         }) => {
             let settings = lane
-                .read_committed(|tables| Ok(StoreView::new(tables).settings()))
+                .read_tentative(|tables| Ok(StoreView::new(tables).settings()))
                 .ok()?;
             let document = lane.z_report_document(*number, report, *at, &settings, false);
             Some(Update::ReportZ(devices::render_text(&document)))

@@ -50,8 +50,11 @@ pub async fn listen(dir: &Path) -> io::Result<(TcpListener, LinkAddress)> {
         window_secret: SystemRandom.next_id(),
         lane_secret: SystemRandom.next_id(),
     };
-    let file = tempfile::NamedTempFile::new_in(dir)?;
-    std::fs::write(&file, serde_json::to_vec(&address)?)?;
+    let json = serde_json::to_vec(&address)?;
+    let file = storage::borrow_reserve(dir, || {
+        let file = tempfile::NamedTempFile::new_in(dir)?;
+        std::fs::write(&file, &json).map(|()| file)
+    })?;
     file.persist(dir.join(ADDRESS_FILE))?;
     Ok((listener, address))
 }
