@@ -2,7 +2,7 @@
 //! same points.
 //!
 //! The run is checked using receipts only. Spending must never exceed the balance, and the whole balance must
-//! be spendable in the end.
+//! be spendable in the end. Every receipt must reach the lanes of its store and head office exactly once.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -19,10 +19,11 @@ use model::{
 use tokio::time::{Instant, sleep};
 use wire::{HqPublishRequest, HqRecord};
 
-use crate::checks::{Check, unsettled_reason};
+use crate::accounts::ObservedResponse;
+use crate::checks::{Check, Discrepancies, check_receipts_only, unsettled_reason};
 use crate::fixtures;
 use crate::random::SimRng;
-use crate::store::{LaneSlot, Store};
+use crate::store::{AcknowledgedSale, LaneSlot, Store};
 
 const CUSTOMER: &str = "900";
 const GIFT_CARD: &str = "G-CHAIN";
@@ -117,7 +118,12 @@ impl TwoStores {
         };
         // Send a cash payment first, to complete any sale that an earlier process left open.
         for command in [&sign_in, &CASH].into_iter().chain(commands) {
-            let printed = match process.execute_command(command.clone()).await {
+            let requested_at = Instant::now();
+            let response = process.execute_command(command.clone()).await;
+            if response.is_some() {
+                self.stores[0].check_latency(slot, command, requested_at);
+            }
+            let printed = match response {
                 Some(Ok(done)) => done.events.into_iter().find_map(|event| match event {
                     model::Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
                     _ => None,
@@ -126,11 +132,47 @@ impl TwoStores {
                 Some(Err(_)) => process.lane.view().borrow().register.last_receipt.clone(),
                 None => return,
             };
-            let mut receipts = self.receipts.lock().unwrap_or_else(PoisonError::into_inner);
-            receipts.extend(
-                printed.map(|receipt| ((slot.name.clone(), receipt.id.to_string()), *receipt)),
-            );
+            if let Some(receipt) = printed {
+                self.record_receipt(slot, *receipt, requested_at);
+            }
         }
+    }
+
+    /// Records a receipt, unless it was seen before. The first store keeps the accounts for both.
+    fn record_receipt(&self, slot: &LaneSlot, receipt: Receipt, requested_at: Instant) {
+        let mut receipts = self.receipts.lock().unwrap_or_else(PoisonError::into_inner);
+        let key = (slot.name.clone(), receipt.id.to_string());
+        receipts.entry(key).or_insert_with(|| {
+            let first = &self.stores[0];
+            let response = ObservedResponse {
+                lane: slot.name.clone(),
+                requested_at,
+                responded_at: Instant::now(),
+                at_ms: first.timeline.elapsed_ms(),
+            };
+            first.accounts.record_receipt(&receipt, response);
+            receipt
+        });
+    }
+
+    /// Checks that each store's lanes and head office hold exactly the receipts that customers received.
+    fn check_receipts(&self) -> anyhow::Result<Discrepancies> {
+        let receipts = self.receipts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tally = Discrepancies::default();
+        for store in &self.stores {
+            let mut sales = Vec::new();
+            for (slot, process) in store.running_lanes() {
+                let issued = receipts.iter().filter(|((name, _), _)| *name == slot.name);
+                sales.extend(issued.map(|(_, receipt)| AcknowledgedSale {
+                    lane: process.lane.identity().lane,
+                    // The receipt's position in the journal is not needed for this check.
+                    seq: 0,
+                    receipt: receipt.clone(),
+                }));
+            }
+            tally = check_receipts_only(store, &sales, tally)?;
+        }
+        Ok(tally)
     }
 
     /// Makes a sale that is too small to earn a point, and pays with the given method.
@@ -194,12 +236,16 @@ impl TwoStores {
         )
     }
 
-    /// Spends the remaining balances in the second store after all faults have ended, then checks the totals.
-    pub async fn drain_and_check(&self) {
-        let [first, second] = &self.stores;
+    /// Completes the sales that crashes have left open.
+    pub async fn finish_sales(&self) {
         for slot in self.stores.iter().flat_map(|store| store.slots()) {
             self.serve(&slot, &[]).await;
         }
+    }
+
+    /// Spends the remaining balances in the second store after all faults have ended, then checks the totals.
+    pub async fn drain_and_check(&self) -> anyhow::Result<Discrepancies> {
+        let [first, second] = &self.stores;
         self.wait_until_settled().await;
         sleep(QUIET_PERIOD).await;
         first.timeline.record_event(
@@ -217,6 +263,7 @@ impl TwoStores {
         let (points, minor) = self.spent();
         let message =
             format!("{points} of {POINTS} points and {minor} of {CARD_MINOR} cents were spent");
+        first.timeline.record_judged(Check::Credit, 1);
         if points > POINTS || minor > CARD_MINOR {
             first
                 .timeline
@@ -226,11 +273,22 @@ impl TwoStores {
                 .timeline
                 .record_violation(Check::Credit, "customer", message);
         }
+        self.wait_until_settled().await;
+        Ok(Discrepancies {
+            false_exceptions: self.check_exceptions(),
+            ..self.check_receipts()?
+        })
+    }
+
+    /// Reports every exception that should not have been raised, and returns their number.
+    fn check_exceptions(&self) -> u64 {
+        let (first, mut count) = (&self.stores[0], 0);
         for (slot, process) in self.stores.iter().flat_map(|store| store.running_lanes()) {
             let exceptions = process
                 .lane
                 .read_committed(|tables| StoreView::new(tables).exception_list())
                 .unwrap_or_default();
+            (first.timeline).record_judged(Check::NoFalseExceptions, exceptions.len());
             // A lane that recovered must have resolved its stranded sales and reservations.
             let is_stranded = |kind| {
                 matches!(
@@ -247,8 +305,10 @@ impl TwoStores {
                     &slot.name,
                     wrong.message.to_string(),
                 );
+                count += 1;
             }
         }
+        count
     }
 
     pub async fn close(&self) {

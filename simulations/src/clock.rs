@@ -2,8 +2,10 @@
 //!
 //! Virtual time is tokio's paused clock: it stops while any task can run and jumps to the next timer when
 //! none can. All lanes share it. Each lane has a wall clock with its own offset and drift, and a monotonic
-//! clock that stops while the machine is suspended, as on Linux. openraft uses tokio's timers, which keep
-//! running during a suspend.
+//! clock that counts a suspend, like `CLOCK_BOOTTIME`, but stops while a virtual machine is paused. Both delay
+//! the lane's timers. openraft uses tokio's timers, which are not delayed.
+//!
+//! Both clocks are driven by the same oscillator, so drift also skews the monotonic clock and its timers.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -25,6 +27,8 @@ pub struct SimClock {
     initial_uptime: Duration,
     /// The total time that the machine has been suspended, in microseconds.
     suspended_us: Arc<AtomicU64>,
+    /// The part of `suspended_us` that the monotonic clock did not count.
+    paused_us: AtomicU64,
 }
 
 /// The offset and drift of a wall clock.
@@ -34,6 +38,10 @@ struct Wall {
     /// The drift from `since` onward, in parts per million.
     drift_ppm: i64,
     since: Instant,
+    /// The time gained through drift before `since`, in nanoseconds.
+    gained_ns: i64,
+    /// The lowest drift so far, or 0 if the clock has never been slow.
+    slowest_ppm: i64,
 }
 
 impl Wall {
@@ -41,6 +49,19 @@ impl Wall {
         let elapsed_ms = i64::try_from(self.since.elapsed().as_millis()).unwrap_or(i64::MAX);
         let drifted_ms = elapsed_ms.saturating_mul(self.drift_ppm) / 1_000_000;
         self.offset_ms.saturating_add(drifted_ms)
+    }
+
+    /// Returns the total time gained through drift, in nanoseconds. It is negative for a slow clock.
+    fn current_gain_ns(&self) -> i64 {
+        let gained = self.since.elapsed().as_nanos() as i128 * i128::from(self.drift_ppm);
+        self.gained_ns + (gained / 1_000_000) as i64
+    }
+
+    /// Returns the true time in which this clock advances by `duration` at its current rate.
+    fn true_duration(&self, duration: Duration) -> Duration {
+        let rate_ppm = 1_000_000_u128.saturating_add_signed(self.drift_ppm.into());
+        let ns = (duration.as_nanos() * 1_000_000).div_ceil(rate_ppm.max(1));
+        u64::try_from(ns).map_or(duration, Duration::from_nanos)
     }
 }
 
@@ -55,6 +76,8 @@ impl SimClock {
             offset_ms,
             drift_ppm,
             since: started_at,
+            gained_ns: 0,
+            slowest_ppm: drift_ppm.min(0),
         };
         SimClock {
             started_at,
@@ -62,6 +85,7 @@ impl SimClock {
             jumps: AtomicU64::new(0),
             initial_uptime,
             suspended_us: Arc::default(),
+            paused_us: AtomicU64::new(0),
         }
     }
 
@@ -81,7 +105,7 @@ impl SimClock {
         self.jumps.load(Ordering::Relaxed)
     }
 
-    /// Sets the wall clock's drift in parts per million and returns the previous value.
+    /// Sets the drift in parts per million and returns the previous value. Pending sleeps keep their rate.
     pub fn set_drift_ppm(&self, ppm: i64) -> i64 {
         let mut wall = self.wall();
         let before = wall.drift_ppm;
@@ -89,15 +113,39 @@ impl SimClock {
             offset_ms: wall.current_offset_ms(),
             drift_ppm: ppm,
             since: Instant::now(),
+            gained_ns: wall.current_gain_ns(),
+            slowest_ppm: wall.slowest_ppm.min(ppm),
         };
         before
     }
 
-    /// Records a suspend that has just ended. The monotonic clock did not advance during it, so pending
-    /// sleeps are extended by the same amount.
+    /// Returns the machine's uptime according to its own, drifting oscillator.
+    fn uptime(&self) -> Duration {
+        let gained_ns = self.wall().current_gain_ns();
+        let uptime = self.initial_uptime + self.started_at.elapsed();
+        let skew = Duration::from_nanos(gained_ns.unsigned_abs());
+        if gained_ns < 0 {
+            uptime.saturating_sub(skew)
+        } else {
+            uptime + skew
+        }
+    }
+
+    /// Records a suspend that has just ended. Timers did not advance during it, so pending sleeps
+    /// are extended by the same amount.
     pub fn record_suspend(&self, lasted: Duration) {
         let us = u64::try_from(lasted.as_micros()).unwrap_or(u64::MAX);
         self.suspended_us.fetch_add(us, Ordering::Relaxed);
+        // A slow clock does not fall further behind while it is stopped, or it would go backward.
+        let mut wall = self.wall();
+        wall.gained_ns -= us as i64 * wall.slowest_ppm / 1000;
+    }
+
+    /// Like [`SimClock::record_suspend`], for a paused virtual machine, whose monotonic clock also stopped.
+    pub fn record_pause(&self, lasted: Duration) {
+        self.record_suspend(lasted);
+        let us = u64::try_from(lasted.as_micros()).unwrap_or(u64::MAX);
+        self.paused_us.fetch_add(us, Ordering::Relaxed);
     }
 }
 
@@ -108,14 +156,14 @@ impl Clock for SimClock {
     }
 
     fn monotonic_time(&self) -> Duration {
-        let suspended = Duration::from_micros(self.suspended_us.load(Ordering::Relaxed));
-        (self.initial_uptime + self.started_at.elapsed()).saturating_sub(suspended)
+        let paused = Duration::from_micros(self.paused_us.load(Ordering::Relaxed));
+        self.uptime().saturating_sub(paused)
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
         let suspended_us = self.suspended_us.clone();
         let before_us = suspended_us.load(Ordering::Relaxed);
-        let awake_until = Instant::now() + duration;
+        let awake_until = Instant::now() + self.wall().true_duration(duration);
         Box::pin(async move {
             loop {
                 let stood_us = suspended_us.load(Ordering::Relaxed) - before_us;
@@ -134,14 +182,16 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn offset_and_drift_affect_only_the_wall_clock() {
+    async fn drift_affects_both_clocks_and_jumps_only_the_wall_clock() {
         let clock = SimClock::new(Instant::now(), -1_000, 500, Duration::from_secs(9));
         assert_eq!(clock.wall_ms(), START_UNIX_MS - 1_000);
-        clock.sleep(Duration::from_secs(100)).await;
+        let started_at = Instant::now();
+        clock.sleep(Duration::from_millis(100_050)).await;
+        assert_eq!(started_at.elapsed(), Duration::from_secs(100));
         assert_eq!(clock.wall_ms(), START_UNIX_MS - 1_000 + 100_050);
         clock.jump_by_ms(-3_600_000);
         assert_eq!(clock.wall_ms(), START_UNIX_MS - 3_601_000 + 100_050);
-        assert_eq!(clock.monotonic_time(), Duration::from_secs(109));
+        assert_eq!(clock.monotonic_time(), Duration::from_millis(109_050));
     }
 
     #[tokio::test(start_paused = true)]
@@ -150,9 +200,10 @@ mod tests {
         clock.sleep(Duration::from_secs(10)).await;
         assert_eq!(clock.set_drift_ppm(10_000), 0);
         assert_eq!(clock.wall_ms(), START_UNIX_MS + 10_000);
-        clock.sleep(Duration::from_secs(10)).await;
+        clock.sleep(Duration::from_millis(10_100)).await;
         assert_eq!(clock.wall_ms(), START_UNIX_MS + 20_100);
         assert_eq!(clock.set_drift_ppm(0), 10_000);
+        assert_eq!(clock.monotonic_time(), Duration::from_millis(20_100));
         clock.sleep(Duration::from_secs(10)).await;
         assert_eq!(clock.wall_ms(), START_UNIX_MS + 30_100);
     }
@@ -163,8 +214,10 @@ mod tests {
         let clock = SimClock::new(started_at, 0, 0, Duration::from_secs(1));
         let slept = clock.sleep(Duration::from_secs(5));
         tokio::time::sleep(Duration::from_secs(60)).await;
-        clock.record_suspend(Duration::from_secs(58));
-        assert_eq!(clock.monotonic_time(), Duration::from_secs(3));
+        clock.record_suspend(Duration::from_secs(8));
+        assert_eq!(clock.monotonic_time(), Duration::from_secs(61));
+        clock.record_pause(Duration::from_secs(50));
+        assert_eq!(clock.monotonic_time(), Duration::from_secs(11));
         slept.await;
         assert_eq!(started_at.elapsed(), Duration::from_secs(63));
         assert_eq!(clock.wall_ms(), START_UNIX_MS + 63_000);

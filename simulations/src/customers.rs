@@ -207,6 +207,11 @@ impl Customers {
         Some(credit.with.clone())
     }
 
+    /// Returns the position of the entry that issued a gift card or store credit.
+    pub fn credit_position(&self, number: &str) -> Option<JournalPosition> {
+        self.lock().credits.get(number).map(|credit| credit.at)
+    }
+
     /// Checks a lane's claim that a gift card or store credit is unknown or empty, and stops tracking that
     /// number. Returns an error message if the claim is unjustified.
     ///

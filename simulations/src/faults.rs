@@ -11,17 +11,18 @@ mod links;
 mod machines;
 mod members;
 mod recovery;
+mod switches;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::{Outcome, Proposal, Seq, StoreView};
+use ledger::{Edit, Seq, StoreView};
 use model::Command as SaleCommand;
 use model::{DrawerCommand, LineCommand};
-use providers::PeerId;
-use tokio::time::{Instant, sleep, sleep_until};
+use providers::{JoinHandle, PeerId};
+use tokio::time::{Instant, sleep_until};
 
-use crate::checks::{Check, PriceChangeResponse, PriceProposal, healthy_lanes};
+use crate::checks::{Check, PriceList, healthy_lanes};
 use crate::fixtures;
 use crate::random::SimRng;
 use crate::scenario::{FaultKind, FaultSpec, FaultTarget, Link, Range};
@@ -37,10 +38,6 @@ const SLOW_SYNC_MS: Range = (20, 300);
 /// The maximum number of disk operations before a `crash-midway` fault kills the process.
 const OPERATIONS_MAX: u64 = 60;
 const POLLS_MAX: u64 = 3_000;
-/// How long a manager waits for a change to become visible at a lane.
-const VISIBILITY_TIMEOUT: Duration = Duration::from_secs(20);
-/// How often a manager polls for a change to become visible.
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 pub struct FaultDriver {
     pub store: Arc<Store>,
@@ -55,6 +52,33 @@ pub struct FaultDriver {
     pub until: Instant,
     /// Receives the lanes that join because of this fault.
     pub joined: tokio::sync::mpsc::UnboundedSender<Arc<LaneSlot>>,
+}
+
+/// Starts a driver for each of the scenario's faults. All of them are undone by `until`.
+pub fn spawn_faults(
+    store: &Arc<Store>,
+    rng: &SimRng,
+    until: Instant,
+    joined: &tokio::sync::mpsc::UnboundedSender<Arc<LaneSlot>>,
+) -> Vec<JoinHandle<()>> {
+    let (scenario, mut faults) = (&store.scenario, Vec::new());
+    for (number, spec) in scenario.faults.iter().enumerate() {
+        let driver = FaultDriver {
+            store: store.clone(),
+            number,
+            first_ms: scenario.start_range_ms(spec.at),
+            duration_ms: scenario.to_virtual_range_ms(spec.duration),
+            repeat_after_ms: spec
+                .repeat_after
+                .map(|again| scenario.to_virtual_range_ms(again)),
+            spec: spec.clone(),
+            rng: rng.fork(&format!("fault {number}")),
+            until,
+            joined: joined.clone(),
+        };
+        faults.push(providers::spawn(driver.run()));
+    }
+    faults
 }
 
 impl FaultDriver {
@@ -112,7 +136,9 @@ impl FaultDriver {
                 }
             }
             FaultKind::RollingRestart => self.rolling_restart(duration).await,
+            FaultKind::SwitchOff | FaultKind::WallSwitch => self.switch_lane_off(end).await,
             FaultKind::WanDown => self.take_wan_down(end).await,
+            FaultKind::LaneWanDown => self.take_lane_wan_down(end).await,
             FaultKind::HqCrash => self.crash_hq(end).await,
             FaultKind::HqSlow => self.slow_down_hq(end).await,
             FaultKind::DiskErrors => self.inject_disk_errors(end).await,
@@ -131,6 +157,7 @@ impl FaultDriver {
             FaultKind::WipedDisk => self.wipe_disk(end).await,
             FaultKind::DeadVoter => self.kill_voter(end).await,
             FaultKind::CrashDuringReconfig => self.crash_during_reconfig(duration).await,
+            FaultKind::ManagerContinues => self.continue_where_waiting().await,
             FaultKind::MajorityLost => self.inject_majority_loss(end).await,
             FaultKind::NightShutdown => self.shut_down_overnight(end).await,
             FaultKind::NewPrices => self.change_prices().await,
@@ -217,8 +244,11 @@ impl FaultDriver {
                 let slot = self.lane(number)?;
                 slot.process().map(|process| (slot, process))
             }
-            FaultTarget::Any => {
+            FaultTarget::Any | FaultTarget::Follower => {
                 let mut running = self.store.running_lanes();
+                if self.spec.lane == FaultTarget::Follower {
+                    running.retain(|(slot, _)| !self.is_leader(slot));
+                }
                 if running.is_empty() {
                     None
                 } else {
@@ -242,6 +272,7 @@ impl FaultDriver {
     fn pick_machine(&mut self) -> Option<Arc<LaneSlot>> {
         match self.spec.lane {
             FaultTarget::Leader => self.store.leader().map(|(slot, _)| slot),
+            FaultTarget::Follower => self.pick_target().map(|(slot, _)| slot),
             FaultTarget::Lane(number) => self.lane(number),
             FaultTarget::Any => Some(self.rng.pick(&self.store.slots()).clone()),
         }
@@ -307,15 +338,34 @@ impl FaultDriver {
         for (from, to) in &cuts {
             self.store.fabric.cut(from, to);
         }
-        sleep_until(end).await;
-        for (from, to) in &cuts {
-            self.store.fabric.heal(from, to);
+        let heal = async {
+            sleep_until(end).await;
+            for (from, to) in &cuts {
+                self.store.fabric.heal(from, to);
+            }
+            self.store.timeline.end_fault(fault_id);
+            self.store
+                .timeline
+                .record_event("network", format!("{message} healed"));
+            self.store.repeat_announcements();
+        };
+        futures::join!(self.measure_failover_after_cut(), heal);
+    }
+
+    /// Measures the failover if the scenario limits it, and the leader has just been cut off from lanes that
+    /// must be able to commit without it.
+    async fn measure_failover_after_cut(&self) {
+        let limit = self.store.scenario.expect.failover_max;
+        let Some((limit, (leader, _))) = limit.zip(self.store.leader()) else {
+            return;
+        };
+        let healthy = healthy_lanes(&self.store, Duration::ZERO);
+        if !healthy.contains_key(&leader.number()) {
+            let mut survivors = self.store.running_lanes();
+            survivors.retain(|(slot, _)| healthy.contains_key(&slot.number()));
+            let limit = Duration::from_millis(limit.0);
+            self.measure_failover(limit, survivors).await;
         }
-        self.store.timeline.end_fault(fault_id);
-        self.store
-            .timeline
-            .record_event("network", format!("{message} healed"));
-        self.store.repeat_announcements();
     }
 
     async fn crash(
@@ -330,7 +380,8 @@ impl FaultDriver {
         self.store.kill_lane(&slot, crash_kind);
         if led && let Some(limit) = self.store.scenario.expect.failover_max {
             let limit = Duration::from_millis(limit.0);
-            self.measure_failover(limit).await;
+            self.measure_failover(limit, self.store.running_lanes())
+                .await;
         }
         sleep_until(end).await;
         self.store.start_lane(&slot).await;
@@ -360,9 +411,8 @@ impl FaultDriver {
     /// Journals a fact on a surviving lane, and measures the time until the fact is committed and that lane
     /// has applied it. Each call uses a different lane, because the time differs between the next leader and
     /// its followers.
-    async fn measure_failover(&self, limit: Duration) {
+    async fn measure_failover(&self, limit: Duration, running: Vec<(Arc<LaneSlot>, SimProcess)>) {
         let turn = self.store.counters().failovers_ms.len();
-        let running = self.store.running_lanes();
         let Some((slot, process)) = running.get(turn % running.len().max(1)) else {
             return;
         };
@@ -379,7 +429,8 @@ impl FaultDriver {
         let timeline = &self.store.timeline;
         match applied {
             Some(applied) if applied >= seq && took <= limit => {
-                let message = format!("its next fact was committed {took:?} after the leader died");
+                let message =
+                    format!("its next fact was committed {took:?} after the leader was lost");
                 timeline.record_event(&slot.name, message);
             }
             _ => {
@@ -441,7 +492,7 @@ impl FaultDriver {
             .read_committed(|tables| StoreView::new(tables).entry_count())
             .unwrap_or(0);
         sleep_until(end).await;
-        if self.store.office.acknowledged_cursor(self.store.id) < applied {
+        if self.store.office.acknowledged_entries(self.store.id) < applied {
             timeline.record_violation(Check::MakesProgress, "hq", "its backlog did not shrink");
         }
     }
@@ -533,7 +584,7 @@ impl FaultDriver {
 
     /// Has a manager change prices at a lane and then read back the current prices.
     async fn change_prices(&mut self) {
-        let Some((slot, process)) = self.pick_target() else {
+        let Some((slot, process, _in_use)) = self.pick_open_lane() else {
             return;
         };
         let Some(number) = self
@@ -543,81 +594,55 @@ impl FaultDriver {
             return;
         };
         let (records, prices) = fixtures::random_prices(&mut self.rng, number);
-        let command = Proposal::Reference {
-            at_ms: process.lane.providers().clock.wall_ms(),
-            author: "manager".to_owned(),
-            records,
-        };
+        self.store
+            .update_history(|history| history.record_change(prices.clone()));
         let fault_id = self.record_start(&[&slot], Vec::new());
-        let requested_us = self.now_us();
-        let (began, proposed) = (Instant::now(), process.propose(command).await);
-        if proposed.is_err()
-            && healthy_lanes(&self.store, began.elapsed()).contains_key(&slot.number())
-        {
-            let message = "a majority is healthy, but a manager's change failed";
-            self.store
-                .timeline
-                .record_violation(Check::MakesProgress, &slot.name, message);
-        }
-        let response = match &proposed {
-            Ok(Outcome::Changed { version }) => Some(PriceChangeResponse {
-                at_us: self.now_us(),
-                version: version.0,
-            }),
-            _ => None,
+        let version =
+            |tables: &dyn ledger::Tables| Ok(catalog::Reference::version(&StoreView::new(tables)));
+        let before = process.lane.read_tentative(version).unwrap_or_default();
+        let began = Instant::now();
+        let is_healthy = |began: Instant| {
+            healthy_lanes(&self.store, began.elapsed()).contains_key(&slot.number())
         };
-        self.store.update_history(|history| {
-            history.record_change(PriceProposal {
-                requested_us,
-                response,
-                prices,
-            });
-        });
-        let message = match proposed {
-            Ok(outcome) => format!("a manager changed prices: {outcome:?}"),
-            Err(failure) => format!("a manager could not change prices: {failure}"),
-        };
-        self.store.timeline.record_event(&slot.name, message);
-        self.store.timeline.end_fault(fault_id);
-        if let Some(response) = response {
-            self.read_prices(&slot, &process, requested_us, response.version)
-                .await;
+        let result = process.edit(Edit::new("manager", records)).await;
+        self.record_price_change_cost(
+            &slot,
+            result.as_ref().and_then(|result| result.as_ref().err()),
+        );
+        let timeline = &self.store.timeline;
+        timeline.record_event(&slot.name, format!("a manager changes prices: {result:?}"));
+        timeline.end_fault(fault_id);
+        let wrong = |message| timeline.record_violation(Check::EditsMerge, &slot.name, message);
+        if !slot.is_current_incarnation(process.run) {
+            return;
         }
-    }
-
-    /// Waits until the lane has applied the change, then records the prices that the lane shows. Because of
-    /// the wait, this is equivalent to reading from the leader.
-    async fn read_prices(
-        &mut self,
-        slot: &LaneSlot,
-        process: &SimProcess,
-        requested_us: u64,
-        version: u64,
-    ) {
-        let deadline = Instant::now() + VISIBILITY_TIMEOUT;
-        while slot.is_current_incarnation(process.run) && Instant::now() < deadline {
-            let read = process.lane.read_committed(|tables| {
-                let view = StoreView::new(tables);
-                let seen = catalog::Reference::version(&view).0 >= version;
-                seen.then(|| view.items_after(None, fixtures::ITEMS_MAX))
-                    .transpose()
-            });
-            if let Ok(Some(items)) = read {
-                let now_us = self.now_us();
-                self.store.update_history(|history| {
-                    for item in &items {
-                        history.record_read(&item.id, requested_us, now_us, item.price.minor());
-                    }
-                });
-                return;
+        let Ok(read) = process
+            .lane
+            .read_tentative(|tables| PriceList::read(&StoreView::new(tables)))
+        else {
+            return;
+        };
+        let is_shown = prices
+            .iter()
+            .all(|(item, price)| read.prices.get(item) == Some(price));
+        // If another change set arrived in the meantime, it may be newer.
+        let since = process
+            .lane
+            .read_tentative(|tables| StoreView::new(tables).change_sets_since(before));
+        let is_only_change = since.is_ok_and(|since| since.len() <= 1);
+        match result {
+            Some(Ok(_)) if !is_shown && is_only_change => {
+                wrong(format!(
+                    "a manager set {prices:?}, but the lane shows {read:?}"
+                ));
             }
-            sleep(POLL_INTERVAL).await;
+            Some(Err(error)) if is_healthy(began) => {
+                wrong(format!("a change failed: {error}"));
+            }
+            _ => {}
         }
-    }
-
-    pub(self) fn now_us(&self) -> u64 {
-        let since = self.store.timeline.started_at().elapsed();
-        u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
+        self.store
+            .update_history(|history| history.record_read(read));
     }
 }
 

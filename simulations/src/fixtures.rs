@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use catalog::{
     ConflictRule, Customer, CustomerDetail, CustomerId, Department, Employee, EmployeeId, Item,
-    ItemCode, ItemId, OfflinePolicy, OfflineRule, Permission, PointsValue, Record, RecordKind,
-    ResourceKind, Role, SellingOptions, Settings, TaxCategory,
+    ItemCode, ItemId, Permission, PointsValue, Record, RecordKind, Role, SellingOptions, Settings,
+    TaxCategory,
 };
 use model::{Command, ItemCommand, ReturnCommand};
 use money::{Currency, Money, Rate, Unit};
@@ -55,17 +55,6 @@ const DEPOSIT: (&str, i64) = ("COLA", 10);
 const WEIGHED_CENTS: i64 = 152;
 /// The price of a gift card, in cents.
 const GIFT_CARD_CENTS: i64 = 2_000;
-
-/// Returns an item's initial price in cents, or 0 for an unknown item.
-pub fn initial_price_minor(item: &str) -> i64 {
-    let piece = UNIT_ITEMS.iter().find(|(id, ..)| *id == item);
-    match piece {
-        Some((_, cents, _)) => *cents,
-        None if item == WEIGHED_ITEM => WEIGHED_CENTS,
-        None if item == GIFT_CARD_ITEM => GIFT_CARD_CENTS,
-        None => 0,
-    }
-}
 
 pub fn has_account(customer: &CustomerId) -> bool {
     CUSTOMER_IDS.contains(&customer.0.as_str())
@@ -123,9 +112,6 @@ limit = { basket = 1 }
 
 /// The credit limit for each customer account, in cents. Only some scenarios enforce a credit limit.
 pub const CREDIT_LIMIT_MINOR: i64 = 4_000;
-
-/// The most offline risk that a lane may accept per day, in cents.
-const RISK_MAX_MINOR: u32 = 10_000;
 
 /// Ten points are worth half a dollar.
 const POINTS_WORTH: PointsValue = PointsValue {
@@ -205,7 +191,7 @@ fn promotions(scenario: &Scenario) -> String {
     file
 }
 
-fn item(id: &str, cents: i64, tax: &str) -> Item {
+pub fn item(id: &str, cents: i64, tax: &str) -> Item {
     Item {
         id: ItemId::from(id),
         description: id.to_lowercase(),
@@ -217,8 +203,6 @@ fn item(id: &str, cents: i64, tax: &str) -> Item {
             Unit::Each
         },
         price: Money::from_minor(cents, CURRENCY),
-        earlier_prices: Vec::new(),
-        price_since: Default::default(),
         tax: tax.into(),
         age_min: (id == RESTRICTED_ITEM).then_some(AGE_MIN),
         deposit: (id == DEPOSIT.0).then(|| Money::from_minor(DEPOSIT.1, CURRENCY)),
@@ -250,21 +234,9 @@ fn employee(id: &str, name: &str, role: Role) -> Record {
 
 /// Returns the store settings. Supervisors may void abandoned sales.
 fn settings(scenario: &Scenario) -> Settings {
-    let rules = if scenario.allows_offline_risk {
-        BTreeMap::from([(ResourceKind::Offer, OfflineRule::Accept)])
-    } else {
-        BTreeMap::from(
-            [ResourceKind::CustomerLimit, ResourceKind::Voucher]
-                .map(|kind| (kind, OfflineRule::Refuse)),
-        )
-    };
     Settings {
-        offline: Box::new(OfflinePolicy {
-            rules,
-            risk_max_minor: Some(RISK_MAX_MINOR),
-            coupons_need_head_office: false,
-        }),
-        // The price check expects changes to take effect in log order.
+        offline: Box::new(scenario.offline_policy.to_settings()),
+        // With this rule, no publication is held back for a manager.
         conflicts: BTreeMap::from([(RecordKind::Prices, ConflictRule::HeadOffice)]),
         permissions: BTreeMap::from([(Permission::VoidSale, Role::Supervisor)]),
         points: POINTS_WORTH,

@@ -3,7 +3,8 @@
 //! Head office runs its real SQLite database in a process that can be killed and restarted. The process may
 //! be killed immediately or mid-operation, with or without a power cut.
 //!
-//! The WAN goes up and down and loses requests and responses. A lost response is the interesting case,
+//! The WAN goes up and down, for the whole store or for one lane. It has a limited bandwidth, and it loses
+//! requests and responses. A lost response is the interesting case,
 //! because head office has received the batch but the store does not know that. A response that arrives after
 //! the timeout is equivalent to a lost one.
 //!
@@ -19,8 +20,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::future::BoxFuture;
 use hq::{HqStore, SqliteStore};
-use ledger::StoreId;
-use providers::Clock;
+use ledger::{Entry, LaneId, Seq, StoreId};
+use providers::{Clock, PeerId};
+use serde::Serialize;
 use sync::{HqLink, HqLinkError};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
@@ -35,6 +37,7 @@ use crate::network::SimEndpoint;
 use crate::random::SimRng;
 use crate::scenario::Range;
 use crate::store::CrashKind;
+use crate::wan::{WanDirection, WanLine};
 
 /// How long a lost request takes to fail, in milliseconds. Some values in this range exceed the uploader's
 /// own timeout and some do not.
@@ -50,6 +53,8 @@ pub struct WanQuality {
     pub delay_ms: (u64, u64),
     pub lost_requests_permille: u64,
     pub lost_responses_permille: u64,
+    /// The bandwidth in each direction, or `None` if it is unlimited.
+    pub bits_per_s: Option<u64>,
 }
 
 /// The simulated head office and its WAN link.
@@ -58,6 +63,7 @@ pub struct SimHeadOffice {
     /// The running process, if any.
     process: Mutex<Option<Process>>,
     clock: SimClock,
+    pub line: WanLine,
     /// Signaled when a store has a new balance transfer to send or receive.
     transfers_changed: watch::Sender<()>,
     inner: Mutex<Inner>,
@@ -137,8 +143,14 @@ struct Inner {
     wan: WanQuality,
     /// The number of faults that are currently keeping the WAN down.
     down: u32,
-    /// The cursor most recently acknowledged to each store.
+    /// The same number for the WAN connection of each machine, by network location.
+    down_at: BTreeMap<PeerId, u32>,
+    /// The number of times that a lane's request was handled.
+    requests: u64,
+    /// The number of entries in each store's journals at the most recent acknowledgment.
     acknowledged: BTreeMap<StoreId, u64>,
+    /// The largest number of entries ever acknowledged for each lane.
+    acknowledged_max: BTreeMap<LaneId, Seq>,
     /// The number of the last publication.
     published: u64,
     /// The extra response latency, in milliseconds.
@@ -160,7 +172,10 @@ impl SimHeadOffice {
             rng,
             wan,
             down: 0,
+            down_at: BTreeMap::new(),
+            requests: 0,
             acknowledged: BTreeMap::new(),
+            acknowledged_max: BTreeMap::new(),
             published: 0,
             extra_delay_ms: None,
             runs: 1,
@@ -169,6 +184,7 @@ impl SimHeadOffice {
             device,
             process: Mutex::new(Some(process)),
             clock,
+            line: WanLine::new(wan.bits_per_s),
             transfers_changed: watch::Sender::new(()),
             inner: Mutex::new(inner),
         }))
@@ -213,14 +229,14 @@ impl SimHeadOffice {
         let listed = listed.map_err(|error| error.to_string())?.publications;
         self.lock().published = listed.last().map_or(0, |last| last.number);
         for (id, acknowledged) in acknowledged {
-            let cursor = stores
+            let held = stores
                 .iter()
                 .find(|store| store.store == id)
-                .map_or(0, |store| store.cursor);
-            if cursor < acknowledged {
+                .map_or(0, |store| store.entries);
+            if held < acknowledged {
                 return Err(format!(
                     "it acknowledged {acknowledged} entries, but its database holds only \
-                     {cursor}"
+                     {held}"
                 ));
             }
         }
@@ -250,8 +266,40 @@ impl SimHeadOffice {
         self.lock().down -= 1;
     }
 
-    /// Returns the cursor most recently acknowledged to a store.
-    pub fn acknowledged_cursor(&self, store: StoreId) -> u64 {
+    /// Like [`SimHeadOffice::cut_wan`], but for the machine at one network location.
+    pub fn cut_wan_at(&self, location: &PeerId) {
+        *self.lock().down_at.entry(location.clone()).or_default() += 1;
+    }
+
+    pub fn restore_wan_at(&self, location: &PeerId) {
+        *self.lock().down_at.entry(location.clone()).or_default() -= 1;
+    }
+
+    /// Returns the number of lanes' requests that have been handled so far.
+    pub fn request_count(&self) -> u64 {
+        self.lock().requests
+    }
+
+    /// Returns how many entries of each of a store's journals are in the database, or `None` if head office
+    /// is down.
+    pub fn journal_lengths(&self, store: StoreId) -> Option<BTreeMap<LaneId, Seq>> {
+        let stores = self.try_query(async |db| db.stores().await)?.ok()?;
+        let own = stores.into_iter().filter(|summary| summary.store == store);
+        let lanes = own.flat_map(|summary| summary.lanes);
+        Some(lanes.map(|lane| (lane.lane, lane.entries)).collect())
+    }
+
+    /// Returns the largest number of a lane's entries that head office has ever acknowledged.
+    pub fn acknowledged_of_lane(&self, lane: LaneId) -> Seq {
+        self.lock()
+            .acknowledged_max
+            .get(&lane)
+            .copied()
+            .unwrap_or(0)
+    }
+
+    /// Returns the number of a store's entries that head office held at its most recent acknowledgment.
+    pub fn acknowledged_entries(&self, store: StoreId) -> u64 {
         self.lock().acknowledged.get(&store).copied().unwrap_or(0)
     }
 
@@ -279,7 +327,16 @@ impl SimHeadOffice {
         let taken = self.try_query(async |store| store.ingest(batch, received_ms).await);
         let taken = taken.ok_or_else(not_running)?;
         let ack = taken.map_err(|error| HqLinkError::Refused(error.to_string()))?;
-        self.lock().acknowledged.insert(id, ack.cursor);
+        let stores = self.try_query(async |store| store.stores().await);
+        let stores = stores.and_then(Result::ok).ok_or_else(not_running)?;
+        let mut inner = self.lock();
+        for store in stores.iter().filter(|store| store.store == id) {
+            inner.acknowledged.insert(id, store.entries);
+            for lane in &store.lanes {
+                let max = inner.acknowledged_max.entry(lane.lane).or_default();
+                *max = lane.entries.max(*max);
+            }
+        }
         Ok(ack)
     }
 }
@@ -311,6 +368,17 @@ impl SimHeadOffice {
         let result = self.try_query(async |db| db.next_publication(store, after, now_ms).await);
         let response = result.ok_or_else(not_running)?;
         response.map_err(|error| HqLinkError::Refused(error.to_string()))
+    }
+
+    fn entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+    ) -> Result<wire::PackedEntries, HqLinkError> {
+        let result = self.try_query(async |db| db.packed_entries(store, lane, from).await);
+        let page = result.ok_or_else(not_running)?;
+        page.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 
     fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
@@ -363,18 +431,28 @@ impl SimHqLink {
     }
 
     fn is_up(&self) -> bool {
-        self.end.is_plugged_in() && self.office.lock().down == 0
+        let inner = self.office.lock();
+        let down_here = inner.down_at.get(self.end.location());
+        self.end.is_plugged_in() && inner.down == 0 && down_here.is_none_or(|faults| *faults == 0)
     }
 
     /// Sends a message one way over the WAN and returns whether it arrived.
-    async fn transmit(&self, lost_permille: u64) -> bool {
+    async fn transmit(&self, direction: WanDirection, bytes: usize) -> bool {
         let (delay_ms, lost) = {
             let mut inner = self.office.lock();
             let wan = inner.wan;
             let delay_ms = inner.rng.between(wan.delay_ms.0, wan.delay_ms.1);
+            let lost_permille = match direction {
+                WanDirection::ToHeadOffice => wan.lost_requests_permille,
+                WanDirection::ToStore => wan.lost_responses_permille,
+            };
             (delay_ms, inner.rng.chance_permille(lost_permille))
         };
-        let was_up = self.is_up();
+        let was_up = self
+            .office
+            .line
+            .carry(direction, bytes, || self.is_up())
+            .await;
         tokio::time::sleep(Duration::from_millis(delay_ms)).await;
         was_up && !lost && self.is_up()
     }
@@ -404,59 +482,39 @@ impl SimHqLink {
         HqLinkError::Unreachable("no response over the simulated WAN".to_owned())
     }
 
-    /// Simulates sending a request to head office.
-    async fn send_request(&self) -> Result<(), HqLinkError> {
-        let wan = self.office.lock().wan;
-        if !self.transmit(wan.lost_requests_permille).await {
+    /// Simulates one call over the WAN. Every request to head office goes through this function.
+    ///
+    /// `handle` runs at head office if the request arrives. `request_bytes` and `response_bytes` give the
+    /// sizes of the two bodies on the wire.
+    async fn call<T>(
+        &self,
+        request_bytes: usize,
+        handle: impl Future<Output = Result<T, HqLinkError>>,
+        response_bytes: impl FnOnce(&T) -> usize,
+    ) -> Result<T, HqLinkError> {
+        if !self
+            .transmit(WanDirection::ToHeadOffice, request_bytes)
+            .await
+        {
             return Err(self.time_out().await);
         }
         self.maybe_delay().await;
-        Ok(())
-    }
-
-    /// Simulates sending the response back.
-    async fn send_response<T>(&self, response: Result<T, HqLinkError>) -> Result<T, HqLinkError> {
+        let response = handle.await;
+        self.office.lock().requests += 1;
+        let bytes = response.as_ref().map_or(0, response_bytes);
         self.maybe_delay().await;
-        let wan = self.office.lock().wan;
-        if !self.transmit(wan.lost_responses_permille).await {
+        if !self.transmit(WanDirection::ToStore, bytes).await {
             return Err(self.time_out().await);
         }
         response
     }
-}
 
-#[async_trait]
-impl HqLink for SimHqLink {
-    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
-        self.send_request().await?;
-        self.send_response(self.office.ingest(batch)).await
-    }
-
-    async fn next_publication(
-        &self,
-        store: StoreId,
-        after: u64,
-    ) -> Result<Option<HqPublication>, HqLinkError> {
-        self.send_request().await?;
-        self.send_response(self.office.next_publication(store, after))
-            .await
-    }
-
-    async fn fetch_receipt(
-        &self,
-        store: StoreId,
-        code: &str,
-    ) -> Result<Option<HqReceipt>, HqLinkError> {
-        self.send_request().await?;
-        self.send_response(self.office.receipt(store, code)).await
-    }
-
-    async fn request_reservations(
+    /// Handles a request about reservations at head office. An exchange waits until there are transfers.
+    async fn poll_reservations(
         &self,
         store: StoreId,
         request: HqReservationRequest,
     ) -> Result<HqReservationResponse, HqLinkError> {
-        self.send_request().await?;
         let waits = matches!(request, HqReservationRequest::Exchange { .. });
         let mut response = self.office.reservations(store, request);
         let (mut changes, until) = (
@@ -474,7 +532,77 @@ impl HqLink for SimHqLink {
                 .office
                 .reservations(store, HqReservationRequest::Exchange { sent, received });
         }
-        self.send_response(response).await
+        response
+    }
+}
+
+/// Returns the size of a message on the wire.
+fn encoded_len<T: Serialize>(message: &T) -> usize {
+    wire::encode(message).map_or(wire::MESSAGE_BYTES_MAX, |bytes| bytes.len())
+}
+
+#[async_trait]
+impl HqLink for SimHqLink {
+    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
+        let bytes = encoded_len(&batch);
+        self.call(bytes, async { self.office.ingest(batch) }, encoded_len)
+            .await
+    }
+
+    async fn next_publication(
+        &self,
+        store: StoreId,
+        after: u64,
+    ) -> Result<Option<HqPublication>, HqLinkError> {
+        let handle = async { self.office.next_publication(store, after) };
+        self.call(0, handle, encoded_len).await
+    }
+
+    async fn fetch_receipt(
+        &self,
+        store: StoreId,
+        code: &str,
+    ) -> Result<Option<HqReceipt>, HqLinkError> {
+        let handle = async { self.office.receipt(store, code) };
+        self.call(code.len(), handle, encoded_len).await
+    }
+
+    async fn fetch_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+    ) -> Result<Vec<Entry>, HqLinkError> {
+        let handle = async { self.office.entries(store, lane, from) };
+        let page = self.call(0, handle, encoded_len).await?;
+        page.unpack(store)
+            .map_err(|error| HqLinkError::Refused(error.to_string()))
+    }
+
+    async fn witness(
+        &self,
+        store: StoreId,
+        request: ledger::WitnessRequest,
+    ) -> Result<ledger::WitnessRecord, HqLinkError> {
+        let bytes = encoded_len(&request);
+        let handle = async {
+            let result = self
+                .office
+                .try_query(async |db| db.witness(store, request).await);
+            let response = result.ok_or_else(not_running)?;
+            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+        };
+        self.call(bytes, handle, encoded_len).await
+    }
+
+    async fn request_reservations(
+        &self,
+        store: StoreId,
+        request: HqReservationRequest,
+    ) -> Result<HqReservationResponse, HqLinkError> {
+        let bytes = encoded_len(&request);
+        self.call(bytes, self.poll_reservations(store, request), encoded_len)
+            .await
     }
 
     async fn hold_return(
@@ -482,8 +610,8 @@ impl HqLink for SimHqLink {
         store: StoreId,
         keep: HoldReturnRequest,
     ) -> Result<HoldReturnResponse, HqLinkError> {
-        self.send_request().await?;
-        self.send_response(self.office.hold_return(store, keep))
-            .await
+        let bytes = encoded_len(&keep);
+        let handle = async { self.office.hold_return(store, keep) };
+        self.call(bytes, handle, encoded_len).await
     }
 }

@@ -12,8 +12,8 @@
 //! that the checks catch the bugs they are meant to catch.
 //!
 //! Limitations: libp2p and mDNS are not simulated (`tests/` runs them in network namespaces), and neither is
-//! a lane that runs a different release. Monotonic time passes at the same rate on all lanes, although wall
-//! clocks drift and jump. The timers of a frozen process keep running, as under SIGSTOP. On a suspended
+//! a lane that runs a different release. Clock drift affects a lane's wall clock and monotonic clock, but not
+//! openraft's timers. The timers of a frozen process keep running, as under SIGSTOP. On a suspended
 //! machine, all timers stop except openraft's.
 
 mod accounts;
@@ -22,6 +22,7 @@ mod cashier;
 mod chain;
 mod checks;
 mod clock;
+mod cost;
 mod customers;
 mod discovery;
 pub mod disk;
@@ -29,6 +30,7 @@ pub mod executor;
 mod faults;
 mod fixtures;
 mod head_office;
+mod hours;
 mod log;
 pub mod mutants;
 pub mod network;
@@ -45,12 +47,15 @@ pub mod shrink;
 mod simulation;
 pub mod store;
 mod sweep;
+mod switches;
 mod terminal;
 mod timeline;
 pub mod trace;
+mod wan;
 
 pub use accounts::Overpayment;
-pub use checks::Check;
+pub use checks::{Check, JudgedCases};
+pub use cost::{CostIncident, CostMarks, HqLag, OutageCost, StoreRequest};
 pub use simulation::{Options, RunReport, replay, simulate};
 pub use sweep::{COVERAGE_MARKS, Sweep, SweepReport, SweepRow, sweep};
 pub use timeline::{TimelineEvent, Violation};

@@ -13,10 +13,10 @@ use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 use mimalloc::MiMalloc;
 use simulations::reduced::Contest;
-use simulations::scenario::{Cents, Scenario};
+use simulations::scenario::{Cents, Scenario, ScenarioSize};
 use simulations::{
-    Options, RunReport, Sweep, SweepRow, baskets, mutants, picture, scenario, shrink, simulate,
-    sweep,
+    JudgedCases, Options, RunReport, Sweep, SweepRow, baskets, mutants, picture, scenario, shrink,
+    simulate, sweep,
 };
 
 /// Simulations spend more time allocating than computing, so use a fast allocator.
@@ -56,6 +56,8 @@ enum Command {
         scenario: String,
         #[arg(long)]
         seed: u64,
+        #[command(flatten)]
+        size: ScenarioSize,
         /// Print the timeline and the lanes' logs (see RUST_LOG), even if nothing failed.
         #[arg(long)]
         verbose: bool,
@@ -72,6 +74,8 @@ enum Command {
         scenario: String,
         #[arg(long)]
         seed: u64,
+        #[command(flatten)]
+        size: ScenarioSize,
         /// The file to write the reduced scenario to.
         #[arg(long, default_value = "shrunk.toml")]
         out: PathBuf,
@@ -130,6 +134,8 @@ enum Command {
         /// seeds that have never been run (requires --within).
         #[arg(long, default_value = "20", value_parser = seeds)]
         seeds: (u64, u64),
+        #[command(flatten)]
+        size: ScenarioSize,
         /// Stop starting new simulations after this long, such as 90s or 10min.
         #[arg(long, value_parser = parse_duration_arg)]
         within: Option<Duration>,
@@ -200,18 +206,34 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
         Command::Run {
             scenario,
             seed,
+            size,
             verbose,
             timeline,
             inject,
         } => inject
             .map_or(Ok(()), |name| mutant_runner::inject_by_name(&name))
-            .and_then(|()| run(&scenario, seed, verbose, timeline.as_deref(), json)),
+            .and_then(|()| {
+                run(
+                    &one_scenario(&scenario)?.resized(size),
+                    seed,
+                    verbose,
+                    timeline.as_deref(),
+                    json,
+                )
+            }),
         Command::Shrink {
             scenario,
             seed,
+            size,
             out,
             runs,
-        } => shrink(&scenario, seed, &out, runs, json),
+        } => shrink(
+            one_scenario(&scenario)?.resized(size),
+            seed,
+            &out,
+            runs,
+            json,
+        ),
         Command::Mutants {
             mut only,
             quick,
@@ -237,6 +259,7 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
         Command::Sweep {
             scenario,
             seeds,
+            size,
             within,
             keep_going,
             twice,
@@ -244,7 +267,7 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
         } => {
             let machine = available_parallelism().map_or(1, usize::from);
             let plan = scenario::load_by_name(&scenario).map(|scenarios| Sweep {
-                scenarios,
+                scenarios: Vec::from_iter(scenarios.into_iter().map(|one| one.resized(size))),
                 seeds,
                 within,
                 keep_going,
@@ -268,7 +291,7 @@ fn list(json: bool) -> anyhow::Result<bool> {
         return Ok(true);
     }
     for scenario in scenarios {
-        println!("{:<14} {}", scenario.name, scenario.description);
+        println!("{:<20} {}", scenario.name, scenario.description);
     }
     Ok(true)
 }
@@ -283,8 +306,14 @@ fn one_scenario(name: &str) -> anyhow::Result<Scenario> {
     Ok(scenarios.remove(0))
 }
 
-fn shrink(name: &str, seed: u64, out: &Path, runs: u64, json: bool) -> anyhow::Result<bool> {
-    let scenario = one_scenario(name)?;
+fn shrink(
+    scenario: Scenario,
+    seed: u64,
+    out: &Path,
+    runs: u64,
+    json: bool,
+) -> anyhow::Result<bool> {
+    let name = scenario.cli_name();
     let shrunk = shrink::shrink(&scenario, seed, runs, &mut |line| eprintln!("  {line}"))?;
     let Some(shrunk) = shrunk else {
         anyhow::bail!("{name} does not fail with seed {seed}, so there is nothing to shrink");
@@ -314,13 +343,12 @@ fn shrink(name: &str, seed: u64, out: &Path, runs: u64, json: bool) -> anyhow::R
 }
 
 fn run(
-    name: &str,
+    scenario: &Scenario,
     seed: u64,
     verbose: bool,
     timeline: Option<&Path>,
     json: bool,
 ) -> anyhow::Result<bool> {
-    let scenario = &one_scenario(name)?;
     let options = Options {
         with_log: verbose,
         ..Options::default()
@@ -355,12 +383,35 @@ fn run(
         report.virtual_ms as f64 / 1000.0,
         report.latency_ms_max,
     );
+    println!("{}", report.cost);
+    print_judged(&report.judged);
     print_overpaid(&report, &scenario.expect.overpaid_max);
     for violation in &report.violations {
         println!("  VIOLATION  {violation}");
     }
     println!("{}", if report.ok { "ok" } else { "FAILED" });
     Ok(report.ok)
+}
+
+/// Prints how many cases each check judged, and names the checks that judged none.
+fn print_judged(judged: &JudgedCases) {
+    let (busy, idle): (Vec<_>, Vec<_>) = judged.iter().partition(|(_, cases)| **cases > 0);
+    let cases: u64 = judged.values().sum();
+    println!(
+        "{} of {} checks judged {cases} cases",
+        busy.len(),
+        judged.len()
+    );
+    for row in busy.chunks(3) {
+        let cells = row
+            .iter()
+            .map(|(check, cases)| format!("{cases:>9} {check:<22}"));
+        println!("{}", String::from_iter(cells).trim_end());
+    }
+    if !idle.is_empty() {
+        let names = Vec::from_iter(idle.iter().map(|(check, _)| check.name()));
+        println!("judged nothing: {}", names.join(", "));
+    }
 }
 
 /// Prints each overpayment with its resource, lane and time.
@@ -400,6 +451,7 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
     for row in summary.rows.iter().chain([&sum]) {
         print_row(row);
     }
+    print_costs(&summary.rows, &sum);
     println!(
         "seeds {} to {}: {} simulations, {:.2} virtual hours, {} sales, {} lost, {} \
          duplicated, {} overpaid, {} false exceptions, {} failures, {:.0} s",
@@ -416,9 +468,10 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
         summary.real_seconds
     );
     println!(
-        "the slowest commit with a healthy majority took {} ms",
+        "the slowest commit in a healthy store took {} ms",
         sum.stalled_ms_max
     );
+    print_judged(&sum.judged);
     for mark in &summary.unreached {
         println!("never reached: {mark}");
     }
@@ -430,7 +483,7 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
 
 fn print_sweep_header() {
     println!(
-        "{:<14} {:>6} {:>8} {:>8} {:>9} {:>6} {:>8} {:>10} {:>5} {:>7} {:>9} {:>9} {:>9}",
+        "{:<20} {:>6} {:>8} {:>8} {:>9} {:>6} {:>8} {:>10} {:>5} {:>7} {:>9} {:>9} {:>9}",
         "scenario",
         "seeds",
         "hours",
@@ -445,6 +498,36 @@ fn print_sweep_header() {
         "worst run",
         "failures"
     );
+}
+
+/// Prints the cost of outages for each scenario, and then the total by kind.
+fn print_costs(rows: &[SweepRow], sum: &SweepRow) {
+    println!(
+        "\n{:<20} {:>8} {:>8} {:>9} {:>9} {:>8} {:>10} {:>10} {:>10}",
+        "cost of outages",
+        "requests",
+        "refusals",
+        "approvals",
+        "at risk",
+        "losses",
+        "exceptions",
+        "lag p50 ms",
+        "lag max ms"
+    );
+    for SweepRow { scenario, cost, .. } in rows {
+        println!(
+            "{scenario:<20} {:>8} {:>8} {:>9} {:>9} {:>8} {:>10} {:>10} {:>10}",
+            cost.requests,
+            cost.refusal_count(),
+            cost.approvals,
+            Cents(cost.risked_minor).to_string(),
+            Cents(cost.risk_losses_minor).to_string(),
+            cost.exception_count(),
+            cost.hq_lag.p50_ms,
+            cost.hq_lag.max_ms
+        );
+    }
+    println!("{}\n", sum.cost);
 }
 
 /// Prints a progress line to standard error.
@@ -465,7 +548,7 @@ fn print_progress(sum: &SweepRow, seed: u64, elapsed: Duration) {
 
 fn print_row(row: &SweepRow) {
     println!(
-        "{:<14} {:>6} {:>8.2} {:>8} {:>9} {:>6} {:>8} {:>10} {:>5} {:>7} {:>9} {:>9} {:>9}",
+        "{:<20} {:>6} {:>8.2} {:>8} {:>9} {:>6} {:>8} {:>10} {:>5} {:>7} {:>9} {:>9} {:>9}",
         row.scenario,
         row.seeds,
         row.virtual_hours,

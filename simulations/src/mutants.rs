@@ -109,6 +109,28 @@ pub const MUTANTS: &[Mutant] = &[
         4,
         "commits are reported as durable without being synced",
     ),
+    // Change sets.
+    mutant(
+        "change-set-half-applied",
+        "edits-in-partitions",
+        15,
+        2,
+        "only half of a change set takes effect",
+    ),
+    mutant(
+        "change-set-applied-twice",
+        "edits-in-partitions",
+        15,
+        2,
+        "a change set takes effect twice",
+    ),
+    mutant(
+        "late-change-overwrites-newer",
+        "edits-in-partitions",
+        40,
+        4,
+        "an older edit that arrives late replaces a newer one",
+    ),
     // Publications from head office.
     mutant(
         "publication-applied-twice",
@@ -132,15 +154,13 @@ pub const MUTANTS: &[Mutant] = &[
         8,
         "peers never offer their replicas of a lost lane to the store",
     ),
-    with_lanes(
-        6,
-        mutant(
-            "closed-treated-as-dead",
-            "night-shutdown",
-            50,
-            3,
-            "a voter that closed cleanly is replaced as if it were dead",
-        ),
+    // Voters and epochs.
+    mutant(
+        "closed-lane-keeps-its-vote",
+        "closing-time",
+        55,
+        2,
+        "a lane that shuts down cleanly remains a voter",
     ),
     with_lanes(
         3,
@@ -153,25 +173,65 @@ pub const MUTANTS: &[Mutant] = &[
         ),
     ),
     mutant(
-        "recovery-not-noticed",
-        "recover",
-        50,
+        "silent-voter-not-demoted",
+        "wall-switches",
+        120,
         3,
-        "a returning lane ignores that the store was recovered without it",
+        "a lane that is switched off at the wall remains a voter",
     ),
     mutant(
-        "recovery-keeps-the-epoch",
-        "recover",
-        50,
+        "requests-not-relayed",
+        "broken-path",
+        40,
         3,
-        "a recovered lane stays in the same epoch as the lost lanes",
+        "a lane that cannot reach the leader does not ask a peer to relay",
     ),
-    mutant(
-        "recovery-keeps-the-voters",
-        "recover",
-        50,
+    with_lanes(
         2,
-        "a recovered lane still counts the lost lanes as voters",
+        mutant(
+            "vote-not-deposited",
+            "next-morning",
+            12,
+            2,
+            "the last lane to close keeps its vote",
+        ),
+    ),
+    with_lanes(
+        3,
+        mutant(
+            "handover-without-journals",
+            "next-morning",
+            12,
+            4,
+            "a new epoch grants without the entries of the lane that closed last",
+        ),
+    ),
+    with_lanes(
+        4,
+        mutant(
+            "replay-ignores-causality",
+            "month",
+            30,
+            2,
+            "a new epoch replays one journal after another",
+        ),
+    ),
+    with_lanes(
+        2,
+        mutant(
+            "stale-log-starts-elections",
+            "recover",
+            50,
+            4,
+            "a lane from an earlier epoch competes in elections",
+        ),
+    ),
+    mutant(
+        "missing-lane-risk-not-capped",
+        "two-epochs",
+        50,
+        4,
+        "spending is not recorded as a risk while a lane is missing",
     ),
     mutant(
         "checksums-ignored",
@@ -238,16 +298,6 @@ pub const MUTANTS: &[Mutant] = &[
             10,
             2,
             "a lane that joins is given the founder's node id",
-        ),
-    ),
-    with_lanes(
-        4,
-        mutant(
-            "change-acknowledged-without-quorum",
-            "split-in-two",
-            45,
-            6,
-            "a change is acknowledged without a quorum",
         ),
     ),
     with_lanes(
@@ -370,11 +420,11 @@ pub const MUTANTS: &[Mutant] = &[
     ),
     // Head office.
     mutant(
-        "cursor-moved-too-early",
+        "upload-assumed-delivered",
         "wan-flap-sync",
         40,
         5,
-        "the cursor advances when a batch is sent instead of when it is acknowledged",
+        "a batch counts as delivered although its upload failed",
     ),
     mutant(
         "uploader-skips-an-entry",
@@ -613,6 +663,34 @@ pub const MUTANTS: &[Mutant] = &[
         60,
         12,
         "a lane never returns unused shares",
+    ),
+    mutant(
+        "lease-ignores-pause",
+        "long-sleep",
+        150,
+        32,
+        "a lease does not expire while a virtual machine is paused",
+    ),
+    mutant(
+        "scan-waits-for-full-disk",
+        "voter-disk-full",
+        40,
+        12,
+        "the only voter waits for a reservation although its disk is full",
+    ),
+    mutant(
+        "spare-asks-wrong-terminal",
+        "cards-spare",
+        50,
+        12,
+        "a spare machine asks its own terminal about a payment at another terminal",
+    ),
+    mutant(
+        "salvaged-card-unreported",
+        "cards-clone",
+        50,
+        12,
+        "a card payment that a clone never finished is not reported",
     ),
     mutant(
         "takeover-drops-tenders",

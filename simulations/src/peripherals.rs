@@ -87,6 +87,7 @@ impl ReceiptPrinter for SimPeripherals {
             return Box::pin(ready(failed("no paper", PrintProgress::Nothing)));
         }
         let text = devices::render_text(&document);
+        self.timeline.record_judged(Check::Devices, 1);
         if !text.contains("REPRINT") && inner.printed.contains(&text) {
             self.timeline.record_violation(
                 Check::Devices,
@@ -126,6 +127,7 @@ impl Signer for SimPeripherals {
         SignRequest { number, text, .. }: SignRequest,
     ) -> BoxFuture<'static, Result<String, String>> {
         let mut inner = self.lock();
+        self.timeline.record_judged(Check::Devices, 1);
         if inner
             .signed
             .insert(number, text.clone())

@@ -4,7 +4,8 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::{Outcome, Proposal};
+use catalog::{Record, Reference};
+use ledger::{Edit, StoreView};
 use tokio::time::{Instant, sleep};
 
 use crate::executor::Executor;
@@ -55,18 +56,14 @@ fn term(process: &SimProcess) -> u64 {
     process.lane.view().borrow().status.term
 }
 
-async fn change_prices(process: &SimProcess) -> Outcome {
+/// Changes prices and checks that the store has committed the change.
+async fn change_prices(process: &SimProcess) {
     let (records, _) = fixtures::random_prices(&mut SimRng::new(5), 1);
-    let author = "manager".to_owned();
-    let change = Proposal::Reference {
-        at_ms: 0,
-        author,
-        records,
-    };
-    process
-        .propose(change)
-        .await
-        .expect("the change is committed")
+    let version = process.edit(Edit::new("manager", records)).await;
+    let committed = process
+        .lane
+        .read_committed(|tables| Ok(StoreView::new(tables).version()));
+    assert_eq!(version.unwrap().unwrap(), committed.unwrap());
 }
 
 #[test]
@@ -109,15 +106,8 @@ fn a_process_dies_at_any_await_or_operation_and_starts_again() {
                 drop(process);
                 let (_, any) = store.running_lanes().pop().expect("a lane is running");
                 // This may be the lane that crashes, in which case there is no response.
-                let change = async {
-                    any.propose(Proposal::Reference {
-                        at_ms: 0,
-                        author: "manager".to_owned(),
-                        records: fixtures::random_prices(&mut SimRng::new(seed), 1).0,
-                    })
-                    .await
-                    .is_ok()
-                };
+                let (records, _) = fixtures::random_prices(&mut SimRng::new(seed), 1);
+                let change = any.edit(Edit::new("manager", records));
                 let _ = tokio::time::timeout(Duration::from_secs(3), change).await;
                 sleep(Duration::from_secs(2)).await;
                 assert!(
@@ -152,5 +142,43 @@ fn a_response_waits_for_a_slow_disk() {
         change_prices(&process).await;
         let slow = requested_at.elapsed();
         assert!(quick < latency && latency <= slow, "{quick:?} and {slow:?}");
+    });
+}
+
+#[test]
+fn an_import_is_atomic_wherever_the_power_fails() {
+    const ITEMS: usize = 1500;
+    let list = |cents| {
+        let items =
+            (0..ITEMS).map(|n| Record::Item(fixtures::item(&format!("X{n}"), cents, "none")));
+        Edit::new("manager", items.collect())
+    };
+    with_three_lanes(1, async move |store| {
+        let slot = store.slots().remove(2);
+        // Interrupt the import later each time, until it takes effect.
+        for round in 0.. {
+            slot.kill_after_disk_ops(1 + 70 * round);
+            slot.process().unwrap().edit(list(200)).await;
+            store.kill_lane(&slot, CrashKind::PowerCut);
+            store.start_lane(&slot).await;
+            sleep(Duration::from_secs(5)).await;
+            let counts = store.running_lanes().into_iter().map(|(_, process)| {
+                let items = process.lane.read_tentative(|tables| {
+                    StoreView::new(tables).items_after(Some(&"X".into()), ITEMS)
+                });
+                items
+                    .unwrap()
+                    .iter()
+                    .filter(|item| item.id.0.starts_with('X'))
+                    .count()
+            });
+            match Vec::from_iter(counts)[..] {
+                [0, 0, 0] => {}
+                [ITEMS, ITEMS, ITEMS] => {
+                    return assert!(round > 1, "no import was interrupted partway");
+                }
+                ref other => panic!("round {round}: {other:?}"),
+            }
+        }
     });
 }

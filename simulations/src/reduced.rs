@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use catalog::Reference;
 use ledger::{
-    CLUSTER_VERSION, Entry, EntryBody, Fact, Grant, Head, Hlc, LaneId, MemoryTables, Outcome,
+    CLUSTER_VERSION, Edit, Entry, EntryBody, Fact, Grant, Head, Hlc, LaneId, MemoryTables, Outcome,
     Proposal, ShareRequest, StoreId, StoreView, Table, Tables, Wallet, apply,
 };
 use model::{
@@ -211,11 +211,7 @@ impl Contest {
         let records = fixtures::initial_records(
             &scenario::load_by_name("doorbusters").expect("the scenario is built in")[0],
         );
-        store.commit(&Proposal::Reference {
-            author: name(),
-            at_ms: 0,
-            records,
-        });
+        store.edit(Edit::new(name(), records));
         let view = StoreView::new(store.store.as_ref());
         let text = view
             .promotions_at(view.version())
@@ -286,6 +282,12 @@ impl ReducedStore {
 
     fn commit(&mut self, proposal: &Proposal) -> Outcome {
         apply(Arc::<MemoryTables>::make_mut(&mut self.store), 0, proposal).expect(IN_MEMORY)
+    }
+
+    fn edit(&mut self, edit: Edit) {
+        let tables = Arc::<MemoryTables>::make_mut(&mut self.store);
+        let applied = ledger::apply_edit(tables, 0, edit, 0).expect(IN_MEMORY);
+        applied.expect("the simulator's records are valid");
     }
 
     fn lane_mut(&mut self, lane: usize) -> &mut ReducedLane {

@@ -84,6 +84,15 @@ pub async fn run_script(store: Arc<Store>, mut rng: SimRng) {
                 "{} succeeded at {got} of lanes {:?}",
                 spec.resource, spec.lanes
             );
+            if spec.successes.is_some() {
+                store.timeline.record_judged(Check::Expected, 1);
+                let untried = format!(
+                    "{} was never bought, so nobody could spend it",
+                    spec.resource
+                );
+                let untried = number.is_empty().then_some(untried);
+                store.timeline.judge(Check::Exercised, "customer", untried);
+            }
             if spec.successes.is_none_or(|gets| gets == got) {
                 store.timeline.record_event("customer", label)
             } else {

@@ -47,7 +47,11 @@ pub fn shrink(
     let Some(check) = first.violations.first().map(|violation| violation.check) else {
         return Ok(None);
     };
-    let mut specs = to_fault_specs(&first.marks, &scenario.faults);
+    // With opening hours, the faults repeat every day, so they cannot be listed one by one.
+    let mut specs = match scenario.hours {
+        Some(_) => scenario.faults.clone(),
+        None => to_fault_specs(&first.marks, &scenario.faults),
+    };
     let faults_before = specs.len();
     progress(&format!("{check} fails with {faults_before} faults"));
     let mut shrinker = Shrinker {
@@ -134,6 +138,7 @@ fn to_fault_spec(
 ) -> Option<FaultSpec> {
     let at_ms = fault.from_ms.checked_sub(opened_ms)?;
     let lasts_ms = fault.to_ms.map_or(0, |to_ms| to_ms - fault.from_ms);
+    let lasts_ms = lasts_ms.max(crate::scenario::needs_duration(kind).into());
     let kind = match kind {
         FaultKind::RollingRestart => FaultKind::Restart,
         kind => kind,

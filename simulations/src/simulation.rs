@@ -17,9 +17,13 @@ use crate::accounts::Overpayment;
 use crate::baskets;
 use crate::cashier::SimCashier;
 use crate::chain::TwoStores;
-use crate::checks::{Check, Discrepancies, Monitor, check, unsettled_reason, voter_mismatch};
+use crate::checks::{
+    Check, Discrepancies, JudgedCases, Monitor, check, unsettled_reason, voter_mismatch,
+};
+use crate::cost::{CostMarks, OutageCost};
 use crate::executor::Executor;
-use crate::faults::FaultDriver;
+use crate::faults::spawn_faults;
+use crate::hours::OpeningHours;
 use crate::log;
 use crate::random::SimRng;
 use crate::scenario::{Cents, Scenario};
@@ -58,14 +62,15 @@ pub struct RunReport {
     pub ok: bool,
     /// The first few violations.
     pub violations: Vec<Violation>,
+    /// The number of cases that each check judged, including the checks that judged none.
+    pub judged: JudgedCases,
     pub virtual_ms: u64,
     pub lanes: usize,
     pub sales: u64,
     pub commands: u64,
     /// The highest latency of a cashier's command, in virtual milliseconds.
     pub latency_ms_max: u64,
-    /// The longest that an entry waited to be committed while a majority was healthy, in virtual
-    /// milliseconds.
+    /// The longest that an entry waited while the store had to commit promptly, in virtual milliseconds.
     pub stalled_ms_max: u64,
     /// The time from the end of the faults until the store settled, or `None` if it never did.
     pub settled_after_ms: Option<u64>,
@@ -79,11 +84,14 @@ pub struct RunReport {
     pub failovers_ms: Vec<u64>,
     pub lost: u64,
     pub duplicated: u64,
-    /// The total paid out beyond the resources' balances, in cents.
+    /// The total paid out beyond the resources' balances without a recorded risk, in cents.
     pub overpaid_minor: i64,
     pub overpaid: Vec<Overpayment>,
     /// The number of exceptions that report something that did not happen.
     pub false_exceptions: u64,
+    pub cost: OutageCost,
+    #[serde(skip)]
+    pub cost_marks: CostMarks,
     /// A hash of all events in the run. Identical runs have identical hashes.
     pub trace_hash: u64,
     pub trace_events: u64,
@@ -177,7 +185,10 @@ impl Run {
         let mut settled_after_ms = None;
         let mut tally = Discrepancies::default();
         match created {
-            Ok(Ok(())) if self.scenario.second_store => self.sell_in_chain().await,
+            Ok(Ok(())) if self.scenario.second_store => {
+                (settled_after_ms, tally) = self.sell_in_chain().await.unwrap_or_default();
+                self.check_expectations();
+            }
             Ok(Ok(())) => {
                 self.sell().await;
                 settled_after_ms = self.settle().await;
@@ -198,10 +209,11 @@ impl Run {
         stop_monitor.send_replace(true);
         monitor_task.await?;
         let lanes = self.store.slots().len();
+        let cost = self.store.judge_cost();
         for slot in self.store.slots().iter().chain(&self.store.clones()) {
             self.store.close_lane(slot).await;
         }
-        Ok(self.report(lanes, settled_after_ms, tally))
+        Ok(self.report(lanes, settled_after_ms, tally, cost))
     }
 
     /// Creates the store with a random number of lanes.
@@ -265,34 +277,22 @@ impl Run {
         }
     }
 
+    /// Starts the faults, or the opening hours, which inject the faults every day.
     fn spawn_faults(
         &self,
         until: Instant,
         joined: mpsc::UnboundedSender<Arc<LaneSlot>>,
     ) -> Vec<JoinHandle<()>> {
-        let mut faults = Vec::new();
-        for (number, spec) in self.scenario.faults.iter().enumerate() {
-            let driver = FaultDriver {
-                store: self.store.clone(),
-                number,
-                first_ms: self.scenario.start_range_ms(spec.at),
-                duration_ms: self.scenario.to_virtual_range_ms(spec.duration),
-                repeat_after_ms: spec
-                    .repeat_after
-                    .map(|again| self.scenario.to_virtual_range_ms(again)),
-                spec: spec.clone(),
-                rng: self.rng.fork(&format!("fault {number}")),
-                until,
-                joined: joined.clone(),
-            };
-            faults.push(providers::spawn(driver.run()));
-        }
-        faults
+        let Some(spec) = self.scenario.hours else {
+            return spawn_faults(&self.store, &self.rng, until, &joined);
+        };
+        let hours = OpeningHours::new(self.store.clone(), spec, self.rng.fork("hours"));
+        vec![providers::spawn(hours.run(joined))]
     }
 
     /// Like [`Run::sell`], but with customers supplied by [`TwoStores`]. Faults affect the first store and
-    /// head office.
-    async fn sell_in_chain(&self) {
+    /// head office. Returns how long the first store took to settle, and the results of the final checks.
+    async fn sell_in_chain(&self) -> Option<(Option<u64>, Discrepancies)> {
         let selling = Duration::from_millis(self.scenario.to_virtual_ms(self.scenario.duration));
         let limit =
             CREATE_MAX + selling + Duration::from_millis(self.scenario.expect.settles_within.0);
@@ -304,12 +304,13 @@ impl Run {
             chain.sell_until(&self.rng, until).await;
             join_all(faults).await;
             self.timeline.record_faults_ended();
-            chain.drain_and_check().await;
+            chain.finish_sales().await;
+            let results = (self.settle().await, chain.drain_and_check().await?);
             chain.close().await;
-            anyhow::Ok(())
+            anyhow::Ok(results)
         };
         match timeout(limit, run).await {
-            Ok(Ok(())) => {}
+            Ok(Ok(results)) => return Some(results),
             Ok(Err(error)) => {
                 self.timeline
                     .record_violation(Check::Starts, "chain", format!("{error:#}"))
@@ -320,6 +321,7 @@ impl Run {
                 format!("the run did not finish within {limit:?}"),
             ),
         }
+        None
     }
 
     /// Waits for the store to settle and returns how long that took, in milliseconds.
@@ -327,6 +329,7 @@ impl Run {
         let begun = Instant::now();
         let limit = Duration::from_millis(self.scenario.expect.settles_within.0);
         let mut settled_after_ms = None;
+        self.timeline.record_judged(Check::Settles, 1);
         loop {
             let waits = match unsettled_reason(&self.store) {
                 Some(reason) => {
@@ -340,6 +343,7 @@ impl Run {
                 }
             };
             let Some((check, reason)) = waits else {
+                self.timeline.record_judged(Check::VotersAsPlanned, 1);
                 self.timeline.record_event("store", "has settled");
                 return settled_after_ms;
             };
@@ -367,6 +371,9 @@ impl Run {
     /// Checks that card charges match the receipts, and that overpayments do not exceed what the scenario
     /// allows.
     fn check_overpayments(&self) {
+        let (timeline, accounts) = (&self.timeline, &self.store.accounts);
+        timeline.record_judged(Check::ChargedOnce, accounts.charge_count());
+        timeline.record_judged(Check::NeverOverspent, accounts.payout_count());
         for message in self.store.accounts.charge_mismatches() {
             self.timeline
                 .record_violation(Check::ChargedOnce, "store", message);
@@ -384,8 +391,43 @@ impl Run {
         }
     }
 
+    /// Counts the cases behind each expectation that the scenario sets, and fails those that have none.
+    fn check_exercised(&self) {
+        let (expect, judged) = (&self.scenario.expect, self.timeline.judged());
+        let failovers = self.store.counters().failovers_ms.len();
+        let limits = [
+            (
+                expect.failover_max.is_some(),
+                failovers as u64,
+                "failover_max: no leader was lost while the other lanes had to replace it",
+            ),
+            (
+                true,
+                judged[&Check::NeverBlocked],
+                "latency_max: no healthy lane answered a command",
+            ),
+            (
+                expect.overpaid_max.0 > 0,
+                judged[&Check::NeverOverspent],
+                "overpaid_max: nothing was paid out",
+            ),
+        ];
+        for (_, cases, reason) in limits.into_iter().filter(|(is_set, ..)| *is_set) {
+            let wrong = (cases == 0).then(|| format!("nothing was judged for {reason}"));
+            self.timeline.judge(Check::Exercised, "scenario", wrong);
+        }
+        let minimums = [
+            expect.sales_min > 0,
+            expect.clone_sales_min > 0,
+            expect.sells_out,
+        ];
+        let minimums = minimums.into_iter().filter(|is_set| *is_set).count();
+        (self.timeline).record_judged(Check::Expected, failovers + minimums);
+    }
+
     fn check_expectations(&self) {
         self.check_overpayments();
+        self.check_exercised();
         let left = self.store.accounts.balances();
         for limit in crate::fixtures::LIMITED_OFFERS
             .iter()
@@ -401,6 +443,7 @@ impl Run {
             }
         }
         let sales = self.store.acknowledged_sales().len() as u64;
+        let sales = sales + self.store.counters().sales_in_chain;
         let sales_min = self.scenario.expect.sales_min;
         if sales < sales_min {
             let message =
@@ -425,6 +468,7 @@ impl Run {
         lanes: usize,
         settled_after_ms: Option<u64>,
         tally: Discrepancies,
+        cost: OutageCost,
     ) -> RunReport {
         for panic in PANICS.with_borrow_mut(std::mem::take) {
             self.timeline.record_violation(
@@ -450,9 +494,10 @@ impl Run {
             scenario: self.scenario.name.clone(),
             seed: self.seed,
             baskets: baskets::loaded_file_path(),
-            replay: replay(self.scenario.cli_name(), self.seed),
+            replay: replay(&self.scenario.cli_arguments(), self.seed),
             ok: violations.is_empty(),
             violations,
+            judged: self.timeline.judged(),
             virtual_ms: self.timeline.elapsed_ms(),
             lanes,
             sales: self.store.acknowledged_sales().len() as u64 + sales_in_chain,
@@ -469,6 +514,8 @@ impl Run {
             overpaid_minor: overpaid.iter().map(|overpaid| overpaid.minor).sum(),
             overpaid,
             false_exceptions: tally.false_exceptions,
+            cost,
+            cost_marks: self.store.cost.marks(),
             trace_hash: 0,
             trace_events: 0,
             reached: BTreeSet::new(),
@@ -488,6 +535,8 @@ async fn run_monitor(store: Arc<Store>, mut stop: watch::Receiver<bool>) {
             _ = stop.changed() => return monitor.check_final_state(&store),
             () = sleep(POLL_INTERVAL) => {}
         }
+        store.switches.wait_for_day().await;
+        store.poll_hq_lag();
         monitor.poll(&store);
         let leads = store.leader().map(|(slot, process)| {
             let term = process.lane.view().borrow().status.term;

@@ -20,7 +20,7 @@ use anyhow::anyhow;
 use lane::{
     CardTerminal, Identity, InvitationCode, JoinDeps, Lane, LaneDeps, join, reset_for_rejoin,
 };
-use ledger::{LaneId, Outcome, Proposal, Seq, StoreId};
+use ledger::{Edit, LaneId, Seq, StoreId};
 use model::Receipt;
 use providers::{Discovery, PeerId, Providers, SharedDisk};
 use sync::HqLink;
@@ -29,8 +29,9 @@ use tokio::time::{Instant, timeout};
 use wire::LaneContact;
 
 use crate::accounts::Accounts;
-use crate::checks::{Admission, Check, CloneStatus, History, LostLane};
+use crate::checks::{Admission, Check, CloneStatus, History, LivenessTracker, LostLane};
 use crate::clock::SimClock;
+use crate::cost::CostLog;
 use crate::customers::Customers;
 use crate::discovery::Announcements;
 use crate::disk::{SimDevice, SimDisk, WorkerMode};
@@ -42,16 +43,17 @@ use crate::peripherals::SimPeripherals;
 use crate::random::{SimRandom, SimRng};
 use crate::redemptions::RedemptionLog;
 use crate::scenario::Scenario;
+use crate::switches::Switches;
 use crate::terminal::{SimTerminal, Terminals};
 use crate::timeline::Timeline;
 
 use slot::ProcessHandles;
-pub use slot::{LaneSlot, SimProcess};
+pub use slot::{LanePhase, LaneSlot, SimProcess};
 
 /// How long a lane may take to start, even when offline.
 const START_MAX: Duration = Duration::from_secs(5);
 /// How long a lane may take to shut down cleanly.
-const CLOSE_MAX: Duration = Duration::from_secs(10);
+const CLOSE_MAX: Duration = Duration::from_secs(20);
 /// How long a closed process is given to finish its last writes.
 const FLUSH_DELAY: Duration = Duration::from_millis(50);
 /// How long a lane may remain stopped after its disk recovers.
@@ -140,17 +142,22 @@ pub struct Store {
     clones: Mutex<Vec<Arc<LaneSlot>>>,
     /// The last status of each clone that later joined as a new lane.
     adopted: Mutex<Vec<CloneStatus>>,
-    /// Lanes that were absent when the store was recovered.
-    missing: Mutex<BTreeSet<LaneId>>,
+    /// See [`Store::missing_lanes`].
+    missing: Mutex<BTreeMap<LaneId, bool>>,
     /// Lanes whose disks were lost.
     lost_lanes: Mutex<Vec<LostLane>>,
     observations: Mutex<Observations>,
     /// The tickets, returns and credit that customers carry between lanes.
     pub customers: Customers,
+    /// Tracks which lanes must be able to commit.
+    pub liveness: LivenessTracker,
     /// The redemptions of limited promotions.
     pub redemptions: RedemptionLog,
     /// The balances and payouts of limited resources, as customers observed them.
     pub accounts: Arc<Accounts>,
+    /// What the outages cost cashiers, customers and head office.
+    pub cost: CostLog,
+    pub switches: Switches,
     /// The card terminals, by lane name.
     terminals: Arc<Terminals>,
     peripherals: Mutex<BTreeMap<String, Arc<SimPeripherals>>>,
@@ -163,6 +170,8 @@ struct Observations {
     receipts: Vec<AcknowledgedSale>,
     /// Sales made on clones. These sales are only required to exist on the clone's own disk.
     clone_receipts: Vec<AcknowledgedSale>,
+    /// The lanes whose disks were destroyed, along with their print queues.
+    destroyed: BTreeSet<LaneId>,
     history: History,
     counts: RunCounters,
 }
@@ -227,8 +236,11 @@ impl Store {
             lost_lanes: Mutex::default(),
             observations: Mutex::default(),
             customers: Customers::default(),
+            liveness: LivenessTracker::default(),
             redemptions: RedemptionLog::default(),
             accounts: Arc::new(Accounts::new(scenario)),
+            cost: CostLog::default(),
+            switches: Switches::default(),
             terminals: Arc::default(),
             peripherals: Mutex::default(),
             takeover_lock: Default::default(),
@@ -275,6 +287,7 @@ impl Store {
         };
         self.kill_lane(slot, CrashKind::Killed);
         slot.device.wipe();
+        self.observations().destroyed.insert(gone.lane);
         slot.gone.send_replace(true);
         self.timeline.record_event(&slot.name, gone.describe_loss());
         self.slots_lock().retain(|other| !Arc::ptr_eq(other, slot));
@@ -330,8 +343,9 @@ impl Store {
         self.adopted.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the lanes that were absent when the store was recovered.
-    pub fn missing_lanes(&self) -> BTreeSet<LaneId> {
+    /// Returns the lanes that a manager may have continued without, and whether the manager was asked about
+    /// each of them.
+    pub fn missing_lanes(&self) -> BTreeMap<LaneId, bool> {
         let missing = self.missing.lock();
         missing.unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -397,8 +411,6 @@ impl Store {
             node: 1,
             hq_url: None,
             founding: true,
-            epoch: ledger::Epoch::FIRST,
-            recovering: None,
         };
         let setup_process = self.executor.new_process(|| {});
         let workers = WorkerMode::Process(self.executor.clone(), setup_process);
@@ -408,13 +420,9 @@ impl Store {
         let process = slot
             .process()
             .ok_or_else(|| anyhow!("the first lane did not start"))?;
-        let command = Proposal::Reference {
-            at_ms: 0,
-            author: "simulation".to_owned(),
-            records: fixtures::initial_records(&self.scenario),
-        };
-        match process.propose(command).await? {
-            Outcome::Changed { .. } => Ok(slot),
+        let edit = Edit::new("simulation", fixtures::initial_records(&self.scenario));
+        match process.edit(edit).await {
+            Some(Ok(_)) => Ok(slot),
             other => Err(anyhow!(
                 "the initial reference data was rejected: {other:?}"
             )),
@@ -545,6 +553,8 @@ impl Store {
         let Some(started) = self.executor.run_in_process(id, Lane::start(deps)).await else {
             return StartOutcome::Done;
         };
+        self.timeline.record_judged(Check::Starts, 1);
+        self.timeline.record_judged(Check::NoPanic, 1);
         let took = started_at.elapsed();
         let excused = slot.was_stalled_since(started_at) || slot.device.was_faulty_within(took);
         if took > START_MAX && !excused {
@@ -555,6 +565,8 @@ impl Store {
         match started {
             Ok(lane) => {
                 slot.state().lane = Some(lane.identity().lane);
+                let since = Instant::now();
+                slot.state().phase = LanePhase::Open { since };
                 self.timeline
                     .record_event(&slot.name, format!("is running as process {run}"));
                 let executor = self.executor.clone();
@@ -609,6 +621,7 @@ impl Store {
         let mut receipts = observations
             .receipts
             .iter()
+            .filter(|sale| !observations.destroyed.contains(&sale.lane))
             .map(|sale| &sale.receipt)
             .filter(|_| !all.is_empty());
         let unfinished =
@@ -694,6 +707,7 @@ impl Store {
         let handles = {
             let mut state = slot.state();
             state.thaw();
+            state.phase = LanePhase::Down;
             state.handles.take()
         };
         let Some(handles) = handles else {
@@ -712,6 +726,10 @@ impl Store {
         let Some(process) = slot.process.send_replace(None) else {
             return;
         };
+        if let LanePhase::Open { since } = slot.phase() {
+            slot.state().phase = LanePhase::Closing { since };
+        }
+        self.timeline.record_judged(Check::Starts, 1);
         self.timeline.record_event(&slot.name, "closes");
         self.update_counters(|counts| counts.restarts += 1);
         let closing = process.run_in_process(async |lane: Lane| lane.close().await);
@@ -725,6 +743,9 @@ impl Store {
         drop(process);
         tokio::time::sleep(FLUSH_DELAY).await;
         self.terminate(slot, "is closed");
+        if matches!(closed, Ok(Some(_))) {
+            slot.state().phase = LanePhase::Closed;
+        }
     }
 
     fn disconnect(&self, slot: &LaneSlot) {
@@ -787,7 +808,6 @@ impl Store {
                     history.record_admission(Admission {
                         requested_us,
                         responded_us: self.timeline.elapsed_us(),
-                        epoch: identity.epoch,
                         number: identity.number,
                         node: identity.node,
                     });

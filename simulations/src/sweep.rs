@@ -10,12 +10,13 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, anyhow, bail};
 use serde::Serialize;
 
-use crate::checks::Check;
+use crate::checks::{Check, JudgedCases};
+use crate::cost::OutageCost;
 use crate::scenario::Scenario;
 use crate::simulation::{Options, RunReport, replay, simulate};
 use crate::timeline::Violation;
 
-/// A simulation that takes longer than this in real time is assumed to be stuck.
+/// A simulation that takes longer than this in real time, per simulated day, is assumed to be stuck.
 const SIMULATION_TIMEOUT: Duration = Duration::from_secs(300);
 /// The number of failures after which a sweep stops, even with `keep_going`.
 const FAILURES_MAX: usize = 100;
@@ -23,9 +24,12 @@ const FAILURES_MAX: usize = 100;
 /// The labels of the rarely taken branches that are marked with `sometimes!` in production code.
 pub const COVERAGE_MARKS: &[&str] = &[
     "a command stops waiting for a reservation",
+    "a lane claims the vote from head office",
     "a lane is away with a sale or reservations",
     "a lane learns that its sale was taken over",
+    "a lane takes its vote back from its peers",
     "a leader that cannot write hands over",
+    "a request is relayed",
     "a reservation is denied",
     "a share is returned",
     "a share is topped up",
@@ -66,7 +70,10 @@ pub struct SweepRow {
     pub overpaid_minor: i64,
     pub overpaid_minor_max: i64,
     pub false_exceptions: u64,
+    pub cost: OutageCost,
     pub failures: u64,
+    /// The number of cases that each check judged in all runs.
+    pub judged: JudgedCases,
 }
 
 impl SweepRow {
@@ -93,7 +100,11 @@ impl SweepRow {
         self.overpaid_minor += report.overpaid_minor;
         self.overpaid_minor_max = self.overpaid_minor_max.max(report.overpaid_minor);
         self.false_exceptions += report.false_exceptions;
+        self.cost.add(&report.cost);
         self.failures += u64::from(!report.ok);
+        for (check, cases) in &report.judged {
+            *self.judged.entry(*check).or_default() += cases;
+        }
     }
 }
 
@@ -151,7 +162,7 @@ impl SweepState {
     /// Runs one simulation. A panic in the simulator itself is returned as an error. Every error includes the
     /// command that replays the simulation.
     fn simulate(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<RunReport> {
-        let replay = replay(scenario.cli_name(), seed);
+        let replay = replay(&scenario.cli_arguments(), seed);
         self.running().push(replay.clone());
         let ended = catch_unwind(AssertUnwindSafe(|| self.report(scenario, seed)));
         self.running().retain(|other| *other != replay);
@@ -163,6 +174,7 @@ impl SweepState {
         let mut report = simulate(scenario, seed, Options::default())?;
         if self.sweep.twice {
             let again = simulate(scenario, seed, Options::default())?;
+            report.judged.insert(Check::Deterministic, 1);
             if again.trace_hash != report.trace_hash {
                 report.ok = false;
                 report.violations.push(Violation {
@@ -241,11 +253,17 @@ fn next_report(
     reports: &Receiver<anyhow::Result<RunReport>>,
     work: &SweepState,
 ) -> anyhow::Result<Option<RunReport>> {
-    match reports.recv_timeout(SIMULATION_TIMEOUT) {
+    let hours = work
+        .sweep
+        .scenarios
+        .iter()
+        .filter_map(|scenario| scenario.hours);
+    let limit = SIMULATION_TIMEOUT * hours.map(|hours| hours.days).max().unwrap_or(1);
+    match reports.recv_timeout(limit) {
         Ok(report) => report.map(Some),
         Err(RecvTimeoutError::Disconnected) => Ok(None),
         Err(RecvTimeoutError::Timeout) => bail!(
-            "no simulation finished within {SIMULATION_TIMEOUT:?}, so one of these is \
+            "no simulation finished within {limit:?}, so one of these is \
              stuck:\n  {}",
             work.running().join("\n  ")
         ),

@@ -9,7 +9,7 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::accounts::affected_resources;
-use crate::checks::Check;
+use crate::checks::{Check, JudgedCases};
 use crate::customers::{JournalPosition, SimJournalHeads};
 use crate::log;
 use crate::trace::{self, TraceKind};
@@ -149,6 +149,7 @@ struct Inner {
     /// sales that have not reached the lane yet.
     awaited: BTreeMap<String, (usize, Vec<usize>)>,
     violations: Vec<Violation>,
+    judged: JudgedCases,
     marks: TimelineData,
 }
 
@@ -197,7 +198,32 @@ impl Timeline {
         });
     }
 
-    /// Records a violation detected by `check`.
+    /// Records that `check` has judged this many more cases, whatever the verdicts.
+    pub fn record_judged(&self, check: Check, cases: usize) {
+        *self.lock().judged.entry(check).or_default() += cases as u64;
+    }
+
+    /// Records that `check` has judged one case, and the violation if it found one.
+    pub fn judge(&self, check: Check, source: &str, wrong: Option<String>) {
+        self.record_judged(check, 1);
+        if let Some(message) = wrong {
+            self.record_violation(check, source, message);
+        }
+    }
+
+    /// Returns the number of cases that each check has judged. A violation always counts as a case.
+    pub fn judged(&self) -> JudgedCases {
+        let inner = self.lock();
+        let count = |check: &Check| {
+            let violations = inner.violations.iter().filter(|it| it.check == *check);
+            let judged = inner.judged.get(check).copied().unwrap_or(0);
+            (*check, judged.max(violations.count() as u64))
+        };
+        Check::ALL.iter().map(count).collect()
+    }
+
+    /// Records a violation detected by `check`. The check must also count the cases that it judges; see
+    /// [`Timeline::judge`] and [`Timeline::record_judged`].
     pub fn record_violation(&self, check: Check, source: &str, message: impl Into<String>) {
         let message = message.into();
         self.record_event(source, format!("VIOLATION of {check}: {message}"));
@@ -223,6 +249,22 @@ impl Timeline {
         let marks = &mut self.lock().marks;
         marks.opened_ms = now_ms;
         marks.lanes_at_opening = lanes as u64;
+    }
+
+    /// Returns the number of the lane that has been the leader throughout the past `window`, if any.
+    pub fn steady_leader(&self, window: std::time::Duration) -> Option<usize> {
+        let since = self.elapsed_ms().saturating_sub(window.as_millis() as u64);
+        let inner = self.lock();
+        let (name, _) = inner.marks.samples.iter().find(|(_, samples)| {
+            let first = samples.partition_point(|(at_ms, _)| *at_ms <= since);
+            let is_cut_short = samples.len() == SAMPLES_MAX;
+            first > 0
+                && !is_cut_short
+                && samples[first - 1..]
+                    .iter()
+                    .all(|(_, sample)| sample.is_leader)
+        })?;
+        name.trim_start_matches("lane-").parse().ok()
     }
 
     /// Records that the last fault has ended.

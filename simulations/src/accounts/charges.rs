@@ -10,6 +10,8 @@ struct Charge {
     /// charge.
     origin: Option<(String, u64)>,
     is_reversed: bool,
+    /// Whether an open exception tells a manager to look up the charge.
+    is_reported: bool,
     /// The receipts that record this charge or refund, with their amounts.
     receipts: Vec<(String, i64)>,
 }
@@ -35,12 +37,29 @@ impl Charges {
         charge.receipts.push((receipt.to_owned(), minor.abs()));
     }
 
-    /// Describes each incorrect charge. A correct charge is either reversed or recorded on exactly one
+    pub fn count(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Marks the charges that an exception's message identifies, by transaction or by request.
+    pub fn record_report(&mut self, message: &str) {
+        for (transaction, charge) in &mut self.0 {
+            let (terminal, request) = transaction.rsplit_once('/').unwrap_or_default();
+            charge.is_reported |= [
+                format!("transaction {transaction}"),
+                format!("request {request}"),
+            ]
+            .iter()
+            .any(|name| message.contains(&format!("{name} at the card terminal {terminal}.")));
+        }
+    }
+
+    /// Describes each incorrect charge. A correct charge is reversed, reported, or recorded on exactly one
     /// receipt with the right amount.
     pub fn mismatches(&self) -> Vec<String> {
         let wrong = self.0.iter().filter_map(|(transaction, charge)| {
             let is_right = match &charge.receipts[..] {
-                [] => charge.is_reversed,
+                [] => charge.is_reversed || charge.is_reported,
                 [(_, minor)] => {
                     !charge.is_reversed && charge.origin.is_some() && *minor == charge.minor
                 }
@@ -52,6 +71,7 @@ impl Charges {
                     origin,
                     is_reversed,
                     receipts,
+                    ..
                 } = charge;
                 format!(
                     "{transaction} moved {minor} cents ({origin:?}), reversed: \
@@ -91,5 +111,20 @@ mod tests {
         check(true, false, &[400], false);
         check(true, true, &[500], false);
         check(false, false, &[500], false);
+    }
+
+    #[test]
+    fn a_report_must_identify_the_charge() {
+        let check = |message: &str, is_right: bool| {
+            let mut charges = Charges::default();
+            charges.record_charge("T/7", 500, "T", 1);
+            charges.record_report(message);
+            assert_eq!(charges.mismatches().is_empty(), is_right, "{message}");
+        };
+        check("It is request 7 at the card terminal T.", true);
+        check("5.00 is transaction T/7 at the card terminal T.", true);
+        check("It is request 17 at the card terminal T.", false);
+        check("It is request 7 at the card terminal T2.", false);
+        check("It is unknown whether a card was charged 5.00.", false);
     }
 }

@@ -6,6 +6,9 @@
 //! own reservation rules. Any amount paid out beyond a resource's balance is an overpayment. The store may
 //! raise an overspending exception only for a resource that really was overspent.
 //!
+//! An overpayment is a *risk loss* instead if a lane told its cashier that it spent at least that much of the
+//! same resource without confirmation.
+//!
 //! A lane executes a command at some unknown moment between the request and the response. That uncertainty is
 //! resolved in favor of the party being checked; see [`Favor`].
 
@@ -283,6 +286,8 @@ struct Inner {
     charges: Charges,
     /// When points were tendered, for each cart that was paid with reserved points.
     points_tendered: BTreeMap<model::CartId, ObservedResponse>,
+    /// The units of each resource that lanes spent at a recorded risk.
+    risked: BTreeMap<TrackedResource, i64>,
     /// Whether customer accounts have a credit limit.
     has_credit_limits: bool,
 }
@@ -312,13 +317,44 @@ impl Accounts {
         self.lock().charges.record_reversal(transaction);
     }
 
+    /// Records an open exception about card payments that no running lane will finish.
+    pub fn record_card_report(&self, message: &str) {
+        self.lock().charges.record_report(message);
+    }
+
     /// Describes each charge that does not match exactly one receipt.
     pub fn charge_mismatches(&self) -> Vec<String> {
         self.lock().charges.mismatches()
     }
 
+    pub fn charge_count(&self) -> usize {
+        self.lock().charges.count()
+    }
+
+    /// Returns the number of payouts that customers received from all resources.
+    pub fn payout_count(&self) -> usize {
+        let inner = self.lock();
+        let entries = inner.accounts.values().flat_map(|account| &account.0);
+        entries.filter_map(Entry::payout).count()
+    }
+
     pub fn record_points_tendered(&self, cart: model::CartId, response: ObservedResponse) {
         self.lock().points_tendered.insert(cart, response);
+    }
+
+    /// Records that a person or a setting accepted the risk of overspending a resource by `units`.
+    pub fn record_risk(&self, resource: TrackedResource, units: i64) {
+        *self.lock().risked.entry(resource).or_default() += units;
+    }
+
+    /// Returns the total of the overpayments that recorded risks explain, in cents.
+    pub fn risk_losses_minor(&self) -> i64 {
+        let inner = self.lock();
+        let losses = inner.accounts.iter().filter_map(|(resource, account)| {
+            let excess = account.excess(resource.initial_balance(), Favor::Store);
+            inner.was_risked(resource, excess).then_some(excess.minor)
+        });
+        losses.sum()
     }
 
     /// Returns the resources whose total payouts exceed their total funding, regardless of order.
@@ -411,13 +447,13 @@ impl Accounts {
         })
     }
 
-    /// Returns every resource that definitely paid out more than its balance.
+    /// Returns every resource that definitely paid out more than its balance and its recorded risks.
     pub fn overpayments(&self) -> Vec<Overpayment> {
         let inner = self.lock();
         let accounts = inner.accounts.iter();
         let excess = accounts.filter_map(|(resource, account)| {
             let excess = account.excess(resource.initial_balance(), Favor::Store);
-            (excess.minor > 0).then(|| Overpayment {
+            (excess.minor > 0 && !inner.was_risked(resource, excess)).then(|| Overpayment {
                 resource: resource.to_string(),
                 minor: excess.minor,
                 payouts: account.0.iter().filter_map(Entry::payout).collect(),
@@ -442,6 +478,12 @@ impl Entry {
 }
 
 impl Inner {
+    fn was_risked(&self, resource: &TrackedResource, excess: Excess) -> bool {
+        self.risked
+            .get(resource)
+            .is_some_and(|units| excess.units <= *units)
+    }
+
     fn add(
         &mut self,
         resource: TrackedResource,
@@ -519,6 +561,29 @@ mod tests {
             ],
             [500, 500],
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_risk_excuses_only_its_own_resource_and_amount() {
+        let card = |number: &str| TrackedResource::GiftCard(number.to_owned());
+        let check = |risked: &str, units, expected: (usize, i64)| {
+            let accounts = Accounts::default();
+            let response = ObservedResponse {
+                lane: "lane-1".to_owned(),
+                requested_at: Instant::now(),
+                responded_at: Instant::now(),
+                at_ms: 0,
+            };
+            accounts
+                .lock()
+                .add(card("G-1"), PAID_OUT, "R", Some(&response));
+            accounts.record_risk(card(risked), units);
+            let found = (accounts.overpayments().len(), accounts.risk_losses_minor());
+            assert_eq!(found, expected, "{risked} {units}");
+        };
+        check("G-1", 2000, (0, 2000));
+        check("G-1", 1999, (1, 0));
+        check("G-2", 2000, (1, 0));
     }
 
     #[test]

@@ -187,6 +187,7 @@ impl SimCashier {
             }) => Some((counted.minor(), expected.minor())),
             _ => None,
         });
+        self.record_judged(Check::Drawer);
         if reported != Some((counted, balance)) {
             let message = format!(
                 "counted {counted} in a drawer that should hold {balance}, but the lane \

@@ -7,10 +7,12 @@
 
 mod cards;
 mod drawer;
+mod outages;
 mod payment;
 mod requests;
 mod reservations;
 mod returns;
+mod risks;
 mod scripted;
 mod suspend;
 mod takeover;
@@ -77,6 +79,9 @@ pub struct SimCashier {
     /// When the most recent command was first sent.
     requested_at: Instant,
     cash: CashTracker,
+    risks: risks::OpenRisks,
+    /// The offers that the lane withheld from the open cart because it was offline when payment began.
+    withheld_offers: Vec<String>,
     /// The queue of customers arriving from other lanes. `None` on a cloned lane.
     queue: Option<mpsc::Receiver<Visit>>,
 }
@@ -107,6 +112,8 @@ impl SimCashier {
             printed: None,
             requested_at: Instant::now(),
             cash: CashTracker::default(),
+            risks: Vec::new(),
+            withheld_offers: Vec::new(),
             queue,
         }
     }
@@ -123,7 +130,9 @@ impl SimCashier {
         self.sign_in().await;
         self.open_drawer().await;
         while !*self.closing.borrow() {
-            match self.next_visit().await {
+            let visit = self.next_visit().await;
+            let _in_use = self.store.switches.use_lane(&self.slot).await;
+            match visit {
                 Some(Visit::Resume(ticket)) => self.resume(*ticket).await,
                 Some(Visit::Return(items)) => self.serve_return_only(&items).await,
                 Some(Visit::Scripted(request)) => self.serve_scripted(request).await,
@@ -225,6 +234,12 @@ impl SimCashier {
     /// Resets the register state that a clone inherited from the original lane's disk. The lane may refuse
     /// some of the commands that this sends.
     async fn reset_cloned_register(&mut self) {
+        let is_paying = |process: crate::store::SimProcess| {
+            process.lane.working_register().cards.in_flight.is_some()
+        };
+        while self.slot.process().is_some_and(is_paying) {
+            sleep(POLL_INTERVAL).await;
+        }
         let reason = "this is not the customer's register".to_owned();
         let void = with_approval(
             fixtures::SUPERVISOR_ID,
@@ -379,9 +394,12 @@ impl SimCashier {
     }
 
     fn report_if_some(&self, check: Check, wrong: Option<String>) {
-        if let Some(message) = wrong {
-            self.report_violation(check, message);
-        }
+        self.store.timeline.judge(check, &self.slot.name, wrong);
+    }
+
+    /// Records that `check` has judged one more case.
+    fn record_judged(&self, check: Check) {
+        self.store.timeline.record_judged(check, 1);
     }
 
     fn record_receipt(&mut self, receipt: Receipt, seq: Seq, held: &SimJournalHeads) {
@@ -390,6 +408,7 @@ impl SimCashier {
             .iter()
             .map(|line| (line.number, (line.item.clone(), line.quantity)))
             .collect();
+        self.record_judged(Check::ReceiptMatchesCart);
         if printed != self.lines {
             let message = format!(
                 "receipt {} has lines {printed:?}, but the acknowledged lines were {:?}",
@@ -408,6 +427,7 @@ impl SimCashier {
         self.record_returns(&receipt, place, held);
         self.record_redemptions(&receipt, place);
         self.record_issued_credit(&receipt, place);
+        self.record_sale_cost(&receipt, place);
         self.printed = Some(receipt.clone());
         self.store.timeline.record_replicas(&self.slot.name, held);
         let sale = AcknowledgedSale { lane, seq, receipt };
@@ -419,6 +439,7 @@ impl SimCashier {
         for event in &done.events {
             self.cash.apply(event);
             self.track_returns(event);
+            self.track_risks(event);
 
             match event {
                 Event::Cart(CartEvent::CouponAdded { .. }) => self.coupons += 1,
@@ -426,7 +447,7 @@ impl SimCashier {
                 Event::Cart(CartEvent::Tendered {
                     cart,
                     tender: model::Tender::Points { .. },
-                }) if !self.store.scenario.allows_offline_risk => {
+                }) if !risks::risks_points(done) => {
                     self.is_paying = true;
                     self.store
                         .accounts

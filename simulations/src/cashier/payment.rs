@@ -53,8 +53,8 @@ fn new_store_credit() -> PaymentMethod {
 }
 
 impl SimCashier {
-    /// Returns whether customers use non-cash tenders at this lane. They pay only cash at a cloned lane,
-    /// because it will soon be stopped.
+    /// Returns whether customers use stored value at this lane. They pay only by cash or card at a cloned
+    /// lane, because it will soon be stopped.
     fn uses_credit(&self) -> bool {
         !self.slot.is_clone()
     }
@@ -130,6 +130,11 @@ impl SimCashier {
         if has_credit {
             let other = self.pick_card_or_voucher();
             tenders.extend(other.or_else(|| self.pick_credit_method().map(tender_command)));
+        } else if self.slot.is_clone() && self.store.scenario.all_tenders {
+            tenders.push(Command::Tender(TenderCommand::Tender {
+                with: PaymentMethod::Card { tip: None },
+                amount: None,
+            }));
         }
         tenders
     }
@@ -145,6 +150,7 @@ impl SimCashier {
 
     /// Takes payment for the cart, or refunds the customer for returned items.
     pub(super) async fn pay(&mut self) {
+        self.note_withheld_offers();
         let mut tenders = self.choose_tenders();
         for _ in 0..TENDERS_MAX {
             let rest = cash_tender(None);
@@ -299,6 +305,11 @@ impl SimCashier {
                 | Refusal::UnknownCredit { .. }
                 | Refusal::InsufficientCredit { .. },
             ) => {
+                if let Some(at) = self.store.customers.credit_position(number)
+                    && let Some(request) = self.store_request(refused)
+                {
+                    self.record_if_unreplicated(request, at, held, refusal);
+                }
                 let wrong = self.store.customers.check_credit_refusal(number, held);
                 // A lane with a corrupted disk may be unable to read the balance, so don't report its
                 // refusal.

@@ -100,6 +100,9 @@ impl SimCashier {
         loop {
             match self.try_send(&request).await {
                 Some(Ok(done)) => {
+                    if lost_response.is_some() {
+                        self.record_judged(Check::Idempotent);
+                    }
                     if lost_response.as_ref().is_some_and(|before| *before != done) {
                         let what = format!(
                             "command {:?} first returned {lost_response:?} and then {done:?}",
@@ -147,8 +150,9 @@ impl SimCashier {
     /// Checks that every event is dated within a month of the true time. In every scenario, clocks start
     /// within a day of the true time, so a larger error means that the lane trusted a broken clock.
     fn check_dates(&self, done: &CommandOutput) {
+        let true_ms = crate::clock::START_UNIX_MS + self.store.timeline.elapsed_ms();
         for at in done.events.iter().filter_map(ledger::event_time) {
-            if at.unix_ms.abs_diff(crate::clock::START_UNIX_MS) > 30 * 86_400_000 {
+            if at.unix_ms.abs_diff(true_ms) > 30 * 86_400_000 {
                 self.report_violation(Check::MonotonicTime, format!("an event is dated {at}"));
             }
         }
@@ -167,18 +171,7 @@ impl SimCashier {
         if !self.slot.is_current_incarnation(run) {
             return None;
         }
-        let held = sent_at.elapsed();
-        self.store.update_counters(|counts| {
-            counts.commands += 1;
-            let held_ms = u64::try_from(held.as_millis()).unwrap_or(u64::MAX);
-            counts.latency_ms_max = counts.latency_ms_max.max(held_ms);
-        });
-        if held > Duration::from_millis(self.store.scenario.expect.latency_max.0)
-            && !self.slot.was_stalled_since(sent_at)
-        {
-            let message = format!("{:?} blocked for {held:?}", request.command);
-            self.report_violation(Check::NeverBlocked, message);
-        }
+        (self.store).check_latency(&self.slot, &request.command, sent_at);
         Some(response)
     }
 }

@@ -9,13 +9,14 @@ use tokio::time::sleep;
 use super::SimCashier;
 use super::requests::with_approval;
 use crate::checks::Check;
+use crate::cost::StoreRequest;
 use crate::customers::JournalPosition;
 use crate::fixtures;
 
 /// The delay before retrying a command whose reservation is not yet confirmed.
 const RETRY_DELAY: Duration = Duration::from_millis(300);
-/// How long lanes may take to reconnect after a fault.
-const RECOVERY_MS: u64 = 30_000;
+/// How long a manager takes to come to the lane on a normal day, in milliseconds.
+const MANAGER_ARRIVES_MS: (u64, u64) = (3_000, 12_000);
 
 /// Returns whether a refusal means that the lane lacks a reservation.
 pub(super) fn lacks_reservation(refusal: &Refusal) -> bool {
@@ -44,35 +45,47 @@ impl SimCashier {
         &mut self,
         command: &Command,
     ) -> Result<CommandOutput, Refusal> {
+        let request = self.store_request(command);
+        // If the cart spends nothing else, only an offer can need a reservation.
+        let kind = request.unwrap_or(StoreRequest::Offer);
+        let mut response = self.send_until_confirmed(command).await;
+        if let Err(refusal @ Refusal::RiskNeeded { .. }) = &response {
+            self.check_outage_is_real(command, refusal);
+            self.store.record_approval(&self.slot.name, kind, refusal);
+            self.pause(MANAGER_ARRIVES_MS).await;
+            let at_risk = Command::Session(SessionCommand::AtRisk {
+                command: Box::new(command.clone()),
+                reason: "a regular".to_owned(),
+            });
+            let approved = with_approval(fixtures::MANAGER_ID, at_risk);
+            response = self.send_until_confirmed(&approved).await;
+        }
+        if request.is_some() {
+            self.store.cost.record_request();
+        }
+        if let Err(refusal) = &response
+            && lacks_reservation(refusal)
+        {
+            if is_unconfirmed(refusal) {
+                self.check_outage_is_real(command, refusal);
+            }
+            if is_unconfirmed(refusal) || self.is_held_by_absent_lane(refusal) {
+                self.store.record_refusal(&self.slot.name, kind, refusal);
+            } else {
+                let message = format!("refuses: {refusal}");
+                self.store.timeline.record_event(&self.slot.name, message);
+            }
+        }
+        response
+    }
+
+    /// Sends a command, and tries twice more if the lane asks the cashier to.
+    async fn send_until_confirmed(&mut self, command: &Command) -> Result<CommandOutput, Refusal> {
         let mut response = self.send_command(command.clone()).await;
         for _ in 0..2 {
             if let Err(Refusal::NotConfirmed { .. }) = response {
                 sleep(RETRY_DELAY).await;
                 response = self.send_command(command.clone()).await;
-            }
-        }
-        if let Err(Refusal::RiskNeeded { .. }) = response
-            && self.store.scenario.allows_offline_risk
-        {
-            let at_risk = Command::Session(SessionCommand::AtRisk {
-                command: Box::new(command.clone()),
-                reason: "a regular".to_owned(),
-            });
-            response = self
-                .send_command(with_approval(fixtures::MANAGER_ID, at_risk))
-                .await;
-        }
-        if let Err(refusal) = &response
-            && lacks_reservation(refusal)
-        {
-            self.store
-                .timeline
-                .record_event(&self.slot.name, format!("refuses: {refusal}"));
-            let is_healthy = !self.store.timeline.had_fault_within_ms(RECOVERY_MS)
-                && self.store.lost_lanes().is_empty()
-                && self.store.clone_statuses().is_empty();
-            if is_healthy && is_unconfirmed(refusal) {
-                self.report_refusal(command, refusal);
             }
         }
         response

@@ -8,6 +8,7 @@ use model::{
 use super::SimCashier;
 use super::requests::with_approval;
 use crate::checks::Check;
+use crate::cost::StoreRequest;
 use crate::customers::{JournalPosition, ReturnSource, ReturnedItems, SimJournalHeads, Visit};
 use crate::fixtures;
 
@@ -73,7 +74,9 @@ impl SimCashier {
         let held = self.journal_heads();
         match self.send_command(command.clone()).await {
             Ok(done) => self.track(&done),
-            Err(Refusal::UnknownReceipt { .. }) => {
+            Err(refusal @ Refusal::UnknownReceipt { .. }) => {
+                self.store.cost.record_request();
+                self.record_if_unreplicated(StoreRequest::Refund, items.at, &held, &refusal);
                 let wrong = items.at.is_covered_by(&held).then(|| {
                     let receipt = &items.receipt;
                     format!("receipt {receipt} is unknown to a lane that has its journal entry")

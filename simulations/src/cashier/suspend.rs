@@ -8,7 +8,8 @@ use model::{
 use super::SimCashier;
 use super::reservations::lacks_reservation;
 use crate::checks::Check;
-use crate::customers::{JournalPosition, SimTicket, Visit};
+use crate::cost::StoreRequest;
+use crate::customers::{JournalPosition, SimJournalHeads, SimTicket, Visit};
 
 /// The maximum number of items that a customer adds after resuming.
 const EXTRA_ITEMS_MAX: u64 = 3;
@@ -48,6 +49,9 @@ impl SimCashier {
             heads_at_payment: self.heads_at_payment.clone(),
             tries: 0,
         };
+        self.store
+            .cost
+            .record_issue(ticket.at, timeline.elapsed_ms());
         self.maybe_send_to_another_lane(|| Visit::Resume(Box::new(ticket.clone())));
         self.store.customers.add_ticket(ticket);
         true
@@ -57,6 +61,7 @@ impl SimCashier {
     fn check_suspended_cart(&self, number: &str, open: &Cart) {
         let live = open.live_lines();
         let kept = live.map(|line| (line.number, (line.item.clone(), line.quantity)));
+        self.record_judged(Check::ReceiptMatchesCart);
         if !kept.eq(self.lines.clone()) {
             let message = format!(
                 "the cart with ticket {number} is {open:?}, but the acknowledged lines were \
@@ -116,15 +121,8 @@ impl SimCashier {
                 self.check_resumed_cart(&ticket, &done);
                 self.continue_sale(&ticket.open).await;
             }
-            Err(Refusal::UnknownTicket { .. }) => {
-                let wrong =
-                    self.store
-                        .customers
-                        .check_resume_refusal(&ticket.number, ticket.at, &held);
-                self.report_if_some(Check::CartSurvives, wrong);
-                let (who, timeline) = (&self.slot.name, &self.store.timeline);
-                timeline.record_event(who, format!("does not know ticket {}", ticket.number));
-                self.store.customers.retry_ticket(ticket);
+            Err(refusal @ Refusal::UnknownTicket { .. }) => {
+                self.reject_ticket(ticket, &held, &refusal)
             }
             Err(refusal) if lacks_reservation(&refusal) => {
                 self.store.customers.abort_resume(&ticket.number);
@@ -135,6 +133,17 @@ impl SimCashier {
                 self.report_refusal(&command, &refusal);
             }
         }
+    }
+
+    /// Handles a ticket that the lane does not know. `held` contains the lane's journal heads.
+    fn reject_ticket(&self, ticket: SimTicket, held: &SimJournalHeads, refusal: &Refusal) {
+        self.record_if_unreplicated(StoreRequest::SuspendedSale, ticket.at, held, refusal);
+        let customers = &self.store.customers;
+        let wrong = customers.check_resume_refusal(&ticket.number, ticket.at, held);
+        self.report_if_some(Check::CartSurvives, wrong);
+        let (who, timeline) = (&self.slot.name, &self.store.timeline);
+        timeline.record_event(who, format!("does not know ticket {}", ticket.number));
+        customers.retry_ticket(ticket);
     }
 
     /// Returns a command that resumes the ticket, randomly either by typing its number or by scanning it.
@@ -161,6 +170,7 @@ impl SimCashier {
             }),
             _ => None,
         });
+        self.record_judged(Check::CartSurvives);
         if resumed.as_ref() != Some(&ticket.open) {
             let message = format!(
                 "ticket {} was suspended as {:?} but resumed as {resumed:?}",

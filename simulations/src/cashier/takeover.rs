@@ -167,6 +167,7 @@ impl SimCashier {
 
     async fn expect_stranded_exception(&self) {
         let since = Instant::now();
+        self.record_judged(Check::Reported);
         while since.elapsed() < REPORT_TIMEOUT {
             let raised = self.store.leader().and_then(|(_, leader)| {
                 leader
@@ -236,6 +237,7 @@ impl SimCashier {
                 .sum(),
             _ => 0,
         };
+        self.record_judged(Check::CartSurvives);
         if self.lines != lines || counted < paid_minor {
             let message = format!(
                 "{lines:?} with {paid_minor} paid was taken over as {:?} with {counted}",

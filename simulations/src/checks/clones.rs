@@ -74,26 +74,20 @@ pub fn check_fenced(
         .then(|| format!("it fenced clones of {lanes:?}, but raised exceptions for {reported:?}"))
 }
 
-/// Checks that there is one exception for each lane that was missing when the store recovered. A lane whose
-/// disk was lost may also have one.
+/// Checks that there is an exception for each lane that a manager was asked to continue without, and none for
+/// any lane that cannot have been missing. See [`crate::store::Store::missing_lanes`].
 ///
 /// `reported` lists the lane that each exception refers to.
 pub fn check_missing(
-    missing: &BTreeSet<LaneId>,
-    gone: &BTreeSet<LaneId>,
+    missing: &BTreeMap<LaneId, bool>,
     reported: &[Option<LaneId>],
 ) -> Option<String> {
-    let each: BTreeSet<LaneId> = reported.iter().flatten().copied().collect();
-    let may_be = |lane: &LaneId| missing.contains(lane) || gone.contains(lane);
+    let is_known = |lane: &Option<LaneId>| lane.is_some_and(|lane| missing.contains_key(&lane));
+    let mut asked = missing.iter().filter(|(_, was_asked)| **was_asked);
     let is_right =
-        each.len() == reported.len() && missing.is_subset(&each) && each.iter().all(may_be);
-    let all_missing = if missing.is_empty() {
-        reported.is_empty()
-    } else {
-        is_right
-    };
-    (!all_missing).then(|| {
-        format!("the store recovered without {missing:?}, but raised exceptions for {reported:?}")
+        reported.iter().all(is_known) && asked.all(|(lane, _)| reported.contains(&Some(*lane)));
+    (!is_right).then(|| {
+        format!("the store continued without {missing:?}, but raised exceptions for {reported:?}")
     })
 }
 
@@ -137,18 +131,15 @@ mod tests {
 
     #[test]
     fn each_missing_lane_is_reported_once() {
-        let check = |missing: &[LaneId], gone: &[LaneId], reported: &[LaneId], is_right: bool| {
-            let set = |lanes: &[LaneId]| lanes.iter().copied().collect();
+        let check = |missing: &[(LaneId, bool)], reported: &[LaneId], is_right: bool| {
             let reported: Vec<_> = reported.iter().copied().map(Some).collect();
-            let mismatch = check_missing(&set(missing), &set(gone), &reported);
-            assert_eq!(mismatch.is_none(), is_right, "{mismatch:?}");
+            let wrong = check_missing(&missing.iter().copied().collect(), &reported);
+            assert_eq!(wrong.is_none(), is_right, "{missing:?} {reported:?}");
         };
-        check(&[], &[], &[], true);
-        check(&[ONE], &[], &[ONE], true);
-        check(&[ONE], &[TWO], &[ONE, TWO], true);
-        check(&[ONE, TWO], &[], &[ONE], false);
-        check(&[ONE], &[], &[ONE, ONE], false);
-        check(&[ONE], &[], &[ONE, TWO], false);
-        check(&[], &[TWO], &[TWO], false);
+        check(&[], &[], true);
+        check(&[], &[ONE], false);
+        check(&[(ONE, true), (TWO, false)], &[ONE], true);
+        check(&[(ONE, true), (TWO, false)], &[ONE, TWO], true);
+        check(&[(ONE, true), (TWO, false)], &[TWO], false);
     }
 }

@@ -67,6 +67,7 @@ pub fn check_exceptions(
     exceptions: &[ExceptionRecord],
     applied: &[(u64, Entry)],
 ) -> u64 {
+    record_card_reports(store, exceptions);
     let is_wrong = |exception: &&ExceptionRecord| {
         let (kind, message) = (exception.kind, exception.message.to_string());
         let place = exception.lane.zip(exception.seq);
@@ -88,6 +89,7 @@ pub fn check_exceptions(
         .into_iter()
         .filter(|_| hears_all)
     {
+        store.timeline.record_judged(Check::Reported, 1);
         if !exceptions.iter().any(|raised| {
             is_about(raised.kind, &resource) && resource.is_named_in(&raised.message.to_string())
         }) {
@@ -98,6 +100,8 @@ pub fn check_exceptions(
             );
         }
     }
+    let judged = exceptions.iter().filter(|it| is_about_customers(it.kind));
+    (store.timeline).record_judged(Check::NoFalseExceptions, judged.count());
     for exception in &wrong {
         let what = format!("false exception: {}", exception.message);
         store
@@ -107,13 +111,31 @@ pub fn check_exceptions(
     wrong.len() as u64
 }
 
+/// Records the open exceptions that report abandoned card payments. The `charged-once` check accepts the
+/// charges that they identify.
+fn record_card_reports(store: &Store, exceptions: &[ExceptionRecord]) {
+    let kinds = [ExceptionKind::SaleStranded, ExceptionKind::CardInDoubt];
+    for exception in exceptions {
+        if exception.settled.is_none() && kinds.contains(&exception.kind) {
+            let message = exception.message.to_string();
+            store.accounts.record_card_report(&message);
+        }
+    }
+}
+
 /// Returns whether the run's faults explain an exception that is not about a customer.
 fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
     let faults = store.timeline.page_data().faults;
     let had_fault = |kind: &str| faults.iter().any(|fault| fault.kind == kind);
     match exception.kind {
+        // No simulated cashier defers a card request, so only a salvaged entry can raise this exception.
+        ExceptionKind::CardInDoubt if exception.seq.is_some() => {
+            had_fault("spare-machine") || !store.clone_statuses().is_empty()
+        }
         // If the lane is running again, it must have resolved the exception.
-        ExceptionKind::SaleStranded | ExceptionKind::ReservationsStranded => {
+        ExceptionKind::SaleStranded
+        | ExceptionKind::ReservationsStranded
+        | ExceptionKind::CardInDoubt => {
             let runs = store
                 .running_lanes()
                 .iter()
@@ -129,7 +151,7 @@ fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         ExceptionKind::RecordConflict => had_fault("hq-publishes") && had_fault("new-prices"),
         // This exception requires stock to be positive first. The simulation has no deliveries, so only a
         // duplicate return can make stock positive, and that requires offline risk.
-        ExceptionKind::StockBelowZero => store.scenario.allows_offline_risk,
+        ExceptionKind::StockBelowZero => store.accounts.risk_losses_minor() > 0,
         _ => false,
     }
 }

@@ -91,33 +91,20 @@ struct LaneSnapshot {
     exceptions: Vec<ExceptionRecord>,
     /// The incarnations that the store has fenced, keyed by the lane whose disk they use.
     fenced: BTreeMap<LaneId, Vec<Incarnation>>,
-    hq_cursor: u64,
     stored_hash: StateHash,
     computed_hash: StateHash,
     nodes: Vec<u64>,
     register: Register,
 }
 
-/// Checks that admissions and price changes are linearizable, and that receipts used the right prices.
-fn check_history(store: &Store, acknowledged: &[AcknowledgedSale]) {
+/// Checks that admissions are linearizable.
+fn check_history(store: &Store) {
     let history = store.history();
+    (store.timeline).record_judged(Name::Linearizable, history.admission_count());
     for message in history.check_admissions() {
         store
             .timeline
             .record_violation(Name::Linearizable, "admissions", message);
-    }
-    for message in history.check_price_order() {
-        store
-            .timeline
-            .record_violation(Name::Linearizable, "managers", message);
-    }
-    for AcknowledgedSale { lane, receipt, .. } in acknowledged {
-        for message in history.check_prices(*lane, receipt) {
-            let who = &receipt.lane_name;
-            store
-                .timeline
-                .record_violation(Name::PinnedPrice, who, message);
-        }
     }
 }
 
@@ -176,13 +163,47 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
         receipts::check_receipt(&store.timeline, receipt, &check.sold);
     }
     publications::check_publications(store)?;
-    check_history(store, acknowledged);
+    check_history(store);
     if let Some(first) = all.first() {
         check.check_head_office(first, &own, &ledgers)?;
         let applied = first.applied.as_ref();
+        let sales = Vec::from_iter(acknowledged.iter().map(|sale| (sale.lane, &sale.receipt)));
+        super::prices::check_prices(store, &applied.entries, &sales)?;
         store.accounts.record_unacknowledged(&applied.receipts);
         check.tally.false_exceptions =
             exceptions::check_exceptions(store, &first.exceptions, &applied.entries);
+    }
+    Ok(check.tally)
+}
+
+/// Checks only that every lane and head office hold each acknowledged receipt once and unchanged, and no
+/// others. Unlike [`check`], this works for a store that shares head office and balances with another.
+pub fn check_receipts_only(
+    store: &Store,
+    acknowledged: &[AcknowledgedSale],
+    tally: Discrepancies,
+) -> anyhow::Result<Discrepancies> {
+    let mut check = FinalChecker {
+        store,
+        timeline: &store.timeline,
+        acknowledged,
+        lost_lanes: BTreeSet::new(),
+        sold: ReceiptsById::new(),
+        tally,
+    };
+    let mut at_hq = Vec::new();
+    for (slot, process) in store.running_lanes() {
+        let lane = &process.lane;
+        let applied = lane.read_committed(|tables| applied_entries(&StoreView::new(tables)))?;
+        let receipts = applied.iter().filter_map(|(_, entry)| receipt_of(entry));
+        check.check_receipts(&slot.name, &Vec::from_iter(receipts));
+        let (office, lane) = (&store.office, lane.identity().lane);
+        let journal = office.query(async |db| read_hq_journal(db, store.id, lane).await)?;
+        at_hq.extend(journal.iter().filter_map(receipt_of));
+    }
+    check.check_receipts("hq", &at_hq);
+    for AcknowledgedSale { receipt, .. } in acknowledged {
+        receipts::check_receipt(&store.timeline, receipt, &check.sold);
     }
     Ok(check.tally)
 }
@@ -269,7 +290,6 @@ fn read_snapshot(
             stock: stock.collect::<Result<_, ledger::TableError>>()?,
             credits: credits(tables)?,
             exceptions: view.exception_list()?,
-            hq_cursor: view.hq_cursor()?,
             stored_hash: stored_hash(tables)?,
             computed_hash: compute_hash(tables)?,
             nodes: lanes.iter().map(|lane| lane.node).collect(),
@@ -353,9 +373,7 @@ struct FinalChecker<'a> {
 
 impl FinalChecker<'_> {
     fn require(&self, check: Name, who: &str, holds: bool, message: impl FnOnce() -> String) {
-        if !holds {
-            self.timeline.record_violation(check, who, message());
-        }
+        self.timeline.judge(check, who, (!holds).then(message));
     }
 
     /// Checks that every replica is an unbroken hash chain with increasing timestamps, and equals the
@@ -403,6 +421,7 @@ impl FinalChecker<'_> {
     fn is_chain(&self, who: &str, entries: &[Entry]) -> bool {
         let mut head = Head::default();
         let mut last = Hlc::default();
+        self.timeline.record_judged(Name::Chain, entries.len());
         for entry in entries {
             match entry.check_follows(self.store.id, &head) {
                 Ok(next) => head = next,
@@ -447,6 +466,10 @@ impl FinalChecker<'_> {
     /// Checks that every acknowledged receipt appears exactly once and unchanged, and that there are no other
     /// receipts (guarantee P1).
     fn check_receipts(&mut self, who: &str, found: &[Receipt]) {
+        let timeline = self.timeline;
+        timeline.record_judged(Name::NothingLost, self.acknowledged.len());
+        timeline.record_judged(Name::NoDuplicates, self.acknowledged.len());
+        timeline.record_judged(Name::NoPhantomReceipts, found.len());
         let mut times: BTreeMap<&str, Vec<&Receipt>> = BTreeMap::new();
         for receipt in found {
             times.entry(&receipt.id).or_default().push(receipt);
@@ -508,9 +531,7 @@ impl FinalChecker<'_> {
     }
 
     fn report_money_mismatch(&self, who: &str, wrong: Option<String>) {
-        if let Some(message) = wrong {
-            self.timeline.record_violation(Name::Money, who, message);
-        }
+        self.timeline.judge(Name::Money, who, wrong);
     }
 
     /// Checks that a lane's totals and reports match the journals.
@@ -578,7 +599,7 @@ impl FinalChecker<'_> {
         let missing: Vec<_> = of_kind(ExceptionKind::LaneMissing)
             .map(|e| e.lane)
             .collect();
-        let wrong = clones::check_missing(&self.store.missing_lanes(), &self.lost_lanes, &missing);
+        let wrong = clones::check_missing(&self.store.missing_lanes(), &missing);
         self.require(Name::NothingQuarantined, who, wrong.is_none(), || {
             wrong.unwrap_or_default()
         });
@@ -657,10 +678,6 @@ impl FinalChecker<'_> {
             self.require(Name::StateHash, &snapshot.name, is_equal, || {
                 format!("its state differs from that of {}", first.name)
             });
-            let is_complete = snapshot.hq_cursor == first.applied.entries.len() as u64;
-            self.require(Name::HqCursor, &snapshot.name, is_complete, || {
-                format!("its head office cursor is {}", snapshot.hq_cursor)
-            });
         }
         let mut nodes = first.nodes.clone();
         nodes.sort_unstable();
@@ -693,11 +710,19 @@ impl FinalChecker<'_> {
             Ok::<_, hq::HqError>((held, totals, stores, quarantined))
         });
         let (held, totals, stores, quarantined) = held?;
-        let cursor = stores.first().map_or(0, |store| store.cursor);
+        let count = stores.first().map_or(0, |store| store.entries);
         let entries = lane.applied.entries.len();
-        let is_complete = cursor == entries as u64;
-        self.require(Name::HqCursor, "hq", is_complete, || {
-            format!("its cursor is at {cursor} of {entries} entries")
+        self.require(Name::Union, "hq", count == entries as u64, || {
+            format!("it holds {count} entries, but the store applied {entries}")
+        });
+        // A journal can fork only if a second machine ran as its lane. A lane that a spare machine
+        // replaced counts as lost.
+        let lanes = stores.iter().flat_map(|store| &store.lanes);
+        let forked = Vec::from_iter(lanes.filter(|lane| !lane.forks.is_empty()));
+        let has_no_clone = self.store.clones().is_empty() && self.store.clone_statuses().is_empty();
+        let is_expected = forked.is_empty() || !has_no_clone || !self.lost_lanes.is_empty();
+        self.require(Name::NothingQuarantined, "hq", is_expected, || {
+            format!("it reports forks in {forked:?}")
         });
         self.require(
             Name::NothingQuarantined,

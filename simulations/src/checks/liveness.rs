@@ -1,152 +1,187 @@
-//! Checks that the store makes progress while a majority of its voters are healthy and connected.
+//! Checks that the store makes progress whenever the [`QuorumModel`] says that it must.
 //!
-//! A lane's health is determined from the faults that the simulator injected, not from the lane's own status.
+//! Health is read from the simulated machines and links, never from a lane's status or from the kind of
+//! fault. No fault turns the check off: those that only slow the store down relax its limit.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use api::{LaneStatus, Mode};
+use providers::PeerId;
 use tokio::time::Instant;
 
 use super::Check;
+use super::quorum::{LaneSet, LinkSet, QuorumModel, StoreHealth};
 use crate::scenario::FaultKind;
-use crate::store::Store;
-use crate::timeline::InjectedFault;
+use crate::store::{LanePhase, LaneSlot, Store};
 
-/// The longest that a healthy lane's entry may wait to be committed.
+/// The longest that a healthy lane may go without a commit while it has entries to commit.
 const COMMIT_MAX: Duration = Duration::from_secs(2);
+/// Replaces [`COMMIT_MAX`] while a link is degraded, a disk is slow or unreliable, or a clone is running.
+const IMPAIRED_COMMIT_MAX: Duration = Duration::from_secs(20);
 /// The longest that head office's backlog may go without shrinking.
 const BACKLOG_MAX: Duration = Duration::from_secs(10);
 /// The time allowed after a fault for a lane or link to start, dial and catch up. After this time, it counts
 /// as healthy.
 const RECOVERY_TIME: Duration = Duration::from_secs(10);
+/// The time allowed for a lane that joined just before the store opened to commit its first entries.
+const JOIN_TIME: Duration = Duration::from_secs(5);
 /// The recovery time for the link to head office, which is longer because retries back off while it is down.
 const WAN_RECOVERY_TIME: Duration = Duration::from_secs(45);
+/// The faults that keep head office from receiving entries at the normal rate.
+const UPLOAD_FAULTS: &[FaultKind] = &[
+    FaultKind::WanDown,
+    FaultKind::LaneWanDown,
+    FaultKind::HqCrash,
+    FaultKind::HqSlow,
+];
 
-/// The part of the system that a fault takes out of service.
-#[derive(PartialEq)]
-enum Impact {
-    None,
-    HeadOffice,
-    /// Only the lanes and links listed in the fault.
-    Named,
-    /// The fault changes the voters, or slows down the whole store without stopping anything.
-    Everything,
+/// Tracks which lanes must be able to commit, and since when.
+#[derive(Default)]
+pub struct LivenessTracker(Mutex<Obligations>);
+
+#[derive(Default)]
+struct Obligations {
+    model: QuorumModel,
+    /// When the store opened. The lanes that were running by then count as healthy at once.
+    opened_at: Option<Instant>,
+    /// When a clone was last seen selling.
+    clone_seen_at: Option<Instant>,
+    /// The last entry in each lane's journal when the store's health last changed.
+    seq_at_change: BTreeMap<usize, u64>,
+    /// Since when each lane has had to commit within [`COMMIT_MAX`].
+    healthy_since: BTreeMap<usize, Instant>,
 }
 
-fn impact(kind: FaultKind) -> Impact {
-    use FaultKind::*;
-    match kind {
-        ClockDrift | ClockJump | WrongDay | NewPrices | HqPublishes => Impact::None,
-        WanDown | HqCrash | HqSlow => Impact::HeadOffice,
-        Split | IsolateAll | OneWay | Isolate | Crash | CrashMidway | PowerCut | PowerCutTorn
-        | PowerCutAll | Freeze | Restart | RollingRestart | DiskFull | Suspend | SlowStart => {
-            Impact::Named
+fn committed_seq(status: &LaneStatus) -> u64 {
+    (status.journal_seq).saturating_sub(status.unreplicated_entries)
+}
+
+fn is_selling(clone: &LaneSlot) -> bool {
+    let mode = (clone.process()).map(|process| process.lane.view().borrow().status.mode.clone());
+    mode.is_some_and(|mode| !matches!(mode, Mode::Stopped { .. }))
+}
+
+impl Obligations {
+    /// Returns the store's health, and the links whose cut is too recent for the lanes to have noticed.
+    fn read_health(&mut self, store: &Store) -> (StoreHealth, LinkSet) {
+        let (slots, clones) = (store.slots(), store.clones());
+        let opened_at = *self.opened_at.get_or_insert_with(|| {
+            self.model = QuorumModel::new(slots.iter().map(|slot| slot.number()).collect());
+            Instant::now()
+        });
+        if clones.iter().any(|clone| is_selling(clone)) {
+            self.clone_seen_at = Some(Instant::now());
         }
-        SlowDisk | DiskErrors | BitRot | SlowLink | JitteryLink | ThrottledLink | LossyLink
-        | Join | WipedDisk | DeadVoter | CrashDuringReconfig | MajorityLost | NightShutdown
-        | ClonedDisk | CloneJoins | CloneOffline | SpareMachine => Impact::Everything,
+        let has_clone = (self.clone_seen_at).is_some_and(|at| at.elapsed() < RECOVERY_TIME);
+        let mut health = StoreHealth {
+            is_impaired: has_clone || store.fabric.was_degraded_within(RECOVERY_TIME),
+            ..StoreHealth::default()
+        };
+        for slot in &slots {
+            let (lane, phase) = (slot.number(), slot.phase());
+            match phase {
+                LanePhase::Closed => health.closed.extend([lane]),
+                LanePhase::Closing { .. } => health.closing.extend([lane]),
+                LanePhase::Down | LanePhase::Open { .. } => {}
+            }
+            let (LanePhase::Open { since } | LanePhase::Closing { since }) = phase else {
+                continue;
+            };
+            if !slot.is_frozen() {
+                health.running.insert(lane);
+                health.is_impaired |= slot.device.was_unreliable_within(RECOVERY_TIME);
+            }
+            let is_cloned = has_clone && clones.iter().any(|clone| clone.peer == slot.peer);
+            let has_fault = slot.was_frozen_within(RECOVERY_TIME)
+                || slot.device.was_faulty_within(RECOVERY_TIME)
+                || slot.is_superseded()
+                || is_cloned;
+            if !has_fault && (since <= opened_at || since.elapsed() >= RECOVERY_TIME) {
+                health.healthy.insert(lane);
+            }
+        }
+        let number = |at: &PeerId| Some(slots.iter().find(|slot| slot.location == *at)?.number());
+        let mut unnoticed = LinkSet::new();
+        for cut in store.fabric.cuts_within(RECOVERY_TIME) {
+            let Some((from, to)) = number(&cut.from).zip(number(&cut.to)) else {
+                continue;
+            };
+            let link = (from.min(to), from.max(to));
+            health.recently_cut.insert(link);
+            health.cut.extend(cut.is_active.then_some(link));
+            unnoticed.extend(cut.may_be_unnoticed.then_some(link));
+        }
+        (health, unnoticed)
+    }
+
+    /// Returns the lanes that must be able to commit now, and how long they may take.
+    fn update(&mut self, store: &Store) -> (BTreeMap<usize, LaneStatus>, Duration) {
+        if !store.timeline.is_store_open() {
+            self.healthy_since.clear();
+            return (BTreeMap::new(), COMMIT_MAX);
+        }
+        let (health, unnoticed) = self.read_health(store);
+        if health != *self.model.health() {
+            self.seq_at_change.clear();
+        }
+        let (mut lanes, mut committing) = (BTreeMap::new(), LaneSet::new());
+        for (slot, process) in store.running_lanes() {
+            let status = process.lane.view().borrow().status.clone();
+            let written = || {
+                let own = process.lane.identity().lane;
+                process.lane.journal().head(own).next_seq - 1
+            };
+            let at_change = self.seq_at_change.entry(slot.number());
+            if committed_seq(&status) > *at_change.or_insert_with(written) {
+                committing.insert(slot.number());
+            }
+            if matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= JOIN_TIME) {
+                lanes.insert(slot.number(), status);
+            }
+        }
+        let is_impaired = health.is_impaired;
+        let group = self.model.observe(health, &committing);
+        // Lanes cannot route around a cut link until they have noticed it.
+        let is_rerouting = (unnoticed.iter()).any(|(a, b)| group.contains(a) && group.contains(b));
+        lanes.retain(|lane, _| group.contains(lane) && !is_rerouting);
+        if is_impaired {
+            self.healthy_since.clear();
+            return (lanes, IMPAIRED_COMMIT_MAX);
+        }
+        let before = std::mem::take(&mut self.healthy_since);
+        let since = |lane| before.get(lane).copied().unwrap_or_else(Instant::now);
+        self.healthy_since = lanes.keys().map(|lane| (*lane, since(lane))).collect();
+        (lanes, COMMIT_MAX)
     }
 }
 
-fn impact_of(store: &Store, fault: &InjectedFault) -> Impact {
-    let part = store
-        .scenario
-        .faults
-        .get(fault.spec_index)
-        .filter(|part| part.kind.name() == fault.kind);
-    part.map_or(Impact::Named, |part| impact(part.kind))
+impl LivenessTracker {
+    fn with<T>(&self, read: impl FnOnce(&mut Obligations) -> T) -> T {
+        read(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
 }
 
-/// Returns a predicate that tells whether two lanes can reach each other despite these faults.
-fn connectivity<'s>(
-    faults: impl Iterator<Item = &'s InjectedFault>,
-) -> impl Fn(usize, usize) -> bool {
-    let cuts = BTreeSet::from_iter(faults.flat_map(|fault| fault.links.iter().copied()));
-    move |one, other| !cuts.contains(&(one, other)) && !cuts.contains(&(other, one))
-}
-
-/// Returns whether a lane can reach the leader only indirectly, through another voter. Such a lane counts as
-/// partitioned.
-fn is_cut_off_from_leader(
-    faults: &[InjectedFault],
-    (lane, heard): (usize, &[usize]),
-    leader: usize,
-) -> bool {
-    // A lane can be elected before its links count as healthy again. So check twice: once with all recent
-    // faults, and once with only the active faults.
-    [false, true].into_iter().any(|only_now| {
-        let can_reach = connectivity(
-            faults
-                .iter()
-                .filter(|fault| !only_now || fault.to_ms.is_none()),
-        );
-        !can_reach(lane, leader) && heard.iter().any(|voter| can_reach(*voter, leader))
-    })
-}
-
-/// Returns the lanes that have been healthy and connected to a healthy quorum for at least `duration`, keyed
-/// by lane number.
+/// Returns the lanes that have had to commit promptly for at least `duration`, keyed by lane number.
 pub fn healthy_lanes(store: &Store, duration: Duration) -> BTreeMap<usize, LaneStatus> {
-    let mut faults = store.timeline.faults_within(duration + RECOVERY_TIME);
-    faults.retain(|fault| matches!(impact_of(store, fault), Impact::Named | Impact::Everything));
-    let is_plain = store.lost_lanes().is_empty()
-        && store.clone_statuses().is_empty()
-        && store.missing_lanes().is_empty();
-    if !is_plain
-        || !store.timeline.is_store_open()
-        || faults
-            .iter()
-            .any(|fault| impact_of(store, fault) == Impact::Everything)
-    {
-        return BTreeMap::new();
-    }
-    let mut lanes = BTreeMap::new();
-    for (slot, process) in store.running_lanes() {
-        if !faults
-            .iter()
-            .any(|fault| fault.lanes.contains(&slot.number()))
-        {
-            lanes.insert(slot.number(), process.lane.view().borrow().status.clone());
-        }
-    }
-    let can_reach = connectivity(faults.iter());
-    let number = |name: &str| name.trim_start_matches("lane-").parse().unwrap_or(0);
-    let leader = store.leader().map(|(slot, _)| slot.number());
-    let groups = lanes.iter().filter(|(lane, status)| {
-        let voters = Vec::from_iter(
-            status
-                .lanes
-                .iter()
-                .filter(|peer| peer.voter)
-                .map(|peer| number(&peer.name)),
-        );
-        let heard = Vec::from_iter(
-            voters
-                .iter()
-                .copied()
-                .filter(|voter| lanes.contains_key(voter) && can_reach(**lane, *voter)),
-        );
-        let is_group = heard
-            .iter()
-            .all(|one| heard.iter().all(|other| can_reach(*one, *other)));
-        is_group
-            && 2 * heard.len() > voters.len()
-            && !leader
-                .is_some_and(|leader| is_cut_off_from_leader(&faults, (**lane, &heard), leader))
-            && !matches!(status.mode, Mode::Stopped { .. })
-    });
-    groups
-        .map(|(lane, status)| (*lane, status.clone()))
-        .collect()
+    store.liveness.with(|obligations| {
+        let (mut lanes, _) = obligations.update(store);
+        let since = |lane: &usize| obligations.healthy_since.get(lane);
+        lanes.retain(|lane, _| since(lane).is_some_and(|since| since.elapsed() >= duration));
+        lanes
+    })
 }
 
 /// Tracks how long commits and the head office backlog have been stalled.
 #[derive(Default)]
 pub struct StallDetector {
-    /// For each lane, its last committed sequence number and the time at which that number was first seen.
+    /// The last committed sequence number of each lane that had to commit at the last poll.
+    committed: BTreeMap<usize, u64>,
+    /// For each lane with uncommitted entries, its last committed sequence number and the time at which that
+    /// number was first seen.
     entries: BTreeMap<usize, (u64, Instant)>,
-    /// Head office's cursor and the time at which that value was first seen.
+    /// The number of entries at head office and the time at which that value was first seen.
     backlog: Option<(u64, Instant)>,
 }
 
@@ -159,81 +194,67 @@ fn unchanged_since(count: u64, before: Option<(u64, Instant)>) -> (u64, Instant)
 
 impl StallDetector {
     pub fn poll(&mut self, store: &Store) {
-        let (lanes, before) = (
-            healthy_lanes(store, Duration::ZERO),
-            std::mem::take(&mut self.entries),
-        );
-        for (lane, status) in lanes
-            .iter()
-            .filter(|(_, status)| status.unreplicated_entries > 0)
-        {
-            let progress = unchanged_since(
-                status
-                    .journal_seq
-                    .saturating_sub(status.unreplicated_entries),
-                before.get(lane).copied(),
-            );
-            let waited = progress.1.elapsed();
-            store.update_counters(|counts| {
-                counts.stalled_ms_max = counts.stalled_ms_max.max(waited.as_millis() as u64)
-            });
-            if waited > COMMIT_MAX {
-                let message = format!(
-                    "a majority is healthy, but none of this lane's entries were committed \
-                     for {waited:?}"
-                );
-                store.timeline.record_violation(
-                    Check::MakesProgress,
-                    &format!("lane-{lane}"),
-                    message,
-                );
-            } else {
-                self.entries.insert(*lane, progress);
-            }
-        }
+        let (lanes, limit) = store.liveness.with(|obligations| obligations.update(store));
+        self.poll_commits(store, &lanes, limit);
         let wan = &store.scenario.wan;
         let is_hq_reachable = wan.lost_requests_permille + wan.lost_responses_permille == 0
             && !store
                 .timeline
                 .faults_within(WAN_RECOVERY_TIME)
                 .iter()
-                .any(|fault| impact_of(store, fault) == Impact::HeadOffice);
+                .any(|fault| UPLOAD_FAULTS.iter().any(|kind| kind.name() == fault.kind));
         let before = self.backlog.take();
-        if is_hq_reachable && lanes.values().any(|status| status.hq.lag_entries > 0) {
-            let progress = unchanged_since(store.office.acknowledged_cursor(store.id), before);
-            if progress.1.elapsed() > BACKLOG_MAX {
+        if is_hq_reachable && lanes.values().any(|status| status.hq.lag_since.is_some()) {
+            let progress = unchanged_since(store.office.acknowledged_entries(store.id), before);
+            store.timeline.record_judged(Check::MakesProgress, 1);
+            if progress.1.elapsed() > BACKLOG_MAX.max(limit) {
                 store.timeline.record_violation(
                     Check::MakesProgress,
                     "hq",
-                    "a majority is healthy, but the backlog is not shrinking",
+                    "the store must be able to commit, but the backlog is not shrinking",
                 )
             } else {
                 self.backlog = Some(progress)
             }
         }
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_lane_that_cannot_reach_a_newly_elected_leader_is_cut_off() {
-        let cut = |links: &[(usize, usize)], to_ms| InjectedFault {
-            links: links.to_vec(),
-            to_ms,
-            ..InjectedFault::default()
-        };
-        let (was_alone, is_alone) = (
-            cut(&[(3, 1), (3, 2)], Some(5)),
-            cut(&[(3, 1), (3, 2)], None),
-        );
-        let is_apart = |faults: &[InjectedFault]| is_cut_off_from_leader(faults, (1, &[1, 2]), 3);
-        assert!(is_apart(&[was_alone.clone(), cut(&[(3, 1)], None)]));
-        // Lane 1 does not count as cut off in these cases. Lanes 1 and 2 must make progress, whether lane 3
-        // remains the leader or they elect a new one.
-        assert!(!is_apart(&[was_alone]));
-        assert!(!is_apart(&[is_alone]));
+    fn poll_commits(
+        &mut self,
+        store: &Store,
+        lanes: &BTreeMap<usize, LaneStatus>,
+        limit: Duration,
+    ) {
+        let committed = std::mem::take(&mut self.committed);
+        let waiting = std::mem::take(&mut self.entries);
+        for (lane, status) in lanes {
+            let seq = committed_seq(status);
+            self.committed.insert(*lane, seq);
+            let advanced = committed
+                .get(lane)
+                .map_or(0, |was| seq.saturating_sub(*was));
+            (store.timeline).record_judged(Check::MakesProgress, advanced as usize);
+            if status.unreplicated_entries == 0 {
+                continue;
+            }
+            let progress = unchanged_since(seq, waiting.get(lane).copied());
+            let waited = progress.1.elapsed();
+            if limit == COMMIT_MAX {
+                store.update_counters(|counts| {
+                    counts.stalled_ms_max = counts.stalled_ms_max.max(waited.as_millis() as u64)
+                });
+            }
+            if waited > limit {
+                let message = format!(
+                    "lanes {:?} must be able to commit, but none of this lane's entries were \
+                     committed for {waited:?}",
+                    lanes.keys()
+                );
+                let source = format!("lane-{lane}");
+                (store.timeline).record_violation(Check::MakesProgress, &source, message);
+            } else {
+                self.entries.insert(*lane, progress);
+            }
+        }
     }
 }

@@ -53,6 +53,7 @@ pub fn check_log_matching(store: &Store) -> anyhow::Result<()> {
     let mut logs = Logs::default();
     for (slot, _) in store.running_lanes() {
         let log = read_log(&slot).with_context(|| format!("the log of {}", slot.name))?;
+        store.timeline.record_judged(Check::LogMatching, log.len());
         if let Some(wrong) = logs.add(&slot.name, log) {
             let timeline = &store.timeline;
             timeline.record_violation(Check::LogMatching, &slot.name, wrong);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lane::{Lane, LaneError};
-use ledger::{CLUSTER_VERSION, Epoch, Gate, LaneId, StateHash, StoreView, Table};
+use ledger::{CLUSTER_VERSION, Gate, LaneId, StateHash, StoreView, Table};
 use tokio::time::Instant;
 
 use super::Check;
@@ -13,7 +13,6 @@ use super::liveness::StallDetector;
 use super::lost_lanes::applied_entry_count as applied_of;
 use super::publications::has_pending_publication;
 use super::timestamps::TimestampChecker;
-use super::voters::VoterChecker;
 use crate::store::{LaneSlot, SimProcess, Store};
 use crate::timeline::LaneSample;
 
@@ -29,17 +28,16 @@ const PROMOTION_DELAY_MIN: Duration = Duration::from_secs(1);
 /// Checks invariants against everything that the lanes have reported so far.
 #[derive(Default)]
 pub struct Monitor {
-    /// Leaders by epoch and term. Epochs are independent of each other.
-    leaders: BTreeMap<(Epoch, u64), TermLeaders>,
-    /// State hashes by epoch and log index.
-    hashes: BTreeMap<(Epoch, u64), (StateHash, String)>,
+    /// Leaders by term.
+    leaders: BTreeMap<u64, TermLeaders>,
+    /// State hashes by log index.
+    hashes: BTreeMap<u64, (StateHash, String)>,
     /// The status history of each lane. The key includes both the machine name and the lane id, because a
     /// machine can change its lane id and two machines can have the same lane id.
     lanes: BTreeMap<(String, LaneId), LaneHistory>,
     /// The polling progress of each process, keyed by machine name and incarnation.
     polls: BTreeMap<(String, u32), PollState>,
     timestamps: TimestampChecker,
-    voters: VoterChecker,
     stalls: StallDetector,
     /// One sample per poll, going back [`LAG_MAX`]. Each sample is the highest index that any lane had
     /// applied.
@@ -106,8 +104,9 @@ impl Monitor {
         for (slot, process) in &running {
             self.poll_lane(store, slot, process);
         }
-        self.voters.poll(store);
         self.stalls.poll(store);
+        let timestamps = std::mem::take(&mut self.timestamps.judged);
+        (store.timeline).record_judged(Check::CausalTimestamps, timestamps);
         for slot in store.slots() {
             if slot.process().is_none() {
                 let down = LaneSample {
@@ -127,7 +126,6 @@ impl Monitor {
     fn poll_lane(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
         let wrong =
             |check, message: String| store.timeline.record_violation(check, &slot.name, message);
-        let epoch = process.lane.identity().epoch;
         let view = process.lane.view().borrow().clone();
         let status = &view.status;
         store.timeline.record_sample(&slot.name, sample(status));
@@ -137,7 +135,9 @@ impl Monitor {
         self.check_status(store, slot, process, status);
         if status.is_leader {
             let node = process.lane.identity().node;
-            let term_leaders = self.leaders.entry((epoch, status.term)).or_default();
+            let term_leaders = self.leaders.entry(status.term).or_default();
+            let is_new = !term_leaders.0.contains_key(&node);
+            (store.timeline).record_judged(Check::OneLeaderPerTerm, is_new.into());
             if let Some(other) = term_leaders.observe(node, &slot.name) {
                 let message = format!("leads term {} as node {node}, after {other}", status.term);
                 wrong(Check::OneLeaderPerTerm, message);
@@ -193,6 +193,8 @@ impl Monitor {
             let message = format!("the lane has stopped: {reason}");
             wrong(Check::NeverBlocked, message);
         }
+        let judged = |check, is_case: bool| store.timeline.record_judged(check, is_case.into());
+        judged(Check::MonotonicTerm, status.term > 0 && seen.term > 0);
         // A process reports term 0 until it has read its vote.
         if status.term > 0 && status.term < seen.term {
             let message = format!("its term went back from {} to {}", seen.term, status.term);
@@ -209,28 +211,28 @@ impl Monitor {
         }
         if votes && !std::mem::replace(&mut seen.voted, true) {
             let follows = seen.follows_since.map_or(Duration::ZERO, |at| at.elapsed());
-            if follows < PROMOTION_DELAY_MIN {
-                let message =
-                    format!("became a voter only {follows:?} after it began to follow a leader");
+            // A lane becomes the only voter without delay when it takes over from a lane that closes.
+            let is_alone = status.lanes.iter().filter(|lane| lane.voter).count() < 3;
+            judged(Check::PromotedCaughtUp, !is_alone);
+            if follows < PROMOTION_DELAY_MIN && !is_alone {
+                let message = format!("became a voter after following for only {follows:?}");
                 wrong(Check::PromotedCaughtUp, message);
             }
         }
         let may_stall = status.mode != api::Mode::Connected || slot.is_clone();
+        judged(Check::ConnectedIsCurrent, !may_stall);
         let (run, held) = (process.run, status.applied_index);
         if may_stall || (run, held) != (seen.stalled_at.0, seen.stalled_at.1) {
             seen.stalled_at = (run, held, Instant::now());
         }
-        let since = seen.stalled_at.2;
-        let store_had = self.applied.front().map_or(0, |(_, applied)| *applied);
+        let (since, store_had) = (seen.stalled_at.2, self.applied.front().map_or(0, |it| it.1));
         if since.elapsed() > LAG_MAX
             && held < store_had
             && !slot.was_stalled_since(since)
             && !slot.may_be_stopped()
         {
             seen.stalled_at.2 = Instant::now();
-            let message = format!(
-                "it reports being connected but has applied only {held} of {store_had} entries"
-            );
+            let message = format!("it reports being connected at index {held} of {store_had}");
             wrong(Check::ConnectedIsCurrent, message);
         }
     }
@@ -239,21 +241,16 @@ impl Monitor {
     fn check_state(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
         let wrong =
             |check, message: String| store.timeline.record_violation(check, &slot.name, message);
-        let promised = process
-            .lane
-            .read_committed(|tables| StoreView::new(tables).hq_cursor());
-        let held = store.office.acknowledged_cursor(store.id);
-        match promised {
-            Ok(cursor) if cursor > held => {
-                let message = format!(
-                    "its head office cursor is {cursor}, but head office holds only {held} entries"
-                );
-                wrong(Check::HqCursor, message);
-            }
-            Ok(_) => {}
-            // Reads are expected to fail on a failing disk.
-            Err(_) if slot.may_be_stopped() => return,
-            Err(error) => wrong(Check::StateHash, format!("cannot read its state: {error}")),
+        let view = process.lane.view().borrow().clone();
+        let (written, lag) = (view.status.journal_seq, view.status.hq.lag_entries);
+        let held = store.office.acknowledged_of_lane(view.lane);
+        (store.timeline).record_judged(Check::HqStatus, view.status.hq.configured.into());
+        if view.status.hq.configured && written > held + lag {
+            let message = format!(
+                "it reports that head office lacks {lag} entries, but head office holds only \
+                 {held} of its {written}"
+            );
+            wrong(Check::HqStatus, message);
         }
         self.check_hashes(store, slot, process);
     }
@@ -271,8 +268,10 @@ impl Monitor {
             Ok(hashes) => {
                 for (index, hash) in hashes {
                     *seen = index;
-                    let known = self.hashes.entry((process.lane.identity().epoch, index));
+                    let known = self.hashes.entry(index);
                     let (first, by) = known.or_insert_with(|| (hash, slot.name.clone()));
+                    let is_compared = *by != slot.name;
+                    (store.timeline).record_judged(Check::StateHash, is_compared.into());
                     if *first != hash {
                         wrong(format!("its state at index {index} differs from {by}'s"));
                     }
@@ -288,9 +287,10 @@ impl Monitor {
     pub fn check_final_state(&self, store: &Store) {
         // The last key belongs to the newest epoch.
         let newest = self.hashes.keys().next_back();
-        let newest = newest.map_or(0, |(_, index)| *index);
+        let newest = newest.map_or(0, |index| *index);
         for (slot, process) in store.running_lanes() {
             let applied = process.lane.view().borrow().status.applied_index;
+            store.timeline.record_judged(Check::MonotonicCommit, 1);
             if applied < newest {
                 let message = format!(
                     "it has applied up to {applied}, but index {newest} was applied earlier"
@@ -333,14 +333,14 @@ fn hashes_after(lane: &Lane, seen: u64) -> Result<Vec<(u64, StateHash)>, LaneErr
     Ok(hashes.collect())
 }
 
-/// Returns the number of applied entries that, as far as the lane knows, have not reached head office.
-fn hq_backlog(lane: &Lane) -> u64 {
-    let behind = lane.read_committed(|tables| {
-        let view = StoreView::new(tables);
-        Ok(view.entry_count()?.saturating_sub(view.hq_cursor()?))
-    });
+/// Returns the difference between the number of entries that the lane has applied and the number at head
+/// office.
+fn hq_backlog(store: &Store, lane: &Lane) -> u64 {
+    let applied = lane.read_committed(|tables| StoreView::new(tables).entry_count());
     // Read errors are reported by another check.
-    behind.unwrap_or(0)
+    applied.map_or(0, |applied| {
+        applied.abs_diff(store.office.acknowledged_entries(store.id))
+    })
 }
 
 /// Returns the reason why the store has not settled, or `None` if it has.
@@ -424,8 +424,9 @@ fn pending_work_at(
         return Some(format!("{waiting} entries of {name} are not applied"));
     }
     if slot.number() == store.slots()[0].number()
-        && let Some(message) =
-            leaked_reservation(store, process).or_else(|| store.unfinished_receipt())
+        && let Some(message) = leaked_reservation(store, process)
+            .or_else(|| store.unfinished_receipt())
+            .or_else(|| unreported_payment(store, process))
     {
         return Some(message);
     }
@@ -442,8 +443,23 @@ fn pending_work_at(
     }
     // The head office lag in the lane's status can be slightly out of date, so also compute the lag from the
     // applied state.
-    let behind = hq_backlog(&process.lane).max(status.hq.lag_entries);
+    let behind = hq_backlog(store, &process.lane).max(status.hq.lag_entries);
     (behind > 0).then(|| format!("head office is {behind} entries behind ({name})"))
+}
+
+/// Describes a payment that a lost lane left unfinished, if the store has not reported it yet.
+fn unreported_payment(store: &Store, process: &SimProcess) -> Option<String> {
+    store.lost_lanes().into_iter().find_map(|lost| {
+        let unreported = process.lane.read_committed(|tables| {
+            let view = StoreView::new(tables);
+            let record = view.lane(lost.lane)?;
+            record.map_or(Ok(Vec::new()), |record| {
+                view.unreported_stranded_sales(&record, false)
+            })
+        });
+        let (_, message) = unreported.ok()?.pop()?;
+        Some(format!("no exception says: {message}"))
+    })
 }
 
 /// Returns the names of any lanes that prevent the store from upgrading its initial cluster version.
@@ -470,6 +486,7 @@ fn leaked_reservation(store: &Store, process: &SimProcess) -> Option<String> {
             Ok((view.escrows()?, view.reservation_totals()?))
         })
         .ok()?;
+    (store.timeline).record_judged(Check::ReservationsBalance, totals.len());
     if !totals.values().all(ledger::ReservationTotals::is_balanced) {
         store
             .timeline

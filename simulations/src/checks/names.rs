@@ -1,6 +1,7 @@
 //! The names of all checks, each with the guarantee that it protects. Violations and the table of injected
 //! bugs refer to checks by these names.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Serialize, Serializer};
@@ -51,8 +52,8 @@ checks! {
         "stock reflects all sales and restocked returns";
     Drawer "drawer" "P1"
         "the expected drawer balance matches the cash that the cashier handled, to the cent";
-    HqCursor "hq-cursor" "P1"
-        "the store's head office cursor never runs ahead of head office";
+    HqStatus "hq-status" "P1"
+        "no lane reports that head office holds entries that it lacks";
     NeverBlocked "never-blocked" "P2"
         "no sale command is refused, or blocked longer than the scenario allows";
     ClaimedOnce "claimed-once" "P3"
@@ -73,6 +74,8 @@ checks! {
         "a receipt's lines, taxes and totals follow exactly from its prices";
     PinnedPrice "pinned-price" "P4"
         "every line uses the price book version that its cart pinned";
+    EditsMerge "edits-merge" "P9"
+        "an edit needs no quorum, takes effect completely and once, and never replaces a newer one";
     PublishedOnce "published-once" "P4"
         "head office publications are applied once and in order, and none is lost";
     Idempotent "idempotent" "P5"
@@ -119,11 +122,11 @@ checks! {
     Recovers "recovers" "Raft"
         "a store that lost its majority recovers on one lane, and returning lanes are told";
     Linearizable "linearizable" "Raft"
-        "reference data changes, the reads after them, and admissions are linearizable";
+        "admissions are linearizable";
     ConnectedIsCurrent "connected-is-current" "Raft"
         "a lane that reports being connected keeps up with the store";
     MakesProgress "makes-progress" "liveness"
-        "with a healthy majority, changes commit, uploads continue, and a leader that \
+        "while no needed lane is missing, changes commit, uploads continue, and a leader that \
          cannot write steps down";
     Devices "devices" "P1"
         "no document prints twice unless marked as a reprint, and no signature covers two sales";
@@ -141,7 +144,12 @@ checks! {
         "running a seed twice produces identical traces";
     Expected "expected" "scenario"
         "the scenario's own expectations are met";
+    Exercised "exercised" "scenario"
+        "each of the scenario's expectations was put to the test";
 }
+
+/// The number of cases that each check judged. A check that judged none has verified nothing.
+pub type JudgedCases = BTreeMap<Check, u64>;
 
 impl fmt::Display for Check {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

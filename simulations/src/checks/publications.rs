@@ -2,7 +2,7 @@
 //! once and in order.
 
 use hq::{HqStore, PublicationSummary};
-use ledger::{AppliedPublication, ExceptionKind, StoreView};
+use ledger::{ExceptionKind, StoreView};
 
 use super::{Check, History, PublishAttempt};
 use crate::store::{LaneSlot, SimProcess, Store};
@@ -14,8 +14,7 @@ pub fn has_pending_publication(store: &Store, process: &SimProcess) -> bool {
     taken < last
 }
 
-/// Checks the publications at head office and on every lane. Also updates the history with the price book
-/// version that each publication created.
+/// Checks the publications at head office and on every lane.
 pub fn check_publications(store: &Store) -> anyhow::Result<()> {
     let listed = store
         .office
@@ -38,12 +37,8 @@ pub fn check_publications(store: &Store) -> anyhow::Result<()> {
         .iter()
         .filter_map(|listed| Some((listed.number, find_attempt(&history, listed)?)))
         .collect();
-    let mut versions = None;
     for (slot, process) in store.running_lanes() {
-        versions = check_lane(store, &slot, &process, &published)?.or(versions);
-    }
-    for (taken, (_, attempt)) in versions.iter().flatten().zip(published) {
-        store.update_history(|history| history.record_applied(attempt, taken.version.0));
+        check_lane(store, &slot, &process, &published)?;
     }
     Ok(())
 }
@@ -57,13 +52,13 @@ fn find_attempt<'a>(
     all.find(|attempt| attempt.number.to_string() == listed.author)
 }
 
-/// Returns the publications that a lane has applied, or `None` if they differ from the expected ones.
+/// Checks that a lane has applied exactly the expected publications.
 fn check_lane(
     store: &Store,
     slot: &LaneSlot,
     process: &SimProcess,
     published: &[(u64, &PublishAttempt)],
-) -> anyhow::Result<Option<Vec<AppliedPublication>>> {
+) -> anyhow::Result<()> {
     let (taken, reported) = process.lane.read_committed(|tables| {
         let view = StoreView::new(tables);
         let exceptions = view.exception_list()?.into_iter();
@@ -83,12 +78,13 @@ fn check_lane(
         );
         wrong(Check::NothingQuarantined, message);
     }
+    (store.timeline).record_judged(Check::PublishedOnce, published.len());
     let numbers: Vec<u64> = taken.iter().map(|taken| taken.number).collect();
     let expected: Vec<u64> = published.iter().map(|(number, _)| *number).collect();
     if numbers == expected {
-        return Ok(Some(taken));
+        return Ok(());
     }
     let message = format!("head office published {expected:?}, but the lane applied {numbers:?}");
     wrong(Check::PublishedOnce, message);
-    Ok(None)
+    Ok(())
 }

@@ -70,8 +70,15 @@ impl Cost {
         }
     }
 
+    /// Returns the discount on the first `milli` of a line's `whole` quantity. The price paid is prorated
+    /// once for all promotions, and rounded in the customer's favor up to the prorated list price.
+    fn discount_on(&self, milli: i128, whole: i128) -> i128 {
+        let net = ((self.extended - self.discount) * milli + whole - 1) / whole;
+        (self.extended * milli / whole - net).max(0)
+    }
+
     /// Computes the refund for a return line by prorating each amount on the original line. If a line is
-    /// returned in several parts, the cumulative refund is rounded down after each part.
+    /// returned in several parts, the cumulative amounts are rounded after each part.
     fn from_return(line: &Line, of: &ReturnOrigin, sold: &ReceiptsById<'_>) -> Option<Cost> {
         let (id, number) = of.sold_line()?;
         let receipt = sold.get(id.as_str())?;
@@ -103,11 +110,9 @@ impl Cost {
                 tax: tax(before) - tax(after),
             });
         }
-        // Each promotion is prorated separately.
-        let discounts = total.promotions.iter().map(|p| part(minor(p.amount)));
         Some(Cost {
             extended: part(paid.extended),
-            discount: discounts.sum(),
+            discount: paid.discount_on(before, whole) - paid.discount_on(after, whole),
             deposit: part(paid.deposit),
             tax: part(paid.tax),
         })
@@ -157,6 +162,8 @@ pub fn check_receipt(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById
         timeline.record_violation(check, &receipt.lane_name, message);
     };
     let arithmetic = |message: String| wrong(Check::ReceiptArithmetic, message);
+    timeline.record_judged(Check::ReceiptArithmetic, 1);
+    timeline.record_judged(Check::Tenders, 1);
     let totals = &receipt.totals;
     if receipt.lines.len() != totals.lines.len() {
         return arithmetic("the number of line totals differs from the number of lines".to_owned());
@@ -237,6 +244,23 @@ pub fn add_to_day_total(total: &mut DayTotal, receipt: &Receipt, sold: &Receipts
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_partial_refund_prorates_the_total_discount() {
+        let check = |extended, discount, milli, whole, expected| {
+            let cost = Cost {
+                extended,
+                discount,
+                ..Cost::default()
+            };
+            assert_eq!(cost.discount_on(milli, whole), expected, "{cost:?} {milli}");
+        };
+        // Two promotions of 5 cents each. Prorating them separately would give 4.
+        check(200, 10, 1000, 2000, 5);
+        check(300, 10, 1000, 3000, 3);
+        check(300, 10, 3000, 3000, 10);
+        check(101, 0, 500, 1000, 0);
+    }
 
     #[test]
     fn rounds_halves_away_from_zero() {

@@ -21,6 +21,8 @@ const MARGIN_MS: u64 = 60_000;
 #[derive(Default)]
 pub struct TimestampChecker {
     lanes: BTreeMap<LaneId, Observed>,
+    /// The number of entries that were compared since the caller last reset this count.
+    pub judged: usize,
 }
 
 #[derive(Default)]
@@ -60,6 +62,7 @@ impl TimestampChecker {
         let mut wrong = None;
         if held.own_next > 0 && own_next > held.own_next {
             let timestamp = timestamp_of(lane, own, held.own_next)?;
+            self.judged += usize::from(timestamp.is_some());
             if timestamp.is_some_and(|timestamp| timestamp <= held.floor) {
                 wrong = Some(format!(
                     "entry {} has timestamp {timestamp:?}, but the lane had already seen {:?}",

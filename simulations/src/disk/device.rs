@@ -171,6 +171,10 @@ pub struct Device {
     pub capacity: Option<usize>,
     /// The minimum and maximum latency of a sync.
     pub sync_latency: Option<(Duration, Duration)>,
+    /// When the last slow sync completes.
+    pub slow_until: Option<Instant>,
+    /// When the device last started or stopped failing, or being corrupted.
+    pub unreliable_at: Option<Instant>,
     /// Whether the device has a flipped bit that has not been repaired.
     pub has_rot: bool,
     /// When the device last became faulty or recovered. A device is faulty while it is failing, full or
@@ -190,6 +194,8 @@ impl Device {
             errors: DiskErrorRates::default(),
             capacity: None,
             sync_latency: None,
+            slow_until: None,
+            unreliable_at: None,
             has_rot: false,
             faulty_at: None,
             counters: DeviceCounters::default(),
@@ -314,6 +320,9 @@ impl Device {
         });
         // The device performs syncs one at a time.
         let begins = self.syncs_done_at().unwrap_or_else(Instant::now);
+        if !latency.is_zero() {
+            self.slow_until = Some(begins + latency);
+        }
         self.pending.push(PendingSync {
             file: file.to_owned(),
             up_to,

@@ -50,6 +50,7 @@ impl SimDevice {
     pub fn set_error_rates(&self, errors: DiskErrorRates) {
         let mut device = self.lock();
         device.mark_faulty();
+        device.unreliable_at = Some(Instant::now());
         device.errors = errors;
     }
 
@@ -70,11 +71,22 @@ impl SimDevice {
         self.lock().sync_latency = latency;
     }
 
-    /// Returns whether syncs are currently slow.
-    pub fn is_slow(&self) -> bool {
+    /// Returns whether syncs are slow, or a slow sync was in progress at any time in the past `window`.
+    pub fn was_slow_within(&self, window: Duration) -> bool {
         let device = self.lock();
         device.sync_latency.is_some()
-            || device.syncs_done_at().is_some_and(|at| at > Instant::now())
+            || (device.slow_until).is_some_and(|at| at + window >= Instant::now())
+    }
+
+    /// Returns whether the device was slow, failing or corrupted at any time in the past `window`. Being full
+    /// does not count, because it is easy for a lane to detect.
+    pub fn was_unreliable_within(&self, window: Duration) -> bool {
+        let is_slow = self.was_slow_within(window);
+        let device = self.lock();
+        is_slow
+            || device.has_rot
+            || device.errors != DiskErrorRates::default()
+            || (device.unreliable_at).is_some_and(|at| at.elapsed() <= window)
     }
 
     /// Flips a random bit in a file, anywhere past the first page. Returns the offset of the affected byte,
@@ -87,6 +99,7 @@ impl SimDevice {
     pub fn set_corrupted(&self, has_rot: bool) {
         let mut device = self.lock();
         device.mark_faulty();
+        device.unreliable_at = Some(Instant::now());
         device.has_rot = has_rot;
     }
 

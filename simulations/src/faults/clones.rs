@@ -19,6 +19,8 @@ const WARNING_TIMEOUT: Duration = Duration::from_secs(30);
 const WARNING_TEXT: &str = "with a copy of";
 /// How long the machine keeps running after it shows the warning, in milliseconds.
 const OPERATOR_DELAY_MS: Range = (0, 4_000);
+/// How long a fault waits for a card payment to interrupt.
+const CARD_PAYMENT_TIMEOUT: Duration = Duration::from_secs(20);
 
 impl FaultDriver {
     /// Starts a second machine with a clone of a lane's disk, alongside the original.
@@ -63,6 +65,11 @@ impl FaultDriver {
         self.store.start_lane(&copy).await;
         drop(self.joined.send(copy.clone()));
         sleep_until(end).await;
+        // A lane that restarts during a payment contacts its peers first, so the clone never finishes it.
+        if self.wait_for_card_payment(&copy).await {
+            self.store.kill_lane(&copy, CrashKind::Killed);
+            self.store.start_lane(&copy).await;
+        }
         for (from, to) in &cuts {
             self.store.fabric.heal(from, to);
         }
@@ -88,6 +95,10 @@ impl FaultDriver {
             return;
         };
         let lane = process.lane.identity().lane;
+        drop(process);
+        let began = Instant::now();
+        self.wait_for_card_payment(&slot).await;
+        let end = end + began.elapsed();
         let fault_id = self.record_start(&[&slot], Vec::new());
         let crash_kind = if self.rng.chance_permille(500) {
             CrashKind::Killed
@@ -98,6 +109,7 @@ impl FaultDriver {
         let spare = self.store.start_clone(&slot).await;
         drop(self.joined.send(spare.clone()));
         sleep_until(end).await;
+        self.wait_for_card_payment(&spare).await;
         self.store.remove_spare(&spare, &slot, lane).await;
         self.store.start_lane(&slot).await;
         if self.wait_for_warning(&slot).await {
@@ -105,6 +117,18 @@ impl FaultDriver {
             self.retire_lane(lane).await;
         }
         self.store.timeline.end_fault(fault_id);
+    }
+
+    /// If the scenario uses cards, waits for a while for a card payment to be in flight at this machine, so
+    /// that the next step interrupts it. Returns whether there is one.
+    async fn wait_for_card_payment(&self, slot: &LaneSlot) -> bool {
+        let is_paying = || {
+            let register = slot
+                .process()
+                .map(|process| process.lane.working_register());
+            register.is_some_and(|register| register.cards.in_flight.is_some())
+        };
+        self.store.scenario.all_tenders && wait_until(CARD_PAYMENT_TIMEOUT, is_paying).await
     }
 
     async fn wait_for_warning(&mut self, slot: &Arc<LaneSlot>) -> bool {

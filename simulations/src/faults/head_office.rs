@@ -27,6 +27,20 @@ impl FaultDriver {
         self.store.timeline.record_event("wan", "is up");
     }
 
+    pub(super) async fn take_lane_wan_down(&mut self, end: Instant) {
+        let Some(slot) = self.pick_machine() else {
+            return;
+        };
+        let fault_id = self.record_start(&[&slot], Vec::new());
+        let (timeline, office) = (&self.store.timeline, &self.store.office);
+        timeline.record_event(&slot.name, "loses its WAN connection");
+        office.cut_wan_at(&slot.location);
+        sleep_until(end).await;
+        office.restore_wan_at(&slot.location);
+        timeline.end_fault(fault_id);
+        timeline.record_event(&slot.name, "has a WAN connection again");
+    }
+
     /// Crashes head office, either immediately or while it ingests a batch, with or without a power cut.
     pub(super) async fn crash_hq(&mut self, end: Instant) {
         let fault_id = self.record_start(&[], Vec::new());
@@ -74,7 +88,6 @@ impl FaultDriver {
             records: records.iter().flat_map(HqRecord::from_record).collect(),
         };
         let fault_id = self.record_start(&[], Vec::new());
-        let requested_us = self.now_us();
         let response = self.store.office.publish(publish);
         let message = match &response {
             Ok(number) => format!("publishes {number}"),
@@ -85,7 +98,6 @@ impl FaultDriver {
         self.store.update_history(|history| {
             history.record_publish_attempt(PublishAttempt {
                 number,
-                requested_us,
                 response: response.ok(),
                 prices,
                 has_unusable_record,

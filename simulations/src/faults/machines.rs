@@ -4,15 +4,21 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, sleep_until};
 
+use super::recovery::wait_until;
 use super::{FaultDriver, links_between};
+use crate::checks::Check;
 use crate::scenario::FaultKind;
-use crate::store::CrashKind;
+use crate::store::{CrashKind, LaneSlot};
 use crate::timeline::InjectedFault;
 
 /// The default maximum clock drift, in parts per million (5%).
 const DRIFT_PPM_MAX: u64 = 50_000;
 /// The maximum wall clock error after a suspend, in milliseconds.
 const WAKE_OFFSET_MS_MAX: u64 = 5_000;
+/// The probability that a sleeping machine is a paused virtual machine, whose monotonic clock stops.
+const PAUSED_VM_PERMILLE: u64 = 500;
+/// How long a long suspend waits for the lane to hold a share.
+const SHARE_TIMEOUT: Duration = Duration::from_secs(60);
 const DAY_MS: i64 = 24 * 60 * 60 * 1000;
 /// The maximum time that a slow-starting process runs before it stalls, in milliseconds.
 const STALL_AFTER_MS_MAX: u64 = 20;
@@ -23,6 +29,7 @@ impl FaultDriver {
         let Some((slot, _)) = self.pick_target() else {
             return;
         };
+        let end = end + self.wait_for_share_to_outlast(&slot, end).await;
         let off_ms = self.spec.by_ms.unwrap_or_else(|| {
             let drawn_ms = self.rng.between(0, 2 * WAKE_OFFSET_MS_MAX);
             drawn_ms as i64 - WAKE_OFFSET_MS_MAX as i64
@@ -46,12 +53,49 @@ impl FaultDriver {
             .for_each(|(from, to)| self.store.fabric.heal(from, to));
         // Another fault may have let the process run in the meantime. Count only the time that it was frozen,
         // so that its monotonic clock does not go backward.
-        slot.clock
-            .record_suspend(begun.elapsed().min(slot.frozen_duration()));
+        let lasted = begun.elapsed().min(slot.frozen_duration());
+        if self.rng.chance_permille(PAUSED_VM_PERMILLE) {
+            slot.clock.record_pause(lasted);
+        } else {
+            slot.clock.record_suspend(lasted);
+        }
         slot.clock.jump_by_ms(off_ms);
+        self.check_leases_expired(&slot, lasted);
         self.store.thaw_lane(&slot);
         self.store.repeat_announcements();
         self.store.timeline.end_fault(fault_id);
+    }
+
+    /// If a suspend until `end` would outlast the lease on an offer, waits for a while for the lane to hold a
+    /// share. Returns the time spent waiting.
+    async fn wait_for_share_to_outlast(&self, slot: &LaneSlot, end: Instant) -> Duration {
+        let began = Instant::now();
+        let lease = Duration::from_millis(ledger::lease_expiry_ms(catalog::ResourceKind::Offer));
+        if self.store.scenario.limited_promotions && end > began + lease {
+            let has_share = || {
+                slot.process()
+                    .is_some_and(|process| !process.lane.spendable_shares().is_empty())
+            };
+            wait_until(SHARE_TIMEOUT, has_share).await;
+        }
+        began.elapsed()
+    }
+
+    /// Checks that a lane that has just woken up cannot spend a share that the store may have written off.
+    fn check_leases_expired(&self, slot: &LaneSlot, slept: Duration) {
+        // A paused machine measures the pause by its wall clock, which can be off.
+        let slept = slept.saturating_sub(Duration::from_millis(WAKE_OFFSET_MS_MAX));
+        let shares = slot
+            .process()
+            .map(|process| process.lane.spendable_shares());
+        for share in shares.into_iter().flatten() {
+            let lease_ms = ledger::lease_expiry_ms(share.reservation.resource.kind());
+            if slept >= Duration::from_millis(lease_ms) {
+                let message = format!("can still spend {share:?} after sleeping for {slept:?}");
+                let timeline = &self.store.timeline;
+                timeline.record_violation(Check::NeverOverspent, &slot.name, message);
+            }
+        }
     }
 
     /// Kills a lane's process and restarts it. The new process stalls during startup until `end`.
@@ -81,10 +125,10 @@ impl FaultDriver {
         let fault_id = self.record_start(&[&slot], Vec::new());
         let note = |message: String| self.store.timeline.record_event(&slot.name, message);
         let before = slot.clock.set_drift_ppm(ppm);
-        note(format!("its wall clock drifts by {ppm} ppm"));
+        note(format!("its clocks drift by {ppm} ppm"));
         sleep_until(end).await;
         slot.clock.set_drift_ppm(before);
-        note("its wall clock drift is back to normal".to_owned());
+        note("its clock drift is back to normal".to_owned());
         self.store.timeline.end_fault(fault_id);
     }
 

@@ -96,6 +96,7 @@ impl FaultDriver {
                 leader.is_some_and(|(_, leader)| leader.lane.raft_status().voters.contains(&node));
             !votes && voter_mismatch(&self.store).is_none()
         };
+        (self.store.timeline).record_judged(Check::VotersAsPlanned, 1);
         if !wait_until(VOTER_REPLACEMENT_TIMEOUT, is_replaced).await {
             let message = format!(
                 "is dead, but was not replaced as a voter within {VOTER_REPLACEMENT_TIMEOUT:?}"
@@ -143,7 +144,7 @@ impl FaultDriver {
         self.store.timeline.end_fault(fault_id);
     }
 
-    /// Closes a lane. If it is the leader and a quorum remains, checks that it transferred leadership.
+    /// Closes a lane. If it is the leader and another lane stays open, checks that it transferred leadership.
     async fn close_for_the_night(&self, slot: &Arc<LaneSlot>) {
         let Some(process) = slot.process() else {
             return;
@@ -153,17 +154,15 @@ impl FaultDriver {
             let running = self.store.running_lanes().into_iter();
             running.filter(|(other, _)| !Arc::ptr_eq(other, slot))
         };
-        let is_voter = |process: &SimProcess| raft.voters.contains(&process.lane.identity().node);
-        let voters = others().filter(|(_, process)| is_voter(process)).count();
-        let must_hand_over = raft.is_leader
-            && raft.has_quorum
-            && voters > raft.voters.len() / 2
-            && !raft.is_changing;
+        let is_connected = |process: &SimProcess| process.lane.raft_status().has_quorum;
+        let must_hand_over =
+            raft.is_leader && raft.has_quorum && others().any(|(_, other)| is_connected(&other));
         drop(process);
         self.store.close_lane(slot).await;
         if !must_hand_over {
             return;
         }
+        (self.store.timeline).record_judged(Check::LeadershipTransfer, 1);
         let deadline = Instant::now() + HANDOVER_TIMEOUT;
         while !others().any(|(_, process)| process.lane.raft_status().is_leader) {
             if Instant::now() > deadline {

@@ -94,6 +94,10 @@ struct Inner {
     streams: Vec<Weak<Stream>>,
     /// The degradations that apply to each direction, keyed by the fault that caused them.
     qualities: BTreeMap<Direction, BTreeMap<usize, LinkQuality>>,
+    /// When each direction was last healed.
+    healed_at: BTreeMap<Direction, Instant>,
+    /// When a degradation was last removed.
+    restored_at: Option<Instant>,
     /// The time until which each throttled direction is busy sending.
     busy_until: BTreeMap<Direction, Instant>,
 }
@@ -106,7 +110,17 @@ enum Delivery {
 
 struct Cut {
     faults: u32,
+    since: Instant,
     noticed_at: Instant,
+}
+
+/// A direction that is cut, or was cut recently.
+pub struct RecentCut {
+    pub from: PeerId,
+    pub to: PeerId,
+    pub is_active: bool,
+    /// Whether the cut is so new that the lanes may still consider their streams to be open.
+    pub may_be_unnoticed: bool,
 }
 
 /// The outcome of a dial.
@@ -151,6 +165,8 @@ impl Fabric {
             cuts: BTreeMap::new(),
             streams: Vec::new(),
             qualities: BTreeMap::new(),
+            healed_at: BTreeMap::new(),
+            restored_at: None,
             busy_until: BTreeMap::new(),
         };
         Arc::new(Fabric {
@@ -209,6 +225,7 @@ impl Fabric {
         let direction = (from.clone(), to.clone());
         let cut = inner.cuts.entry(direction).or_insert(Cut {
             faults: 0,
+            since: Instant::now(),
             noticed_at,
         });
         cut.faults += 1;
@@ -232,6 +249,7 @@ impl Fabric {
                 cut.faults -= 1;
                 if cut.faults == 0 {
                     inner.cuts.remove(&direction);
+                    inner.healed_at.insert(direction, Instant::now());
                 }
             }
         }
@@ -250,6 +268,7 @@ impl Fabric {
     pub fn remove_degradation(&self, from: &PeerId, to: &PeerId, fault: usize) {
         let direction = (from.clone(), to.clone());
         let mut inner = self.lock();
+        inner.restored_at = Some(Instant::now());
         if let Some(qualities) = inner.qualities.get_mut(&direction) {
             qualities.remove(&fault);
             if qualities.is_empty() {
@@ -257,6 +276,29 @@ impl Fabric {
                 inner.busy_until.remove(&direction);
             }
         }
+    }
+
+    /// Returns the directions that were cut at any time in the past `window`.
+    pub fn cuts_within(&self, window: Duration) -> Vec<RecentCut> {
+        let inner = self.lock();
+        let healed = inner.healed_at.iter();
+        let healed = healed.filter(|(_, at)| at.elapsed() < window);
+        let healed = healed.map(|(direction, _)| (direction, None));
+        let active = inner.cuts.iter();
+        let all = healed.chain(active.map(|(direction, cut)| (direction, Some(cut.since))));
+        let detection = Duration::from_millis(DETECTION_DELAY_MS.1);
+        Vec::from_iter(all.map(|((from, to), since)| RecentCut {
+            from: from.clone(),
+            to: to.clone(),
+            is_active: since.is_some(),
+            may_be_unnoticed: since.is_some_and(|since| since.elapsed() <= detection),
+        }))
+    }
+
+    /// Returns whether any link was degraded at any time in the past `window`.
+    pub fn was_degraded_within(&self, window: Duration) -> bool {
+        let inner = self.lock();
+        !inner.qualities.is_empty() || inner.restored_at.is_some_and(|at| at.elapsed() < window)
     }
 
     /// Returns whether a direction currently delivers frames.

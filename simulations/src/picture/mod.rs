@@ -58,6 +58,8 @@ fn page_data(scenario: &Scenario, report: &RunReport) -> Value {
         "opening_minute": scenario.opening_minute(),
         "time_scale": scenario.time_scale(),
         "marks": report.marks,
+        "cost": report.cost.to_string(),
+        "cost_marks": report.cost_marks,
         "events": report.timeline,
         "checks": checks,
         "overpaid_max": scenario.expect.overpaid_max.to_string(),

@@ -5,7 +5,7 @@
 const COLORS = {
   connected: "#bfe3c8", partial: "#ffe08a", offline: "#ffbd80", stopped: "#e0566a", down: "#d4d8e0",
   leader: "#2f6fde", sale: "#1d2330", unreplicated: "#b04a00", fault: "#7a5cc9", cut: "#c0182b",
-  wan: "#7a5cc9", bad: "#c0182b",
+  wan: "#7a5cc9", bad: "#c0182b", refusal: "#d6249f", approval: "#00838f", lag: "#8a94a6",
 };
 const MODE_LABELS = {
   connected: "connected (has a quorum)", partial: "partial (no quorum)",
@@ -34,11 +34,14 @@ const FAULTS = {
   "lossy-link": "Frames between two lanes are lost and retransmitted.",
   "restart": "The lane shuts down cleanly and restarts.",
   "rolling-restart": "The lane shuts down cleanly and restarts as part of a rolling restart.",
+  "switch-off": "The lane serves its last customer and shuts down cleanly.",
+  "wall-switch": "The lane serves its last customer and is switched off at the wall.",
   "wan-down": "Head office is unreachable.",
+  "lane-wan-down": "This lane cannot reach head office.",
   "hq-crash": "Head office crashes, then restarts when the fault ends.",
   "hq-slow": "Head office responds slowly.",
   "hq-publishes": "Head office publishes new prices.",
-  "clock-drift": "The lane's wall clock runs too fast or too slow.",
+  "clock-drift": "The lane's wall clock and monotonic clock run too fast or too slow.",
   "wrong-day": "Head office's wall clock is a day off.",
   "clock-jump": "The lane's wall clock jumps forward or back.",
   "join": "A new lane joins, invited by this one.",
@@ -94,7 +97,7 @@ for (const fault of banded) {
   fault.band = band;
 }
 const top0 = AXIS + bands.length * BAND + 8;
-const height = top0 + lanes.length * ROW + 40;
+const height = top0 + (lanes.length + 1) * ROW + 40;
 
 function hit(left, top, w, h, what) { hits.push({ left, top, w: Math.max(w, 5), h, what }); }
 
@@ -109,8 +112,10 @@ function draw() {
   hits = [];
   drawAxis();
   lanes.forEach(drawLane);
+  drawHeadOffice();
   pen.save(); pen.beginPath(); pen.rect(LEFT, 0, width - LEFT - RIGHT, height); pen.clip();
   marks.faults.forEach(drawFault);
+  DATA.cost_marks.incidents.forEach(drawIncident);
   drawMoment(marks.opened_ms, "opens");
   if (marks.faults_ended_ms) drawMoment(marks.faults_ended_ms, "faults over");
   DATA.report.violations.forEach(drawViolation);
@@ -125,12 +130,12 @@ function line(x1, y1, x2, y2) { pen.beginPath(); pen.moveTo(x1, y1); pen.lineTo(
 
 function drawAxis() {
   const steps = [50, 100, 250, 500, 1000, 2000, 5000, 10000, 15000, 30000, 60000, 120000, 300000, 600000, 1800000, 3600000];
-  const step = steps.find((s) => x(from + s) - LEFT > 90) || 7200000;
+  const step = steps.find((s) => x(from + s) - LEFT > 90) || 7200000 * Math.ceil((to - from) / 7200000 / 8);
   pen.lineWidth = 1;
   for (let ms = Math.ceil(from / step) * step; ms <= to; ms += step) {
     pen.strokeStyle = "#eceff4"; line(x(ms), AXIS, x(ms), height);
     pen.fillStyle = "#667085"; pen.textAlign = "center";
-    const text = step < 1000 ? (ms / 1000).toFixed(2) + " s" : ms / 1000 + " s";
+    const text = step >= 7200000 ? ms / 3600000 + " h" : step < 1000 ? (ms / 1000).toFixed(2) + " s" : ms / 1000 + " s";
     pen.fillText(clock(ms) ? text + " · " + clock(ms) : text, x(ms), AXIS / 2);
   }
   pen.textAlign = "left"; pen.fillStyle = "#667085";
@@ -169,6 +174,30 @@ function drawLane(lane, index) {
   }
   pen.restore();
   pen.strokeStyle = "#d9dee7"; line(0, top + ROW - 3, width, top + ROW - 3);
+}
+
+// Draws one bar per sale. Its height is the time that the sale took to reach head office.
+function drawHeadOffice() {
+  const top = top0 + lanes.length * ROW, uploads = DATA.cost_marks.uploads;
+  const most = uploads.reduce((most, [sold, held]) => Math.max(most, (held ?? end) - sold), 1);
+  pen.fillStyle = "#1d2330"; pen.textAlign = "left";
+  pen.font = "600 13px system-ui, sans-serif"; pen.fillText("head office", 6, top + 16);
+  pen.font = "12px system-ui, sans-serif"; pen.fillStyle = "#667085";
+  pen.fillText("lag ≤ " + Math.ceil(most / 1000) + " s", 6, top + 34);
+  for (const [sold, held] of uploads) {
+    if (sold < from || sold > to) continue;
+    const tall = Math.max(1, ((held ?? end) - sold) / most * 42);
+    pen.fillStyle = held === null ? COLORS.bad : COLORS.lag; pen.fillRect(x(sold) - 1, top + 46 - tall, 2, tall);
+    hit(x(sold) - 3, top + 4, 6, 42, { kind: "upload", at: sold, held });
+  }
+}
+
+function drawIncident(incident) {
+  const index = lanes.indexOf(incident.lane), left = x(incident.at_ms), top = top0 + index * ROW + 9;
+  if (index < 0) return;
+  pen.fillStyle = incident.is_approval ? COLORS.approval : COLORS.refusal;
+  pen.beginPath(); pen.arc(left, top, 4, 0, 7); pen.fill();
+  hit(left - 5, top - 5, 10, 10, { kind: "incident", at: incident.at_ms, incident });
 }
 
 function drawFault(fault) {
@@ -268,6 +297,13 @@ function show(what) {
     const shared = s.resources.filter((resource) => receiptsOf(resource).length > 1);
     if (shared.length) say("Resources that other receipts also use:");
     for (const resource of shared) linkTo(resource, { kind: "resource", at: s.at_ms, resource });
+  } else if (what.kind === "incident") {
+    const s = what.incident;
+    title((s.is_approval ? "A manager was called: " : "Refused: ") + s.request);
+    list([["when", when(s.at_ms)], ["lane", s.lane], ["reason", s.message]]);
+  } else if (what.kind === "upload") {
+    title("Head office's lag");
+    list([["sold", when(what.at)], ["at head office", what.held === null ? "never" : seconds(what.held - what.at) + " later"]]);
   } else if (what.kind === "resource") {
     title(what.resource);
     const sales = receiptsOf(what.resource);
@@ -375,6 +411,7 @@ function begin() {
   const settled = report.settled_after_ms === null ? "did not settle" : "settled " + seconds(report.settled_after_ms) + " after the last fault";
   $("sums").textContent = lanes.length + " lanes, " + report.sales + " sales, " + report.kills + " kills, " +
     seconds(report.virtual_ms) + " of virtual time" + (DATA.time_scale > 1 ? " (time scale " + DATA.time_scale + "x)" : "") + ", " + settled + ".";
+  for (const text of DATA.cost.split("\n")) $("costs").append(element("li", text));
   const verdict = $("verdict");
   const money = (minor) => (minor / 100).toFixed(2);
   if (report.violations.length) {
@@ -395,9 +432,15 @@ function begin() {
     const again = element("p"); again.append("Replay: ", element("code", DATA.replay));
     verdict.append(items, again);
   } else {
-    verdict.append(element("strong", "All guarantees held."), " " + Object.keys(DATA.checks).length + " checks passed; nothing was lost" +
-      (report.overpaid_minor ? "." : ", and nothing was overpaid."));
+    verdict.append(element("strong", "No guarantee was violated."), " Nothing was lost" +
+      (report.overpaid_minor || report.cost.risk_losses_minor ? "." : ", and nothing was overpaid."));
   }
+  const judged = Object.entries(report.judged), busy = judged.filter(([, cases]) => cases), idle = judged.filter(([, cases]) => !cases);
+  const counts = element("details"), countList = element("ul");
+  counts.append(element("summary", busy.length + " of " + judged.length + " checks judged " + busy.reduce((sum, [, cases]) => sum + cases, 0) + " cases."), countList);
+  for (const [name, cases] of busy) countList.append(element("li", name + ": " + cases + " (" + DATA.checks[name].description + ")"));
+  verdict.append(counts);
+  if (idle.length) verdict.append(element("p", "These checks judged nothing, so this run says nothing about them: " + idle.map(([name]) => name).join(", ") + "."));
   if (report.overpaid_minor) {
     const items = element("ul");
     for (const overpaid of report.overpaid) {
@@ -413,7 +456,7 @@ function begin() {
   }
   for (const [name, color] of [["connected", COLORS.connected], ["partial", COLORS.partial], ["offline", COLORS.offline],
     ["not running", COLORS.down], ["leader", COLORS.leader], ["sale", COLORS.sale], ["unreplicated entries", COLORS.unreplicated],
-    ["fault", COLORS.fault], ["links cut, violation", COLORS.bad]]) {
+    ["fault", COLORS.fault], ["refusal", COLORS.refusal], ["manager called", COLORS.approval], ["links cut, violation", COLORS.bad]]) {
     const item = element("span"), swatch = element("i"); swatch.style.background = color;
     item.append(swatch, name); $("legend").append(item);
   }

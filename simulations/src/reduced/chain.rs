@@ -2,7 +2,7 @@
 //! office. It may request a transfer at any time, and may deliver each response late, repeatedly or never.
 
 use catalog::{Record, Reference};
-use ledger::{Outcome, Proposal, StoreId, StoreView, Transfer};
+use ledger::{ChangeSource, Edit, Outcome, Proposal, StoreId, StoreView, Transfer};
 use model::LimitedResource;
 
 use super::{IN_MEMORY, ReducedStore};
@@ -45,13 +45,13 @@ fn deliver(stores: &mut [ReducedStore; 2], transfer: Transfer) {
 
 pub fn run_two_stores(mut start: ReducedStore, mut rng: SimRng) -> Result<(), String> {
     let customer = StoreView::new(start.store.as_ref()).customer(&fixtures::CUSTOMER_IDS[0].into());
-    start.commit(&Proposal::Publish {
-        number: 1,
-        after: 0,
-        author: String::new(),
-        at_ms: 0,
-        records: customer.into_iter().map(Record::Customer).collect(),
-        skipped: Vec::new(),
+    start.edit(Edit {
+        source: ChangeSource::Publication {
+            number: 1,
+            after: 0,
+            at_ms: 0,
+        },
+        ..Edit::new("", customer.into_iter().map(Record::Customer).collect())
     });
     let supply = 2 * start.contest.total_supply();
     let (mut stores, mut transfers) = ([start.clone(), start], Vec::new());

@@ -11,7 +11,16 @@ use super::{Range, Scenario, SpanRange, StartTime};
 /// A kind of fault or operator action. The `swarm` scenario seeds its RNG from the variant names, so renaming
 /// a variant changes that scenario's runs.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, VariantArray, strum::Display,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    VariantArray,
+    strum::Display,
+    strum::EnumString,
 )]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
@@ -46,8 +55,8 @@ pub enum FaultKind {
     BitRot,
     /// A lane's process stalls during startup.
     SlowStart,
-    /// A lane's machine sleeps and later wakes up. While asleep, it is disconnected and its monotonic clock
-    /// stops.
+    /// A lane's machine sleeps and later wakes up. While asleep, it is disconnected and its timers stop.
+    /// Half of the time, it is a paused virtual machine, whose monotonic clock stops too.
     Suspend,
     /// The link between two lanes has high latency in both directions.
     SlowLink,
@@ -61,15 +70,21 @@ pub enum FaultKind {
     Restart,
     /// Each lane in turn shuts down for `duration` and restarts.
     RollingRestart,
+    /// A lane serves its last customer and shuts down cleanly. Without a `duration`, it stays off.
+    SwitchOff,
+    /// Like `SwitchOff`, but the lane's power is cut instead.
+    WallSwitch,
     /// Head office is unreachable.
     WanDown,
+    /// One lane cannot reach head office.
+    LaneWanDown,
     /// Head office is killed or loses power, then restarts.
     HqCrash,
     /// Head office responds slowly.
     HqSlow,
     /// A lane's wall clock jumps forward or back by up to an hour.
     ClockJump,
-    /// A lane's wall clock runs too fast or too slow.
+    /// A lane's wall clock and monotonic clock run too fast or too slow.
     ClockDrift,
     /// Head office's wall clock is a day ahead of or behind the lanes' clocks.
     WrongDay,
@@ -97,8 +112,10 @@ pub enum FaultKind {
     CrashDuringReconfig,
     /// The lanes shut down one at a time for the night, and start one at a time in the morning.
     NightShutdown,
-    /// The store loses its majority and recovers on one lane in a new epoch. The lost lanes return later.
+    /// The store loses its majority, and a manager continues without it. The lost lanes return later.
     MajorityLost,
+    /// A manager continues on a lane that is waiting for absent lanes, even if those are still running.
+    ManagerContinues,
 }
 
 impl FaultKind {
@@ -118,7 +135,6 @@ impl FaultKind {
                 | FaultKind::CloneJoins
                 | FaultKind::CloneOffline
                 | FaultKind::SpareMachine
-                | FaultKind::MajorityLost
         )
     }
 
@@ -137,6 +153,9 @@ impl FaultKind {
             | FaultKind::SlowStart
             | FaultKind::Suspend
             | FaultKind::Restart
+            | FaultKind::SwitchOff
+            | FaultKind::WallSwitch
+            | FaultKind::LaneWanDown
             | FaultKind::ClockJump
             | FaultKind::ClonedDisk
             | FaultKind::CloneJoins
@@ -148,6 +167,7 @@ impl FaultKind {
             | FaultKind::ClockDrift
             | FaultKind::NewPrices => true,
             FaultKind::Split
+            | FaultKind::ManagerContinues
             | FaultKind::IsolateAll
             | FaultKind::OneWay
             | FaultKind::SlowLink
@@ -167,7 +187,7 @@ impl FaultKind {
         }
     }
 
-    fn accepts_links(self) -> bool {
+    pub(super) fn accepts_links(self) -> bool {
         matches!(
             self,
             FaultKind::Split
@@ -208,6 +228,8 @@ pub enum FaultTarget {
     Any,
     /// The lane that is the leader when the fault starts.
     Leader,
+    /// A randomly chosen lane that is not the leader.
+    Follower,
     /// The lane with this number, starting from 1.
     Lane(usize),
 }
@@ -218,14 +240,15 @@ impl<'de> Deserialize<'de> for FaultTarget {
         impl Visitor<'_> for TargetVisitor {
             type Value = FaultTarget;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("`any`, `leader` or a lane number")
+                f.write_str("`any`, `leader`, `follower` or a lane number")
             }
             fn visit_str<E: Error>(self, text: &str) -> Result<FaultTarget, E> {
                 match text {
                     "any" => Ok(FaultTarget::Any),
                     "leader" => Ok(FaultTarget::Leader),
+                    "follower" => Ok(FaultTarget::Follower),
                     _ => Err(E::custom(format!(
-                        "'{text}' is not a lane: expected `any`, `leader` or a lane number"
+                        "'{text}' is not a lane: expected `any`, `leader`, `follower` or a lane number"
                     ))),
                 }
             }
@@ -320,7 +343,7 @@ impl FaultSpec {
             .flat_map(|link| [link.from, link.to]);
         let hit = match self.lane {
             FaultTarget::Lane(number) => number,
-            FaultTarget::Any | FaultTarget::Leader => 1,
+            FaultTarget::Any | FaultTarget::Leader | FaultTarget::Follower => 1,
         };
         if let Some(reason) = named
             .chain([hit])
@@ -420,6 +443,7 @@ impl fmt::Display for FaultSpec {
         match self.lane {
             FaultTarget::Any => {}
             FaultTarget::Leader => writeln!(f, "lane = \"leader\"")?,
+            FaultTarget::Follower => writeln!(f, "lane = \"follower\"")?,
             FaultTarget::Lane(number) => writeln!(f, "lane = {number}")?,
         }
         if !self.links.is_empty() {

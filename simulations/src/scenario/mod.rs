@@ -11,9 +11,13 @@ mod amount;
 mod customer;
 mod error;
 mod fault;
+mod hours;
+mod pointless;
+mod risk;
 mod span;
 
 use std::fmt;
+use std::num::NonZeroU64;
 use std::path::Path;
 
 use lane::LogLimits;
@@ -26,6 +30,9 @@ pub use amount::Cents;
 pub use customer::{CustomerSpec, ScriptedAction};
 pub use error::ScenarioError;
 pub use fault::{FaultKind, FaultSpec, FaultTarget, Link};
+pub use hours::{HoursSpec, ScenarioSize};
+pub(crate) use pointless::needs_duration;
+pub use risk::RiskPolicy;
 use span::parse_minute_of_day;
 pub use span::{CountRange, Span, SpanRange, StartTime};
 
@@ -77,6 +84,16 @@ const FILES: &[(&str, &str)] = &[
     scenario!("wiped-disk"),
     scenario!("voters-change"),
     scenario!("night-shutdown"),
+    scenario!("closing-time"),
+    scenario!("wall-switches"),
+    scenario!("next-morning"),
+    scenario!("two-epochs"),
+    scenario!("month"),
+    scenario!("month-wan-outages"),
+    scenario!("month-wall-switches"),
+    scenario!("broken-path"),
+    scenario!("leader-without-wan"),
+    scenario!("slow-line"),
     scenario!("recover"),
     scenario!("wan-flap-sync"),
     scenario!("bad-disks"),
@@ -84,8 +101,13 @@ const FILES: &[(&str, &str)] = &[
     scenario!("bad-links"),
     scenario!("big-day"),
     scenario!("machine-sleep"),
+    scenario!("long-sleep"),
+    scenario!("voter-disk-full"),
+    scenario!("cards-spare"),
+    scenario!("cards-clone"),
     scenario!("hq-restarts"),
     scenario!("hq-catalog"),
+    scenario!("edits-in-partitions"),
     scenario!("black-friday"),
     scenario!("mixed"),
     scenario!("normal"),
@@ -128,9 +150,9 @@ pub struct Scenario {
     /// Whether lanes have printers and signing devices.
     #[serde(default)]
     pub peripherals: bool,
-    /// Whether offline lanes may risk a double spend, as allowed by the settings or approved by a manager.
+    /// The risks that offline lanes may take.
     #[serde(default)]
-    pub allows_offline_risk: bool,
+    pub offline_policy: RiskPolicy,
     /// Whether each seed disables a random half of the faults and workload features.
     #[serde(default)]
     pub swarm: bool,
@@ -146,6 +168,7 @@ pub struct Scenario {
     /// keeps half this number of entries.
     pub snapshot_after: Option<u64>,
     pub expect: ScenarioExpectations,
+    pub hours: Option<HoursSpec>,
     #[serde(default)]
     pub network: NetworkSpec,
     #[serde(default)]
@@ -162,6 +185,9 @@ pub struct Scenario {
     /// The file that the scenario was read from, or `None` for a built-in scenario.
     #[serde(skip)]
     file: Option<String>,
+    /// The command line options that resized the scenario.
+    #[serde(skip)]
+    size: ScenarioSize,
 }
 
 /// Scenario-specific expectations, in addition to the guarantees.
@@ -183,8 +209,17 @@ pub struct ScenarioExpectations {
     #[serde(default)]
     pub clone_sales_min: u64,
     /// The maximum total overpayment from gift cards, store credit, refunds and other limited resources.
+    /// Overpayments that a recorded risk explains do not count.
     #[serde(default)]
     pub overpaid_max: Cents,
+    /// This field and the following ones bound the [cost of outages](crate::OutageCost).
+    pub refusals_max: Option<u64>,
+    pub approvals_max: Option<u64>,
+    pub risked_max: Option<Cents>,
+    pub risk_losses_max: Option<Cents>,
+    pub exceptions_max: Option<u64>,
+    pub hq_lag_p50_max: Option<Span>,
+    pub hq_lag_max: Option<Span>,
     /// Whether every offer with a store-wide limit must be fully redeemed.
     #[serde(default)]
     pub sells_out: bool,
@@ -212,7 +247,7 @@ impl Default for NetworkSpec {
 pub struct ClockSpec {
     /// The maximum initial offset of a lane's wall clock in either direction, in milliseconds.
     pub offset_ms_max: u64,
-    /// The maximum drift of a lane's wall clock in either direction, in parts per million.
+    /// The maximum drift of a lane's clocks in either direction, in parts per million.
     pub drift_ppm_max: u64,
 }
 
@@ -222,6 +257,8 @@ pub struct WanSpec {
     pub delay_ms: Range,
     pub lost_requests_permille: u64,
     pub lost_responses_permille: u64,
+    /// The bandwidth in each direction, shared by all lanes. It is unlimited by default.
+    pub bits_per_s: Option<NonZeroU64>,
 }
 
 impl Default for WanSpec {
@@ -230,6 +267,7 @@ impl Default for WanSpec {
             delay_ms: (20, 80),
             lost_requests_permille: 0,
             lost_responses_permille: 0,
+            bits_per_s: None,
         }
     }
 }
@@ -240,6 +278,7 @@ impl From<&WanSpec> for WanQuality {
             delay_ms: part.delay_ms,
             lost_requests_permille: part.lost_requests_permille,
             lost_responses_permille: part.lost_responses_permille,
+            bits_per_s: part.bits_per_s.map(NonZeroU64::get),
         }
     }
 }
@@ -522,8 +561,8 @@ impl fmt::Display for Scenario {
         }
         writeln!(
             f,
-            "peripherals = {}\nallows_offline_risk = {}\nswarm = {}",
-            self.peripherals, self.allows_offline_risk, self.swarm
+            "peripherals = {}\noffline_policy = \"{}\"\nswarm = {}",
+            self.peripherals, self.offline_policy, self.swarm
         )?;
         writeln!(f, "duration = \"{}\"", self.duration)?;
         if let Some(entries) = self.snapshot_after {
@@ -532,18 +571,8 @@ impl fmt::Display for Scenario {
         write!(f, "{}{}", self.expect, self.workload)?;
         let (low, high) = self.network.delay_ms;
         writeln!(f, "\n[network]\ndelay_ms = [{low}, {high}]")?;
-        let (low, high) = self.wan.delay_ms;
-        writeln!(f, "\n[wan]\ndelay_ms = [{low}, {high}]")?;
-        writeln!(
-            f,
-            "lost_requests_permille = {}",
-            self.wan.lost_requests_permille
-        )?;
-        writeln!(
-            f,
-            "lost_responses_permille = {}",
-            self.wan.lost_responses_permille
-        )?;
+        write!(f, "{}", self.wan)?;
+        self.hours.map_or(Ok(()), |hours| write!(f, "{hours}"))?;
         let (offset, drift) = (self.clocks.offset_ms_max, self.clocks.drift_ppm_max);
         writeln!(
             f,
@@ -558,6 +587,21 @@ impl fmt::Display for Scenario {
     }
 }
 
+impl fmt::Display for WanSpec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let WanSpec {
+            delay_ms: (low, high),
+            lost_requests_permille,
+            lost_responses_permille,
+            bits_per_s,
+        } = self;
+        writeln!(f, "\n[wan]\ndelay_ms = [{low}, {high}]")?;
+        writeln!(f, "lost_requests_permille = {lost_requests_permille}")?;
+        writeln!(f, "lost_responses_permille = {lost_responses_permille}")?;
+        bits_per_s.map_or(Ok(()), |bits| writeln!(f, "bits_per_s = {bits}"))
+    }
+}
+
 impl fmt::Display for ScenarioExpectations {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ScenarioExpectations {
@@ -567,6 +611,13 @@ impl fmt::Display for ScenarioExpectations {
             sales_min,
             clone_sales_min,
             overpaid_max,
+            refusals_max,
+            approvals_max,
+            risked_max,
+            risk_losses_max,
+            exceptions_max,
+            hq_lag_p50_max,
+            hq_lag_max,
             sells_out,
         } = self;
         writeln!(f, "\n[expect]\nsettles_within = \"{settles_within}\"")?;
@@ -575,6 +626,20 @@ impl fmt::Display for ScenarioExpectations {
             "latency_max = \"{latency_max}\"\nsales_min = {sales_min}"
         )?;
         writeln!(f, "clone_sales_min = {clone_sales_min}")?;
+        let count = |max: &Option<u64>| max.map(|max| max.to_string());
+        let amount = |max: &Option<Cents>| max.map(|max| format!("\"{max}\""));
+        let span = |max: &Option<Span>| max.map(|max| format!("\"{max}\""));
+        for (key, max) in [
+            ("refusals_max", count(refusals_max)),
+            ("approvals_max", count(approvals_max)),
+            ("risked_max", amount(risked_max)),
+            ("risk_losses_max", amount(risk_losses_max)),
+            ("exceptions_max", count(exceptions_max)),
+            ("hq_lag_p50_max", span(hq_lag_p50_max)),
+            ("hq_lag_max", span(hq_lag_max)),
+        ] {
+            max.map_or(Ok(()), |max| writeln!(f, "{key} = {max}"))?;
+        }
         writeln!(
             f,
             "overpaid_max = \"{overpaid_max}\"\nsells_out = {sells_out}"
@@ -671,7 +736,15 @@ fn read(path: &Path) -> Result<Scenario, ScenarioError> {
 pub fn parse(file: &str, text: &str) -> Result<Scenario, ScenarioError> {
     let parsed: Result<Scenario, _> = toml::from_str(text);
     let mut scenario = parsed.map_err(|error| ScenarioError::from_toml(file, text, &error))?;
-    if let Some((at, reason)) = scenario.validation_error() {
+    if let Some(reason) = scenario
+        .hours
+        .and_then(|hours| hours.validation_error(&scenario))
+    {
+        let at = text.find("[hours]").unwrap_or(0);
+        return Err(ScenarioError::at_offset(file, text, at, reason));
+    }
+    let error = scenario.validation_error();
+    if let Some((at, reason)) = error.or_else(|| pointless::find_error(&scenario, text)) {
         return Err(ScenarioError::at_offset(file, text, at, reason));
     }
     let faults = std::mem::take(&mut scenario.spanned_faults).into_iter();

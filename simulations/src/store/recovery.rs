@@ -1,54 +1,36 @@
-//! Recovers a store that has lost its majority, starting from a single lane. Former lanes can then rejoin
-//! with their existing disks.
+//! Continues a store without absent lanes, and lets machines rejoin with their existing disks.
 
 use std::sync::{Arc, PoisonError};
-use std::time::Duration;
 
-use lane::{PinCheck, RecoverySurvey, confirm_recovery, survey_recovery};
 use ledger::LaneId;
-use model::Pin;
 
 use super::{LaneSlot, SimProcess, Store};
 use crate::checks::{CloneStatus, LostLane};
 use crate::fixtures;
 
-/// How long a recovery searches for the other lanes.
-const SURVEY_DURATION: Duration = Duration::from_secs(2);
-
 impl Store {
-    /// Simulates a manager recovering the store on this lane, which must not be running. Returns the survey
-    /// that the manager was shown.
-    pub async fn recover_on_lane(
-        self: &Arc<Self>,
-        slot: &Arc<LaneSlot>,
-    ) -> Result<RecoverySurvey, String> {
-        let world = self.prepare_process(slot);
-        let providers = world.providers.clone();
-        let result = async move {
-            let found = survey_recovery(&providers, SURVEY_DURATION).await?;
-            let pin = Pin(fixtures::PIN.to_owned());
-            let check: PinCheck = Arc::new(|employee, pin| employee.pin_hash == pin.0);
-            confirm_recovery(&providers, &check, Some((fixtures::MANAGER_ID, &pin)))?;
-            Ok::<_, lane::RecoverError>(found)
+    /// Simulates a manager continuing the store without the lanes that this process is waiting for. Returns
+    /// whether the lane agreed to.
+    pub async fn continue_on(&self, process: &SimProcess) -> bool {
+        let lanes = process.lane.view().borrow().status.lanes.clone();
+        let record = |numbers: &[u32]| {
+            let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+            for lane in lanes.iter().filter(|lane| !lane.this_lane) {
+                *missing.entry(lane.lane).or_default() |= numbers.contains(&lane.number);
+            }
         };
-        let result = self.executor.run_in_process(world.id, result).await;
-        self.terminate(slot, "is recovered as the only lane");
-        if matches!(result, Some(Ok(_))) {
-            self.mark_others_missing(slot);
-        }
-        match result {
-            Some(result) => result.map_err(|error| error.to_string()),
-            None => Err("the process exited".to_owned()),
-        }
-    }
-
-    /// Marks every lane except this one as missing.
-    fn mark_others_missing(&self, survivor: &Arc<LaneSlot>) {
-        let mut others = self.slots();
-        others.retain(|slot| !Arc::ptr_eq(slot, survivor));
-        let lanes = others.iter().filter_map(|slot| slot.state().lane);
-        let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
-        missing.extend(lanes);
+        // The new epoch starts to grant before the manager gets a response.
+        record(&[]);
+        let lane = process.lane.clone();
+        let request = async move {
+            lane.continue_without_absent_lanes(fixtures::MANAGER_ID)
+                .await
+        };
+        let Some(Ok(numbers)) = self.executor.run_in_process(process.id, request).await else {
+            return false;
+        };
+        record(&numbers);
+        true
     }
 
     /// Starts treating a clone as a regular lane. Call this before the clone joins with a new lane id. From

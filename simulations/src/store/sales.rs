@@ -1,9 +1,13 @@
 //! The sales that lanes have confirmed to their cashiers.
 
-use ledger::LaneId;
-use model::Tender;
+use std::time::Duration;
 
-use super::{AcknowledgedSale, Store};
+use ledger::LaneId;
+use model::{Command, Tender};
+use tokio::time::Instant;
+
+use super::{AcknowledgedSale, LaneSlot, Store};
+use crate::checks::Check;
 use crate::customers::JournalPosition;
 use crate::random::SimRng;
 
@@ -11,6 +15,21 @@ use crate::random::SimRng;
 const RETURN_WINDOW: usize = 40;
 
 impl Store {
+    /// Records that a lane has just responded to a command, and checks that it did so in time.
+    pub fn check_latency(&self, slot: &LaneSlot, command: &Command, sent_at: Instant) {
+        let held = sent_at.elapsed();
+        self.update_counters(|counts| {
+            counts.commands += 1;
+            let held_ms = u64::try_from(held.as_millis()).unwrap_or(u64::MAX);
+            counts.latency_ms_max = counts.latency_ms_max.max(held_ms);
+        });
+        if !slot.was_stalled_since(sent_at) {
+            let is_late = held > Duration::from_millis(self.scenario.expect.latency_max.0);
+            let wrong = is_late.then(|| format!("{command:?} blocked for {held:?}"));
+            self.timeline.judge(Check::NeverBlocked, &slot.name, wrong);
+        }
+    }
+
     pub fn record_sale(&self, lane_name: &str, acknowledged: AcknowledgedSale) {
         self.timeline.record_sale(
             lane_name,

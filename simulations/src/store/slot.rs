@@ -4,8 +4,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use api::CommandRequest;
-use lane::{InvitationCode, Lane, ProposeFailure};
-use ledger::{DepartureReason, LaneId, Outcome, Proposal, Seq};
+use catalog::BookVersion;
+use lane::{EditError, InvitationCode, Lane, ProposeFailure};
+use ledger::{DepartureReason, Edit, LaneId, Outcome, Proposal, Seq};
 use providers::PeerId;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -32,8 +33,25 @@ pub struct LaneSlot {
     pub(super) state: Mutex<SlotState>,
 }
 
+/// The stage of a lane's life. `since` is the time at which its process finished starting.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LanePhase {
+    /// The lane has crashed or is still starting.
+    #[default]
+    Down,
+    Open {
+        since: Instant,
+    },
+    Closing {
+        since: Instant,
+    },
+    /// The lane has shut down cleanly.
+    Closed,
+}
+
 #[derive(Default)]
 pub(super) struct SlotState {
+    pub(super) phase: LanePhase,
     /// The number of processes started so far.
     pub(super) incarnations: u32,
     /// The lane id that the processes run as.
@@ -101,6 +119,12 @@ impl SimProcess {
         let lane = self.lane.clone();
         let work = async move { work(lane).await };
         self.executor.run_in_process(self.id, work).await
+    }
+
+    /// Changes reference data. Returns `None` if the process is killed before it responds.
+    pub async fn edit(&self, edit: Edit) -> Option<Result<BookVersion, EditError>> {
+        self.run_in_process(async move |lane: Lane| lane.edit(edit).await)
+            .await
     }
 
     /// Proposes a change and waits for the store to commit it.
@@ -213,6 +237,20 @@ impl LaneSlot {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Returns whether the machine has no process, not even one that is starting or shutting down.
+    pub fn is_off(&self) -> bool {
+        self.state().handles.is_none()
+    }
+
+    pub fn phase(&self) -> LanePhase {
+        self.state().phase
+    }
+
+    /// Returns whether the process was frozen at any time in the past `window`.
+    pub fn was_frozen_within(&self, window: Duration) -> bool {
+        self.is_frozen() || !self.state().recent_freeze_duration(window).is_zero()
+    }
+
     pub fn is_frozen(&self) -> bool {
         self.state().frozen_at.is_some()
     }
@@ -233,11 +271,11 @@ impl LaneSlot {
             .was_faulty_within(DISK_RECOVERY_MAX + recent_freeze_duration)
     }
 
-    /// Returns whether the process has a slow disk or has been frozen at any time since `then`.
+    /// Returns whether the process has had a slow disk or has been frozen at any time since `then`.
     pub fn was_stalled_since(&self, then: Instant) -> bool {
         let state = self.state();
         let thawed = state.last_freeze.is_some_and(|(_, until)| until >= then);
-        state.frozen_at.is_some() || thawed || self.device.is_slow()
+        state.frozen_at.is_some() || thawed || self.device.was_slow_within(then.elapsed())
     }
 
     /// Kills the process after `operations` more disk operations.

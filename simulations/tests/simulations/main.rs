@@ -1,4 +1,7 @@
-//! A model check of the escrow protocol, and tests that the simulator is deterministic.
+//! Model checks of the escrow protocol and of the store's vote, and tests that the simulator is
+//! deterministic and can fail.
 
 mod escrow;
 mod traces;
+mod verdicts;
+mod vote;

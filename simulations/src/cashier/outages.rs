@@ -1,0 +1,149 @@
+//! Decides which of a cashier's experiences are the cost of an outage, and checks that there was an outage.
+
+use std::time::Duration;
+
+use model::{
+    CartCommand, Command, ItemCommand, PaymentMethod, Receipt, Refusal, TenderCommand,
+    UnavailableReason,
+};
+
+use super::SimCashier;
+use crate::accounts::TrackedResource;
+use crate::checks::healthy_lanes;
+use crate::cost::StoreRequest;
+use crate::customers::{JournalPosition, SimJournalHeads};
+use crate::fixtures::LIMITED_OFFERS;
+
+/// The least time that a real customer takes to get to another lane, in milliseconds. Simulated customers can
+/// be faster than replication, which is not an outage.
+const WALK_MS: u64 = 2_000;
+/// How long lanes may take to start, dial and catch up after a fault has ended, in milliseconds.
+const RECOVERY_MS: u64 = 10_000;
+/// How long the healthy lanes may take to adapt to a new fault or a new leader.
+const FAILOVER_TIME: Duration = Duration::from_secs(3);
+
+impl SimCashier {
+    /// Returns what a command needs from the store, given the open cart.
+    pub(super) fn store_request(&self, command: &Command) -> Option<StoreRequest> {
+        let tendered = match command {
+            // The only scan that needs a reservation is that of a suspend ticket.
+            Command::Cart(CartCommand::Resume { .. }) | Command::Item(ItemCommand::Scan { .. }) => {
+                Some(StoreRequest::SuspendedSale)
+            }
+            _ if !self.returns.is_empty() => Some(StoreRequest::Refund),
+            Command::Tender(TenderCommand::Tender { with, .. }) => match with {
+                PaymentMethod::GiftCard { .. } => Some(StoreRequest::GiftCard),
+                PaymentMethod::StoreCredit { .. } => Some(StoreRequest::StoreCredit),
+                PaymentMethod::Points => Some(StoreRequest::Points),
+                PaymentMethod::Voucher { .. } => Some(StoreRequest::Voucher),
+                // Accounts have a credit limit only in these scenarios.
+                PaymentMethod::Account if self.store.scenario.all_tenders => {
+                    Some(StoreRequest::Account)
+                }
+                _ => None,
+            },
+            _ => None,
+        };
+        tendered.or((self.coupons > 0).then_some(StoreRequest::Coupon))
+    }
+
+    /// Reports a violation if the lane blames an outage although it has a working store to ask.
+    pub(super) fn check_outage_is_real(&self, command: &Command, refusal: &Refusal) {
+        let (store, timeline) = (&self.store, &self.store.timeline);
+        let is_quiet = !timeline.had_fault_within_ms(RECOVERY_MS)
+            && store.lost_lanes().is_empty()
+            && store.clone_statuses().is_empty();
+        let since_ms = timeline
+            .elapsed_ms()
+            .saturating_sub(FAILOVER_TIME.as_millis() as u64);
+        let faults = timeline.faults_within(FAILOVER_TIME);
+        let healthy = healthy_lanes(store, Duration::ZERO);
+        // A healthy majority does not help with a coupon that head office must confirm.
+        let is_unaffected = !matches!(refusal, Refusal::CouponUnconfirmed { .. })
+            && faults.iter().all(|fault| fault.from_ms < since_ms)
+            && healthy.contains_key(&self.slot.number())
+            && timeline
+                .steady_leader(FAILOVER_TIME)
+                .is_some_and(|leader| healthy.contains_key(&leader));
+        if is_quiet || is_unaffected {
+            self.report_refusal(command, refusal);
+        }
+    }
+
+    /// Returns whether a resource was refused because it is reserved by a lane that is off, frozen or
+    /// partitioned. If that lane is working, two customers are simply competing for the resource.
+    pub(super) fn is_held_by_absent_lane(&self, refusal: &Refusal) -> bool {
+        let Refusal::InUse { lane, .. } = refusal else {
+            return false;
+        };
+        let holder = *lane as usize;
+        let faults = self.store.timeline.faults_within(Duration::ZERO);
+        let mut links = faults.iter().flat_map(|fault| &fault.links);
+        links.any(|(from, _)| *from == holder)
+            || self
+                .store
+                .slot(holder)
+                .is_none_or(|slot| slot.is_off() || slot.is_frozen())
+    }
+
+    /// Records a refusal if the lane lacks the entry at `at`, which issued the customer's card, receipt or
+    /// ticket. `held` contains the lane's journal heads at the time of the request.
+    pub(super) fn record_if_unreplicated(
+        &self,
+        request: StoreRequest,
+        at: JournalPosition,
+        held: &SimJournalHeads,
+        refusal: &Refusal,
+    ) {
+        let (issued_ms, now_ms) = (
+            self.store.cost.issued_ms(at),
+            self.store.timeline.elapsed_ms(),
+        );
+        if !at.is_covered_by(held)
+            && issued_ms.is_some_and(|issued_ms| issued_ms + WALK_MS <= now_ms)
+        {
+            self.store.record_refusal(&self.slot.name, request, refusal);
+        }
+    }
+
+    /// Reads from the screen which offers the lane does not apply because it is offline.
+    pub(super) fn note_withheld_offers(&mut self) {
+        let view = self
+            .slot
+            .process()
+            .map(|process| process.lane.view().borrow().clone());
+        let unavailable = view.iter().flat_map(|view| &view.unavailable_promotions);
+        let withheld = unavailable.filter(|offer| offer.reason == UnavailableReason::Offline);
+        self.withheld_offers = withheld.map(|offer| offer.promotion.clone()).collect();
+    }
+
+    /// Records a completed sale, and the offers that its customer missed although they were not sold out.
+    pub(super) fn record_sale_cost(&mut self, receipt: &Receipt, place: JournalPosition) {
+        let (store, withheld) = (&self.store, std::mem::take(&mut self.withheld_offers));
+        // The journal of a fenced machine never reaches head office under the lane's id.
+        if !self.slot.is_superseded() {
+            store.cost.record_sale(place, store.timeline.elapsed_ms());
+        }
+        for offer in LIMITED_OFFERS.iter().filter(|offer| offer.is_store_wide) {
+            let is_missed = withheld.iter().any(|id| id == offer.promotion) && {
+                let resource = TrackedResource::Offer(offer.promotion, None);
+                store
+                    .accounts
+                    .balances()
+                    .get(&resource)
+                    .is_none_or(|left| *left > 0)
+            };
+            let mut applied = receipt.totals.promotions.iter();
+            if is_missed || applied.any(|part| part.promotion == offer.promotion) {
+                store.cost.record_request();
+            }
+            if is_missed {
+                let reason = format!(
+                    "{} was not applied to receipt {}",
+                    offer.promotion, receipt.id
+                );
+                store.record_refusal(&self.slot.name, StoreRequest::Offer, &reason);
+            }
+        }
+    }
+}

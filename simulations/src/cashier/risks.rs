@@ -1,0 +1,140 @@
+//! Tracks the risks that a lane reports to its cashier, and checks that they are allowed and capped.
+//!
+//! A recorded risk excuses an overpayment of the same resource, up to the number of units that were risked.
+//! Any other overpayment violates guarantee P3.
+
+use api::CommandOutput;
+use catalog::ResourceKind;
+use model::{BusinessDay, CartEvent, Demand, Event, LimitedResource, Reservation, Risk, SaleEvent};
+
+use super::SimCashier;
+use crate::accounts::TrackedResource;
+use crate::checks::Check;
+use crate::fixtures::LIMITED_OFFERS;
+use crate::scenario::Cents;
+
+/// The unconfirmed resources in the open cart, each with the business day on which it was risked.
+pub(super) type OpenRisks = Vec<(BusinessDay, Demand)>;
+
+/// Returns whether a command spent points without confirmation.
+pub(super) fn risks_points(done: &CommandOutput) -> bool {
+    done.events.iter().any(|event| match event {
+        Event::Cart(CartEvent::ReservationsHeld {
+            risk: Some(risk), ..
+        }) => {
+            let mut kinds = risk
+                .taken
+                .iter()
+                .map(|taken| taken.reservation.resource.kind());
+            kinds.any(|kind| kind == ResourceKind::Points)
+        }
+        _ => false,
+    })
+}
+
+impl SimCashier {
+    pub(super) fn track_risks(&mut self, event: &Event) {
+        match event {
+            Event::Cart(CartEvent::ReservationsHeld {
+                reservations, risk, ..
+            }) => {
+                if let Some(risk) = risk {
+                    self.accept_risk(risk, reservations);
+                }
+                // A voided line or canceled tender is no longer at risk.
+                self.risks.retain(|(_, demand)| {
+                    let resource = &demand.reservation.resource;
+                    resource.kind() == ResourceKind::Sale
+                        || reservations.iter().any(|held| held.resource == *resource)
+                });
+            }
+            Event::Sale(SaleEvent::Completed { .. } | SaleEvent::Suspended { .. }) => {
+                for (day, demand) in std::mem::take(&mut self.risks) {
+                    self.add_to_daily_risk(day, demand.worth_minor);
+                }
+            }
+            Event::Sale(SaleEvent::CartVoided { .. } | SaleEvent::CartOpened { .. }) => {
+                self.risks.clear()
+            }
+            _ => {}
+        }
+    }
+
+    /// Records a risk. `held` lists all of the cart's reservations.
+    fn accept_risk(&mut self, risk: &Risk, held: &[Reservation]) {
+        for demand in &risk.taken {
+            self.risks.push((risk.day, demand.clone()));
+            let kind = demand.reservation.resource.kind();
+            // A manager who continues without a lane accepts a risk of any kind.
+            let is_forced = !self.store.missing_lanes().is_empty();
+            if is_forced || self.store.scenario.offline_policy.allows(kind) {
+                self.excuse(&demand.reservation);
+                // A sale that is resumed twice also spends its tenders twice.
+                if kind == ResourceKind::Sale {
+                    held.iter().for_each(|reservation| self.excuse(reservation));
+                }
+                continue;
+            }
+            // Under any policy, a lane may resume an unpaid sale, and may take a coupon that the store has
+            // confirmed but head office has not. Neither can cause an overpayment within this store.
+            let is_harmless = kind == ResourceKind::Coupon
+                || (kind == ResourceKind::Sale && demand.worth_minor == 0);
+            if !is_harmless {
+                let message = format!("it risked {demand:?}, which the settings forbid");
+                self.report_violation(Check::NeverOverspent, message);
+            }
+        }
+    }
+
+    /// Allows the accounts behind a reservation to be overdrawn by its amount.
+    fn excuse(&self, Reservation { resource, units }: &Reservation) {
+        let accounts = &self.store.accounts;
+        let tracked = match resource {
+            LimitedResource::Refund(receipt) => {
+                for (source, milli) in self.returns.values() {
+                    if source.0 == receipt.as_str() {
+                        accounts.record_risk(TrackedResource::Line(source.clone()), *milli);
+                    }
+                }
+                return;
+            }
+            LimitedResource::Offer {
+                promotion,
+                customer,
+                ..
+            } => {
+                let Some(offer) = LIMITED_OFFERS
+                    .iter()
+                    .find(|offer| offer.promotion == promotion)
+                else {
+                    return;
+                };
+                TrackedResource::Offer(offer.promotion, customer.clone())
+            }
+            LimitedResource::Coupon(code) => TrackedResource::Coupon(code.clone()),
+            LimitedResource::Voucher(code) => TrackedResource::Voucher(code.expose().to_owned()),
+            LimitedResource::GiftCard(code) => TrackedResource::GiftCard(code.expose().to_owned()),
+            LimitedResource::StoreCredit(code) => {
+                TrackedResource::StoreCredit(code.expose().to_owned())
+            }
+            LimitedResource::Points(customer) => TrackedResource::Points(customer.clone()),
+            LimitedResource::Account(customer) => TrackedResource::OnAccount(customer.clone()),
+            LimitedResource::SuspendedSale(ticket) => {
+                TrackedResource::SuspendedCart(ticket.clone())
+            }
+            // The simulator keeps no account for the other resources.
+            _ => return,
+        };
+        accounts.record_risk(tracked, *units);
+    }
+
+    fn add_to_daily_risk(&self, day: BusinessDay, minor: i64) {
+        let total = self.store.cost.record_risk(&self.slot.name, day, minor);
+        let limit = self.store.scenario.offline_policy.daily_limit_minor();
+        if total > limit {
+            let (total, limit) = (Cents(total), Cents(limit));
+            let message = format!("it risked {total} on {day}, but the daily limit is {limit}");
+            self.report_violation(Check::NeverOverspent, message);
+        }
+    }
+}

@@ -1,0 +1,181 @@
+//! Checks prices against the change sets in the journals.
+//!
+//! A price book version names a collection of change sets, and an item's price is the one with the highest
+//! revision among them. Every lane must end up with those prices, and every manager's read and every receipt
+//! must agree with the version that it reports. This also rules out a change set that is applied partly or
+//! twice.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{BookVersion, ItemId, Record, Reference};
+use ledger::{Entry, Fact, LaneId, Revision, StoreView, TableError, book_version};
+use model::Receipt;
+
+use super::{Check, History};
+use crate::fixtures;
+use crate::store::Store;
+
+/// The prices of all items at one lane, in minor units, and the version that the lane reported for them.
+#[derive(Clone, Debug)]
+pub struct PriceList {
+    pub version: BookVersion,
+    pub prices: BTreeMap<ItemId, i64>,
+}
+
+impl PriceList {
+    pub fn read(view: &StoreView<'_>) -> Result<PriceList, TableError> {
+        let items = view.items_after(None, fixtures::ITEMS_MAX)?.into_iter();
+        Ok(PriceList {
+            version: view.version(),
+            prices: items.map(|item| (item.id, item.price.minor())).collect(),
+        })
+    }
+}
+
+/// The prices that each change set writes, by its id.
+struct PriceWrites(BTreeMap<Revision, Vec<(ItemId, Revision, i64)>>);
+
+impl PriceWrites {
+    fn from_entries(entries: &[(u64, Entry)]) -> PriceWrites {
+        let sets = entries
+            .iter()
+            .filter_map(|(_, entry)| match entry.body().ok()?.fact {
+                Fact::ChangeSet(set) => Some(set),
+                _ => None,
+            });
+        let writes = sets.map(|set| {
+            let prices = set
+                .changes
+                .into_iter()
+                .filter_map(|change| match change.record {
+                    Record::Item(item) => Some((
+                        item.id,
+                        change.revisions.of(Record::PRICE),
+                        item.price.minor(),
+                    )),
+                    _ => None,
+                });
+            (set.id, prices.collect())
+        });
+        PriceWrites(writes.collect())
+    }
+
+    fn has_price(&self, item: &ItemId, price: i64) -> bool {
+        self.0
+            .values()
+            .flatten()
+            .any(|(id, _, minor)| id == item && *minor == price)
+    }
+
+    /// Returns the prices at `version`, or `None` if it includes a change set that was lost with its lane.
+    /// `view` suggests which change sets the version consists of, and the version's checksum confirms that.
+    fn prices_at(
+        &self,
+        version: BookVersion,
+        view: &StoreView<'_>,
+    ) -> Result<Option<BTreeMap<ItemId, i64>>, TableError> {
+        let later = view.change_sets_since(version)?;
+        let included = BTreeSet::from_iter(self.0.keys().filter(|id| !later.contains(id)));
+        let mut writes = Vec::from_iter(included.iter().flat_map(|id| &self.0[*id]));
+        writes.sort();
+        let prices = writes
+            .into_iter()
+            .map(|(item, _, minor)| (item.clone(), *minor));
+        Ok((book_version(included) == version).then(|| prices.collect()))
+    }
+
+    /// Describes each line whose price differs from its price in the version that the cart pinned.
+    ///
+    /// A sale started at another lane may pin a version with change sets that `lane` lacks. In that case
+    /// `lane` charges a price that it knows, rather than turn the customer away.
+    fn check_receipt(
+        &self,
+        (lane, receipt): (LaneId, &Receipt),
+        history: &History,
+        view: &StoreView<'_>,
+    ) -> Result<Vec<String>, TableError> {
+        let Some(prices) = self.prices_at(receipt.book, view)? else {
+            return Ok(Vec::new());
+        };
+        // Skip returns, which use the original sale price, and account payments, which have no list price.
+        let lines = receipt.lines.iter();
+        let sold =
+            lines.filter(|line| line.detail.returned.is_none() && line.detail.account.is_none());
+        let wrong = sold.filter_map(|line| {
+            let (item, charged, price) =
+                (&line.item, line.unit_price.minor(), prices.get(&line.item));
+            let is_known = self.has_price(item, charged) || history.was_requested(item, charged);
+            (price != Some(&charged) && !(receipt.cart.lane != lane && is_known)).then(|| {
+                let (id, pinned) = (&receipt.id, receipt.book);
+                format!(
+                    "receipt {id} charges {charged} for {item}, but version {pinned} has {price:?}"
+                )
+            })
+        });
+        Ok(wrong.collect())
+    }
+}
+
+/// Checks the lanes' final prices, the managers' reads and the receipts. `entries` are the applied entries.
+pub fn check_prices(
+    store: &Store,
+    entries: &[(u64, Entry)],
+    receipts: &[(LaneId, &Receipt)],
+) -> anyhow::Result<()> {
+    let (writes, history) = (PriceWrites::from_entries(entries), store.history());
+    let report =
+        |check, who: &str, message: String| store.timeline.record_violation(check, who, message);
+    let lanes = store.running_lanes();
+    (store.timeline).record_judged(Check::EditsMerge, history.price_reads().len() + lanes.len());
+    (store.timeline).record_judged(Check::PinnedPrice, receipts.len());
+    for (slot, process) in &lanes {
+        process.lane.read_committed(|tables| {
+            let view = StoreView::new(tables);
+            let found = PriceList::read(&view)?;
+            let expected = writes.prices_at(book_version(writes.0.keys()), &view)?;
+            if found.version != book_version(writes.0.keys())
+                || expected.as_ref() != Some(&found.prices)
+            {
+                let message = format!("it has {found:?}, but the journals give {expected:?}");
+                report(Check::EditsMerge, &slot.name, message);
+            }
+            Ok(())
+        })?;
+    }
+    for attempt in history
+        .publish_attempts()
+        .iter()
+        .filter(|one| one.response.is_some())
+    {
+        if !attempt
+            .prices
+            .iter()
+            .all(|(item, price)| writes.has_price(item, *price))
+        {
+            let message = format!(
+                "no lane journaled the published prices {:?}",
+                attempt.prices
+            );
+            report(Check::PublishedOnce, "hq", message);
+        }
+    }
+    let Some((_, process)) = lanes.first() else {
+        return Ok(());
+    };
+    Ok(process.lane.read_committed(|tables| {
+        let view = StoreView::new(tables);
+        for read in history.price_reads() {
+            let expected = writes.prices_at(read.version, &view)?;
+            if let Some(expected) = expected.filter(|expected| *expected != read.prices) {
+                let message = format!("a manager saw {read:?}, but the journals give {expected:?}");
+                report(Check::EditsMerge, "managers", message);
+            }
+        }
+        for sale in receipts {
+            for message in writes.check_receipt(*sale, &history, &view)? {
+                report(Check::PinnedPrice, &sale.1.lane_name, message);
+            }
+        }
+        Ok(())
+    })?)
+}

@@ -1,0 +1,399 @@
+//! Measures the cost of an outage: what cashiers, customers and head office experienced during a run.
+//!
+//! The guarantees only say that nothing went wrong, which is also true of a store that refuses everything.
+//! The numbers here say whether the store could operate. They come from the responses that cashiers received
+//! and from head office's database, never from a lane's own status.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use ledger::{LaneId, Seq, StoreView};
+use serde::Serialize;
+
+use crate::checks::Check;
+use crate::customers::JournalPosition;
+use crate::scenario::{Cents, ScenarioExpectations, Span};
+use crate::store::Store;
+
+/// A kind of request that a lane cannot always grant on its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+pub enum StoreRequest {
+    GiftCard,
+    StoreCredit,
+    Points,
+    Account,
+    Voucher,
+    Coupon,
+    Refund,
+    SuspendedSale,
+    /// A promotion with a store-wide limit. Not applying it counts as a refusal.
+    Offer,
+    PriceChange,
+}
+
+/// The cost of the outages in one run, or in all runs of a sweep.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct OutageCost {
+    /// The number of requests that an outage could have affected.
+    pub requests: u64,
+    /// The requests that failed because a lane, a quorum or head office was unavailable.
+    pub refusals: BTreeMap<StoreRequest, u64>,
+    /// The number of times that a cashier had to call a manager to accept a risk.
+    pub approvals: u64,
+    /// The value of everything that was spent without confirmation, in cents.
+    pub risked_minor: i64,
+    /// The amount that was overpaid as a result of those risks, in cents.
+    pub risk_losses_minor: i64,
+    /// The exceptions in the store's final state, by kind.
+    pub exceptions: BTreeMap<String, u64>,
+    pub hq_lag: HqLag,
+    /// The bytes sent toward head office, including those of requests that never arrived.
+    pub wan_bytes_sent: u64,
+}
+
+/// The time from the completion of a sale until head office holds it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct HqLag {
+    /// The number of sales that reached head office.
+    pub arrived: u64,
+    /// The number of sales that had not reached head office when the run ended.
+    pub missing: u64,
+    /// The median. For a sweep, this is the highest median of any run.
+    pub p50_ms: u64,
+    pub max_ms: u64,
+}
+
+impl OutageCost {
+    pub fn refusal_count(&self) -> u64 {
+        self.refusals.values().sum()
+    }
+
+    pub fn exception_count(&self) -> u64 {
+        self.exceptions.values().sum()
+    }
+
+    /// Adds the cost of another run.
+    pub fn add(&mut self, run: &OutageCost) {
+        self.requests += run.requests;
+        for (kind, count) in &run.refusals {
+            *self.refusals.entry(*kind).or_default() += count;
+        }
+        self.approvals += run.approvals;
+        self.risked_minor += run.risked_minor;
+        self.risk_losses_minor += run.risk_losses_minor;
+        for (kind, count) in &run.exceptions {
+            *self.exceptions.entry(kind.clone()).or_default() += count;
+        }
+        self.hq_lag.arrived += run.hq_lag.arrived;
+        self.hq_lag.missing += run.hq_lag.missing;
+        self.hq_lag.p50_ms = self.hq_lag.p50_ms.max(run.hq_lag.p50_ms);
+        self.hq_lag.max_ms = self.hq_lag.max_ms.max(run.hq_lag.max_ms);
+        self.wan_bytes_sent += run.wan_bytes_sent;
+    }
+
+    /// Describes each bound that this cost exceeds, and each bound that had nothing to judge.
+    fn broken_bounds(&self, expect: &ScenarioExpectations) -> Vec<String> {
+        let (requests, lag) = (self.requests, self.hq_lag);
+        let sales = lag.arrived + lag.missing;
+        let (refusals, exceptions) = (self.refusal_count(), self.exception_count());
+        let (risked, losses) = (Cents(self.risked_minor), Cents(self.risk_losses_minor));
+        let (p50, max) = (Span(lag.p50_ms), Span(lag.max_ms));
+        let is_lag_bounded = expect.hq_lag_max.or(expect.hq_lag_p50_max).is_some();
+        let broken = [
+            judge("refusals_max", expect.refusals_max, refusals, requests),
+            judge(
+                "approvals_max",
+                expect.approvals_max,
+                self.approvals,
+                requests,
+            ),
+            judge("risked_max", expect.risked_max, risked, requests),
+            judge("risk_losses_max", expect.risk_losses_max, losses, requests),
+            judge("exceptions_max", expect.exceptions_max, exceptions, sales),
+            judge("hq_lag_p50_max", expect.hq_lag_p50_max, p50, sales),
+            judge("hq_lag_max", expect.hq_lag_max, max, sales),
+            (is_lag_bounded && lag.missing > 0)
+                .then(|| format!("{} of {sales} sales never reached head office", lag.missing)),
+        ];
+        broken.into_iter().flatten().collect()
+    }
+}
+
+/// Compares a value with its bound, if it has one. `cases` is the number of cases that the value covers.
+fn judge<T: Ord + fmt::Display>(key: &str, max: Option<T>, found: T, cases: u64) -> Option<String> {
+    let max = max?;
+    if cases == 0 {
+        return Some(format!(
+            "{key} had nothing to judge: lengthen the run or change its workload"
+        ));
+    }
+    (found > max).then(|| format!("{key} is {max}, but the run reached {found}"))
+}
+
+/// Formats counts as ` (2 coupon, 1 refund)`, or as nothing if there are none.
+fn by_kind<K: fmt::Display>(counts: &BTreeMap<K, u64>) -> String {
+    if counts.is_empty() {
+        return String::new();
+    }
+    let parts = counts.iter().map(|(kind, count)| format!("{count} {kind}"));
+    format!(" ({})", Vec::from_iter(parts).join(", "))
+}
+
+/// Formats the cost as one line per measure.
+impl fmt::Display for OutageCost {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (refusals, kinds) = (self.refusal_count(), by_kind(&self.refusals));
+        writeln!(
+            f,
+            "refusals: {refusals} of {} requests{kinds}",
+            self.requests
+        )?;
+        writeln!(f, "manager approvals: {}", self.approvals)?;
+        let (risked, losses) = (Cents(self.risked_minor), Cents(self.risk_losses_minor));
+        writeln!(f, "money put at risk: {risked}, with losses of {losses}")?;
+        let (exceptions, kinds) = (self.exception_count(), by_kind(&self.exceptions));
+        writeln!(f, "exceptions: {exceptions}{kinds}")?;
+        let lag = self.hq_lag;
+        write!(
+            f,
+            "head office lag: median {:.1} s, max {:.1} s; {} sales arrived and {} did not; {} kB sent",
+            lag.p50_ms as f64 / 1000.0,
+            lag.max_ms as f64 / 1000.0,
+            lag.arrived,
+            lag.missing,
+            self.wan_bytes_sent / 1000
+        )
+    }
+}
+
+/// A refusal or a call for a manager.
+#[derive(Clone, Debug, Serialize)]
+pub struct CostIncident {
+    pub at_ms: u64,
+    pub lane: String,
+    pub request: StoreRequest,
+    /// Whether a manager was called. If not, the request was refused.
+    pub is_approval: bool,
+    /// The reason that the lane gave.
+    pub message: String,
+}
+
+/// The moments at which the cost was incurred, for the timeline page.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct CostMarks {
+    pub incidents: Vec<CostIncident>,
+    /// For each sale, when it was completed and when head office was first seen to hold it.
+    pub uploads: Vec<(u64, Option<u64>)>,
+}
+
+/// Collects the cost during a run. Times are in milliseconds since the simulation began.
+#[derive(Default)]
+pub struct CostLog(Mutex<Inner>);
+
+#[derive(Default)]
+struct Inner {
+    requests: u64,
+    marks: CostMarks,
+    /// The value that each lane risked on each business day, in cents.
+    risked: BTreeMap<(String, model::BusinessDay), i64>,
+    /// When each receipt and suspend ticket was handed to its customer.
+    issued_ms: BTreeMap<(LaneId, Seq), u64>,
+    /// The sales that head office does not hold yet, each with its index in [`CostMarks::uploads`].
+    awaited: Vec<(JournalPosition, usize)>,
+    /// The number of requests that head office had handled at the last poll.
+    hq_requests: u64,
+}
+
+impl CostLog {
+    fn lock(&self) -> MutexGuard<'_, Inner> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records a request that an outage could affect, whatever its outcome.
+    pub fn record_request(&self) {
+        self.lock().requests += 1;
+    }
+
+    /// Adds to the value that a lane risked on a business day, and returns the new total in cents.
+    pub fn record_risk(&self, lane: &str, day: model::BusinessDay, minor: i64) -> i64 {
+        let risked = &mut self.lock().risked;
+        let total = risked.entry((lane.to_owned(), day)).or_default();
+        *total += minor;
+        *total
+    }
+
+    /// Records that a customer received the receipt or ticket that was journaled at `place`.
+    pub fn record_issue(&self, place: JournalPosition, at_ms: u64) {
+        self.lock().issued_ms.insert((place.lane, place.seq), at_ms);
+    }
+
+    pub fn issued_ms(&self, place: JournalPosition) -> Option<u64> {
+        self.lock().issued_ms.get(&(place.lane, place.seq)).copied()
+    }
+
+    /// Records a completed sale, which head office should receive.
+    pub fn record_sale(&self, place: JournalPosition, at_ms: u64) {
+        self.record_issue(place, at_ms);
+        let inner = &mut *self.lock();
+        inner.awaited.push((place, inner.marks.uploads.len()));
+        inner.marks.uploads.push((at_ms, None));
+    }
+
+    pub fn marks(&self) -> CostMarks {
+        self.lock().marks.clone()
+    }
+}
+
+impl HqLag {
+    fn from_uploads(uploads: &[(u64, Option<u64>)]) -> HqLag {
+        let lags = uploads.iter();
+        let lags = lags.filter_map(|(sold_ms, held_ms)| Some((*held_ms)? - sold_ms));
+        let mut lags = Vec::from_iter(lags);
+        lags.sort_unstable();
+        HqLag {
+            arrived: lags.len() as u64,
+            missing: (uploads.len() - lags.len()) as u64,
+            p50_ms: lags.get(lags.len() / 2).copied().unwrap_or(0),
+            max_ms: lags.last().copied().unwrap_or(0),
+        }
+    }
+}
+
+impl Store {
+    /// Records a request that failed because of an outage.
+    pub fn record_refusal(&self, lane: &str, request: StoreRequest, reason: &dyn fmt::Display) {
+        self.record_incident(lane, request, false, reason.to_string());
+    }
+
+    /// Records that a cashier called a manager because of an outage.
+    pub fn record_approval(&self, lane: &str, request: StoreRequest, reason: &dyn fmt::Display) {
+        self.record_incident(lane, request, true, reason.to_string());
+    }
+
+    fn record_incident(
+        &self,
+        lane: &str,
+        request: StoreRequest,
+        is_approval: bool,
+        message: String,
+    ) {
+        let outcome = if is_approval { "approval" } else { "refusal" };
+        let event = format!("outage cost, {outcome} ({request}): {message}");
+        self.timeline.record_event(lane, event);
+        self.cost.lock().marks.incidents.push(CostIncident {
+            at_ms: self.timeline.elapsed_ms(),
+            lane: lane.to_owned(),
+            request,
+            is_approval,
+            message,
+        });
+    }
+
+    /// Records which sales have reached head office's database since the last poll.
+    pub fn poll_hq_lag(&self) {
+        let (inner, requests) = (&mut *self.cost.lock(), self.office.request_count());
+        if inner.awaited.is_empty() || inner.hq_requests == requests {
+            return;
+        }
+        let Some(held) = self.office.journal_lengths(self.id) else {
+            return;
+        };
+        inner.hq_requests = requests;
+        inner.awaited.retain(|(place, index)| {
+            let is_held = held.get(&place.lane).is_some_and(|last| *last >= place.seq);
+            inner.marks.uploads[*index].1 = is_held.then(|| self.timeline.elapsed_ms());
+            !is_held
+        });
+    }
+
+    /// Returns the cost of the run, and reports every broken bound as a violation. Call this at the end,
+    /// while the lanes are still running.
+    pub fn judge_cost(&self) -> OutageCost {
+        self.poll_hq_lag();
+        let inner = self.cost.lock();
+        let mut cost = OutageCost {
+            requests: inner.requests,
+            risked_minor: inner.risked.values().sum(),
+            risk_losses_minor: self.accounts.risk_losses_minor(),
+            exceptions: self.exceptions_by_kind(),
+            hq_lag: HqLag::from_uploads(&inner.marks.uploads),
+            wan_bytes_sent: self.office.line.bytes_sent(),
+            ..OutageCost::default()
+        };
+        for incident in &inner.marks.incidents {
+            if incident.is_approval {
+                cost.approvals += 1;
+            } else {
+                *cost.refusals.entry(incident.request).or_default() += 1;
+            }
+        }
+        for message in cost.broken_bounds(&self.scenario.expect) {
+            self.timeline
+                .record_violation(Check::Expected, "store", message);
+        }
+        cost
+    }
+
+    /// Counts the exceptions at the first lane that can read its state. The final checks report the others.
+    fn exceptions_by_kind(&self) -> BTreeMap<String, u64> {
+        let listed = self.running_lanes().into_iter().find_map(|(_, process)| {
+            let lane = process.lane;
+            lane.read_committed(|tables| StoreView::new(tables).exception_list())
+                .ok()
+        });
+        let mut counts = BTreeMap::new();
+        for exception in listed.into_iter().flatten() {
+            let kind = serde_json::json!(exception.kind);
+            let kind = kind.as_str().unwrap_or("other").to_owned();
+            *counts.entry(kind).or_default() += 1;
+        }
+        counts
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bound_fails_if_it_is_exceeded_or_judges_nothing() {
+        let check = |cost: &OutageCost, bound: &str, expected: &[&str]| {
+            let expect = toml::from_str(&format!("settles_within = '1s'\n{bound}")).unwrap();
+            let broken = cost.broken_bounds(&expect);
+            assert_eq!(broken.len(), expected.len(), "{bound}: {broken:?}");
+            for (message, part) in broken.iter().zip(expected) {
+                assert!(message.contains(part), "{bound}: {message}");
+            }
+        };
+        let mut cost = OutageCost {
+            requests: 9,
+            refusals: [(StoreRequest::Coupon, 1), (StoreRequest::Offer, 2)].into(),
+            approvals: 4,
+            risked_minor: 500,
+            risk_losses_minor: 200,
+            exceptions: [("coupon-used-twice".to_owned(), 1)].into(),
+            hq_lag: HqLag::from_uploads(&[(0, Some(9_000)), (5, Some(1_005)), (7, Some(2_007))]),
+            wan_bytes_sent: 0,
+        };
+        for (key, met, exceeded, found) in [
+            ("refusals_max", "3", "2", "reached 3"),
+            ("approvals_max", "4", "3", "reached 4"),
+            ("risked_max", "'5.00'", "'4.99'", "reached 5.00"),
+            ("risk_losses_max", "'2.00'", "'1.99'", "reached 2.00"),
+            ("exceptions_max", "1", "0", "reached 1"),
+            ("hq_lag_p50_max", "'2s'", "'1999ms'", "reached 2s"),
+            ("hq_lag_max", "'9s'", "'8s'", "reached 9s"),
+        ] {
+            let met = format!("{key} = {met}");
+            check(&cost, &met, &[]);
+            check(&cost, &format!("{key} = {exceeded}"), &[found]);
+            check(&OutageCost::default(), &met, &["nothing to judge"]);
+        }
+        cost.hq_lag = HqLag::from_uploads(&[(0, Some(1)), (0, None)]);
+        check(&cost, "hq_lag_max = '1h'", &["1 of 2 sales never reached"]);
+        check(&cost, "", &[]);
+    }
+}

@@ -1,0 +1,160 @@
+//! The `[hours]` section of a scenario file, and the command line options that resize a scenario.
+
+use std::fmt;
+
+use serde::Deserialize;
+
+use super::{LANES_MAX, Scenario, SpanRange};
+
+const DAYS_MAX: u32 = 366;
+/// The longest trading period, in milliseconds. The rest of the 24 hours is left for closing and the night.
+const TRADING_MS_MAX: u64 = 20 * 3_600_000;
+
+/// Opening hours over several days. The scenario's `duration` and faults apply to each day.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct HoursSpec {
+    pub days: u32,
+    /// The delay before each lane is switched on in the morning or off in the evening.
+    pub interval: SpanRange,
+    /// The chance that a lane opens in the morning. One lane always does.
+    pub open_permille: u64,
+    /// The fraction of mornings on which the lane that closed last is certain to stay off.
+    pub last_lane_stays_off_permille: u64,
+    /// The chance that a lane closes together with the previous one.
+    pub together_permille: u64,
+    /// The chance, in each half of the day, that a lane closes early or opens late.
+    pub midday_changes_permille: u64,
+    /// The fraction of lanes that are switched off at the wall instead of being shut down.
+    pub wall_switches_permille: u64,
+    /// The fraction of mornings (until midday) and of evenings during which the WAN is down.
+    pub wan_outages_permille: u64,
+}
+
+impl Default for HoursSpec {
+    fn default() -> HoursSpec {
+        HoursSpec {
+            days: 2,
+            interval: SpanRange(0, 4_000),
+            open_permille: 600,
+            last_lane_stays_off_permille: 400,
+            together_permille: 300,
+            midday_changes_permille: 300,
+            wall_switches_permille: 0,
+            wan_outages_permille: 0,
+        }
+    }
+}
+
+impl HoursSpec {
+    fn fractions(&self) -> [(&'static str, u64); 6] {
+        [
+            ("open_permille", self.open_permille),
+            (
+                "last_lane_stays_off_permille",
+                self.last_lane_stays_off_permille,
+            ),
+            ("together_permille", self.together_permille),
+            ("midday_changes_permille", self.midday_changes_permille),
+            ("wall_switches_permille", self.wall_switches_permille),
+            ("wan_outages_permille", self.wan_outages_permille),
+        ]
+    }
+
+    pub(super) fn validation_error(&self, scenario: &Scenario) -> Option<String> {
+        if let Some((key, _)) = self.fractions().iter().find(|(_, value)| *value > 1000) {
+            return Some(format!("{key} must be at most 1000"));
+        }
+        if !(1..=DAYS_MAX).contains(&self.days) {
+            return Some(format!("days must be between 1 and {DAYS_MAX}"));
+        }
+        if scenario.duration.0 > TRADING_MS_MAX {
+            return Some(
+                "with [hours], duration is one day's trading and must be at most 20h".to_owned(),
+            );
+        }
+        let conflicts = scenario.time_scale.is_some()
+            || scenario.second_store
+            || scenario.workload.takeovers_permille > 0;
+        conflicts.then(|| {
+            "[hours] cannot be combined with time_scale, second_store or takeovers".to_owned()
+        })
+    }
+}
+
+/// Formats the section in scenario file syntax.
+impl fmt::Display for HoursSpec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(
+            f,
+            "\n[hours]\ndays = {}\ninterval = {}",
+            self.days, self.interval
+        )?;
+        let mut fractions = self.fractions().into_iter();
+        fractions.try_for_each(|(key, value)| writeln!(f, "{key} = {value}"))
+    }
+}
+
+/// Command line options that override the size of a scenario.
+#[derive(Clone, Copy, Debug, Default, clap::Args)]
+pub struct ScenarioSize {
+    /// Use this number of lanes instead of the scenario's.
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=LANES_MAX))]
+    pub lanes: Option<u64>,
+    /// Simulate this number of days, if the scenario has opening hours.
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=i64::from(DAYS_MAX)))]
+    pub days: Option<u32>,
+}
+
+impl Scenario {
+    pub fn resized(mut self, size: ScenarioSize) -> Scenario {
+        if let Some(lanes) = size.lanes {
+            self.set_lane_count_range((lanes, lanes));
+        }
+        if let (Some(hours), Some(days)) = (&mut self.hours, size.days) {
+            hours.days = days;
+        }
+        self.size = size;
+        self
+    }
+
+    /// Returns the value of `--scenario` that selects this scenario, followed by any options that resized it.
+    pub fn cli_arguments(&self) -> String {
+        let ScenarioSize { lanes, days } = self.size;
+        let lanes = lanes.map_or(String::new(), |lanes| format!(" --lanes {lanes}"));
+        let days = days.map_or(String::new(), |days| format!(" --days {days}"));
+        format!("{}{lanes}{days}", self.cli_name())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::{load_by_name, parse};
+
+    #[test]
+    fn invalid_hours_are_rejected() {
+        let check = |top: &str, hours: &str, expected: &str| {
+            let text = format!(
+                "name = 'a'\ndescription = 'b'\nlanes = 2\n{top}\n[expect]\nsettles_within = '1s'\n\
+                 [hours]\n{hours}"
+            );
+            let error = parse("mine.toml", &text).unwrap_err().to_string();
+            assert!(error.contains(expected), "{error}");
+        };
+        check("duration = '1min'", "days = 0", "between 1 and 366");
+        check("duration = '1min'", "open_permille = 1001", "at most 1000");
+        check("duration = '24h'", "", "at most 20h");
+        check("duration = '1h'\ntime_scale = 60", "", "cannot be combined");
+    }
+
+    #[test]
+    fn a_resized_scenario_is_replayed_with_its_size() {
+        let (lanes, days) = (Some(3), Some(5));
+        let month = load_by_name("month").unwrap().remove(0);
+        let month = month.resized(ScenarioSize { lanes, days });
+        assert_eq!(month.lane_count_range(), (3, 3));
+        assert_eq!(month.hours.unwrap().days, 5);
+        assert_eq!(month.cli_arguments(), "month --lanes 3 --days 5");
+    }
+}

@@ -1,0 +1,242 @@
+//! Rejects scenarios that are well-formed but would not do what they say, such as a fault that never starts.
+//! Running them would report success for something that was never tried.
+
+use super::{FaultKind, FaultSpec, Scenario, Span};
+
+/// The shortest allowed delay between the occurrences of a fault, in virtual milliseconds.
+const REPEAT_MS_MIN: u64 = 10;
+/// The largest allowed clock drift, in parts per million.
+const DRIFT_PPM_MAX: u64 = 500_000;
+
+/// Returns the byte offset in `text` of the first such error, and a description of it.
+pub fn find_error(scenario: &Scenario, text: &str) -> Option<(usize, String)> {
+    let in_setting = || {
+        let (key, reason) = setting_error(scenario)?;
+        Some((line_offset(text, key, ""), reason.to_owned()))
+    };
+    let in_fault = || {
+        let mut faults = scenario.spanned_faults.iter();
+        faults.find_map(|it| Some((it.span().start, fault_error(it.get_ref(), scenario)?)))
+    };
+    let in_permille = || {
+        let (key, value) = excessive_permille(&toml::Value::Table(text.parse().ok()?))?;
+        let reason = format!("{key} is a number per thousand, so it cannot be {value}");
+        Some((line_offset(text, &key, &value.to_string()), reason))
+    };
+    in_setting().or_else(in_fault).or_else(in_permille)
+}
+
+/// Returns the offset of the first line that sets `key` to something that starts with `value`, or 0.
+fn line_offset(text: &str, key: &str, value: &str) -> usize {
+    let sets = |line: &&str| {
+        let (name, rest) = line.split_once('=').unwrap_or((line, ""));
+        name.trim() == key && rest.trim().replace('_', "").starts_with(value)
+    };
+    let lines = text.split_inclusive('\n').take_while(|line| !sets(line));
+    lines.map(str::len).sum::<usize>() % text.len().max(1)
+}
+
+/// Finds a key that ends in `_permille` and has a value above 1000.
+fn excessive_permille(value: &toml::Value) -> Option<(String, i64)> {
+    match value {
+        toml::Value::Array(list) => list.iter().find_map(excessive_permille),
+        toml::Value::Table(table) => table.iter().find_map(|(key, value)| {
+            let excess = value.as_integer().filter(|number| *number > 1000);
+            let excess = excess.filter(|_| key.ends_with("_permille"));
+            (excess.map(|number| (key.clone(), number))).or_else(|| excessive_permille(value))
+        }),
+        _ => None,
+    }
+}
+
+/// Returns the key of an invalid setting and the reason.
+fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
+    let mut customers = scenario.customers.iter().map(toml::Spanned::get_ref);
+    let errors = [
+        (
+            scenario.to_virtual_ms(scenario.duration) == 0,
+            "duration",
+            "the store would close as soon as it opens; increase duration or reduce time_scale",
+        ),
+        (
+            scenario.snapshot_after == Some(0),
+            "snapshot_after",
+            "snapshot_after must be at least 1",
+        ),
+        (
+            scenario.clocks.drift_ppm_max > DRIFT_PPM_MAX,
+            "drift_ppm_max",
+            "drift_ppm_max must be at most 500000",
+        ),
+        (
+            scenario.expect.sells_out && !scenario.limited_promotions,
+            "sells_out",
+            "no offer has a limit; add limited_promotions = true at the top",
+        ),
+        (
+            scenario.second_store && !scenario.customers.is_empty(),
+            "second_store",
+            "second_store has its own customers; remove the [[customer]] sections",
+        ),
+        (
+            customers.any(|customer| customer.successes > Some(customer.lanes.len())),
+            "successes",
+            "a customer cannot succeed at more lanes than they visit",
+        ),
+    ];
+    let mut errors = errors.into_iter();
+    errors.find_map(|(is_so, key, reason)| is_so.then_some((key, reason)))
+}
+
+fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
+    let kind = fault.kind;
+    let scaled = match scenario.time_scale() {
+        1 => String::new(),
+        scale => format!(" after dividing by time_scale = {scale}"),
+    };
+    if scenario.start_range_ms(fault.at).1 >= scenario.to_virtual_ms(scenario.duration) {
+        return Some(format!(
+            "this {kind} may never start, because the store closes after {}; move `at` earlier \
+             or increase the scenario's duration",
+            scenario.duration
+        ));
+    }
+    if needs_duration(kind) && scenario.to_virtual_range_ms(fault.duration).1 == 0 {
+        return Some(format!(
+            "this {kind} would end as soon as it starts{scaled}; give it a duration, such as \
+             duration = \"{}\"",
+            Span(5_000 * scenario.time_scale())
+        ));
+    }
+    if let Some(repeat_after) = fault.repeat_after
+        && scenario.to_virtual_range_ms(repeat_after).1 < REPEAT_MS_MIN
+    {
+        return Some(format!(
+            "this {kind} would repeat in less than {REPEAT_MS_MIN}ms{scaled}; set repeat_after \
+             to at least {}",
+            Span(REPEAT_MS_MIN * scenario.time_scale())
+        ));
+    }
+    if (fault.ppm).is_some_and(|ppm| ppm.unsigned_abs() > DRIFT_PPM_MAX) {
+        return Some(format!("ppm must be within {DRIFT_PPM_MAX} of zero"));
+    }
+    link_error(fault, scenario)
+}
+
+fn link_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
+    let mut lanes = fault.groups.concat();
+    lanes.sort_unstable();
+    if let Some(pair) = lanes.windows(2).find(|pair| pair[0] == pair[1]) {
+        let lane = pair[0];
+        return Some(format!(
+            "lane {lane} is listed twice in `groups`; to keep it connected to both sides, leave \
+             it out"
+        ));
+    }
+    if fault.groups.iter().any(Vec::is_empty) {
+        return Some("every group needs at least one lane".to_owned());
+    }
+    if let Some(link) = fault.links.iter().find(|link| link.from == link.to) {
+        return Some(format!("{link} is not a link between two lanes"));
+    }
+    let needs_peer = fault.kind.accepts_links() || fault.kind == FaultKind::IsolateAll;
+    (needs_peer && scenario.check_lane_number(2).is_some())
+        .then(|| format!("{} needs a store of at least two lanes", fault.kind))
+}
+
+/// Returns whether this kind of fault has no effect without a duration.
+pub fn needs_duration(kind: FaultKind) -> bool {
+    use FaultKind::*;
+    kind.accepts_links()
+        || matches!(kind, IsolateAll | Freeze | Suspend | SlowStart | DeadVoter)
+        || matches!(kind, SlowDisk | DiskErrors | DiskFull)
+        || matches!(kind, WanDown | LaneWanDown | HqSlow | WrongDay | ClockDrift)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::scenario::parse;
+
+    /// Parses a scenario with extra lines at its top and bottom.
+    #[track_caller]
+    fn check(top: &str, bottom: &str, expected: &str) {
+        let text = format!(
+            "name = \"a\"\ndescription = \"b\"\nduration = \"1min\"\n{top}\n\
+             [expect]\nsettles_within = \"1s\"\n{bottom}\n"
+        );
+        let found = parse("mine.toml", &text).map_or_else(|it| it.to_string(), |_| "ok".into());
+        assert!(found.contains(expected), "{found}");
+    }
+
+    #[test]
+    fn a_fault_that_would_do_nothing_is_rejected() {
+        let fault = |top: &str, kind: &str, rest: &str, expected: &str| {
+            check(
+                top,
+                &format!("[[fault]]\nkind = \"{kind}\"\n{rest}"),
+                expected,
+            );
+        };
+        let (three, lasting) = ("lanes = 3", "at = \"1s\"\nduration = \"5s\"");
+        fault(three, "split", lasting, "ok");
+        fault(three, "crash", "at = \"59s\"", "ok");
+        fault(
+            three,
+            "crash",
+            "at = \"2min\"",
+            "line 7: this crash may never start",
+        );
+        fault(three, "crash", "at = [\"1s\", \"1min\"]", "may never start");
+        fault(three, "split", "at = \"1s\"", "such as duration = \"5s\"");
+        fault("lanes = 1", "split", lasting, "at least two lanes");
+        for (kind, setting, expected) in [
+            (
+                "split",
+                "groups = [[1, 2], [2, 3]]",
+                "lane 2 is listed twice",
+            ),
+            ("split", "groups = [[1, 2], []]", "at least one lane"),
+            ("one-way", "links = [\"2>2\"]", "2>2 is not a link"),
+            ("clock-drift", "ppm = -1_000_000", "within 500000"),
+            (
+                "lossy-link",
+                "lost_permille = 1_001",
+                "line 11: lost_permille",
+            ),
+        ] {
+            fault(three, kind, &format!("{lasting}\n{setting}"), expected);
+        }
+        let fast = "lanes = 3\ntime_scale = 1000";
+        let again = "at = \"1s\"\nrepeat_after = \"100ms\"";
+        fault(
+            fast,
+            "new-prices",
+            again,
+            "set repeat_after to at least 10s",
+        );
+        let brief = "at = \"1s\"\nduration = \"500ms\"";
+        fault(
+            fast,
+            "wan-down",
+            brief,
+            "after dividing by time_scale = 1000",
+        );
+    }
+
+    #[test]
+    fn an_impossible_setting_is_rejected() {
+        let workload = |permille| format!("[workload]\ncredit_permille = {permille}");
+        check("lanes = 3", &workload(1000), "ok");
+        check("lanes = 3", &workload(5000), "line 8: credit_permille");
+        check(
+            "lanes = 3",
+            "sells_out = true",
+            "line 7: no offer has a limit",
+        );
+        check(
+            "lanes = 3\nsnapshot_after = 0",
+            "",
+            "line 5: snapshot_after",
+        );
+    }
+}

@@ -1,0 +1,95 @@
+//! Switches lanes off and on the way that a store's staff does.
+//!
+//! Unlike a crash, switching off waits until the lane's current customer has been served. The lane then gets
+//! no customers until [`WARM_UP`] after it is switched on again.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock, watch};
+use tokio::time::{sleep, sleep_until, timeout};
+
+use crate::store::{CrashKind, LaneSlot, Store};
+
+/// The time from switching a lane on until its first customer.
+pub const WARM_UP: Duration = Duration::from_secs(10);
+/// The time from the last receipt until the cashier has reached the wall switch.
+const REACH_SWITCH: Duration = Duration::from_secs(1);
+/// How long the staff waits for a lane's last customer, at a workload rate of 1 or more.
+const LAST_CUSTOMER_MAX: Duration = Duration::from_secs(300);
+
+/// Tracks which lanes are open for business.
+#[derive(Default)]
+pub struct Switches {
+    /// One lock per lane name. The people who use a lane hold its read lock, and a closed lane is write-locked.
+    locks: Mutex<BTreeMap<String, Arc<RwLock<()>>>>,
+    is_night: watch::Sender<bool>,
+}
+
+impl Switches {
+    fn lock_of(&self, slot: &LaneSlot) -> Arc<RwLock<()>> {
+        let mut locks = self.locks.lock().unwrap_or_else(PoisonError::into_inner);
+        locks.entry(slot.name.clone()).or_default().clone()
+    }
+
+    /// Waits until a lane is open, and keeps it open until the guard is dropped.
+    pub async fn use_lane(&self, slot: &LaneSlot) -> OwnedRwLockReadGuard<()> {
+        self.lock_of(slot).read_owned().await
+    }
+
+    /// Like [`Switches::use_lane`], but returns `None` if the lane is closed or about to close.
+    pub fn try_use_lane(&self, slot: &LaneSlot) -> Option<OwnedRwLockReadGuard<()>> {
+        self.lock_of(slot).try_read_owned().ok()
+    }
+
+    /// Sleeps until `morning`. Every lane must be off, because the monitor sleeps too.
+    pub async fn pass_night(&self, morning: tokio::time::Instant) {
+        // Let the monitor see that the last lane is off.
+        sleep(Duration::from_secs(1)).await;
+        self.is_night.send_replace(true);
+        sleep_until(morning).await;
+        self.is_night.send_replace(false);
+    }
+
+    pub async fn wait_for_day(&self) {
+        drop(self.is_night.subscribe().wait_for(|night| !night).await);
+    }
+}
+
+/// A lane that takes no customers.
+pub struct ClosedLane {
+    store: Arc<Store>,
+    pub slot: Arc<LaneSlot>,
+    /// `None` if the cashier could not finish the last sale.
+    guard: Option<OwnedRwLockWriteGuard<()>>,
+}
+
+impl ClosedLane {
+    /// Turns away new customers, and waits until the current one has been served. The lane keeps running.
+    pub async fn close(store: Arc<Store>, slot: Arc<LaneSlot>) -> ClosedLane {
+        let limit = LAST_CUSTOMER_MAX.div_f64(store.scenario.workload.rate.min(1.0));
+        let guard = timeout(limit, store.switches.lock_of(&slot).write_owned()).await;
+        let guard = guard.ok();
+        ClosedLane { store, slot, guard }
+    }
+
+    /// Shuts the lane down cleanly, or cuts its power if `at_wall` is set.
+    pub async fn switch_off(&self, at_wall: bool) {
+        if at_wall {
+            sleep(REACH_SWITCH).await;
+            self.store.kill_lane(&self.slot, CrashKind::PowerCut);
+        } else {
+            self.store.close_lane(&self.slot).await;
+        }
+    }
+
+    /// Starts the lane. Its customers return after [`WARM_UP`].
+    pub async fn switch_on(self) {
+        self.store.start_lane(&self.slot).await;
+        providers::spawn(async move {
+            sleep(WARM_UP).await;
+            drop(self.guard);
+        });
+    }
+}
