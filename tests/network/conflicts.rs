@@ -52,8 +52,8 @@ fn a_leader_that_cannot_write_steps_down() {
     });
 }
 
-#[test]
-fn a_lane_with_a_wrong_clock_uses_the_right_date_and_reports_it() {
+/// Returns the environment variable that loads libfaketime, or `None` if the test must be skipped.
+fn preload_faketime() -> Option<String> {
     let library = format!(
         "/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1",
         std::env::consts::ARCH
@@ -63,20 +63,64 @@ fn a_lane_with_a_wrong_clock_uses_the_right_date_and_reports_it() {
             std::env::var_os("CI").is_none(),
             "the package libfaketime is missing"
         );
-        return eprintln!("skipped: the package libfaketime is missing");
+        eprintln!("skipped: the package libfaketime is missing");
+        return None;
     }
+    Some(format!("LD_PRELOAD={library}"))
+}
+
+/// Restarts a lane with its wall clock shifted, for example by `+1d`.
+async fn restart_with_clock(lane: &mut Lane, preload: &str, shift: &str) {
+    lane.close();
+    let shift = format!("FAKETIME={shift}");
+    let variables = [preload, &shift, "FAKETIME_DONT_FAKE_MONOTONIC=1"];
+    lane.restart_with(&variables, &[]).await;
+}
+
+#[test]
+fn the_first_sale_after_starting_with_a_wrong_clock_has_the_right_date() {
+    let Some(preload) = preload_faketime() else {
+        return;
+    };
     runtime().block_on(async {
         let Some(mut store) = Store::start_with_kettles().await else {
             return;
         };
-        for (index, time_shift) in [(1, "FAKETIME=-2400d"), (2, "FAKETIME=+3600d")] {
-            store.lanes[index].close();
-            let variables = [
-                &format!("LD_PRELOAD={library}"),
-                time_shift,
-                "FAKETIME_DONT_FAKE_MONOTONIC=1",
-            ];
-            store.lanes[index].restart_with(&variables, &[]).await;
+        // A lane that is switched off and an unreachable head office must not delay the correction.
+        store.join_lane(4).await;
+        store.wait_replicated().await;
+        store.lanes[3].close();
+        let hosts = Vec::from_iter(store.lanes.iter().map(|lane| &lane.host));
+        store.lan.partition(&[&store.hq_host], &hosts);
+        restart_with_clock(&mut store.lanes[2], &preload, "+1d").await;
+        let sold = store.lanes[2].complete_sale("scan kettle / cash").await;
+        let right = store.lanes[0].complete_sale("scan kettle / cash").await;
+        let (sold, right) = (sold.priced_at, right.priced_at);
+        assert!(
+            sold.unix_ms.abs_diff(right.unix_ms) < 5 * 60_000,
+            "{sold} and {right}"
+        );
+
+        // A lane that opens alone after a weekend trusts its own clock.
+        store.lanes[0].close();
+        store.lanes[1].close();
+        restart_with_clock(&mut store.lanes[2], &preload, "+3d").await;
+        let sold = store.lanes[2].complete_sale("scan kettle / cash").await;
+        assert_eq!((sold.priced_at.unix_ms - right.unix_ms) / 86_400_000, 3);
+    });
+}
+
+#[test]
+fn a_lane_with_a_wrong_clock_uses_the_right_date_and_reports_it() {
+    let Some(preload) = preload_faketime() else {
+        return;
+    };
+    runtime().block_on(async {
+        let Some(mut store) = Store::start_with_kettles().await else {
+            return;
+        };
+        for (index, shift) in [(1, "-2400d"), (2, "+3600d")] {
+            restart_with_clock(&mut store.lanes[index], &preload, shift).await;
             store.lanes[0]
                 .wait_for_exception(&format!("The computer at register {} showed", index + 1))
                 .await;
@@ -196,5 +240,36 @@ fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         assert_eq!(receipts, store.journaled_receipts(new));
+    });
+}
+
+#[test]
+fn the_original_outlives_a_clone_of_its_disk_after_a_crash() {
+    runtime().block_on(async {
+        let Some(mut store) = Store::start_with_kettles().await else {
+            return;
+        };
+        let host = store.lan.add_host();
+        let copy = store.lanes[2].dir.with_file_name("copy");
+        // Both processes start from the same journal position, while the peers still accept the killed one.
+        store.lanes[2].process.kill();
+        let original = &mut store.lanes[2];
+        run("cp", &["-a", path_str(&original.dir), path_str(&copy)]);
+        std::fs::remove_file(copy.join(api::API_ADDRESS_FILE)).expect("the lane was running");
+        original.restart().await;
+        original.complete_sale("scan kettle / cash").await;
+        let clone_lane = Lane::start(host, 3, copy, &["--moved"], store.overrides).await;
+        let started = Instant::now();
+        while !matches!(clone_lane.status().await.mode, Mode::Stopped { .. }) {
+            let mode = original.status().await.mode;
+            assert!(!matches!(mode, Mode::Stopped { .. }), "{mode:?}");
+            assert!(started.elapsed() < TIMEOUT, "the clone keeps running");
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        original.complete_sale("scan kettle / cash").await;
+        drop(clone_lane);
+        store.assert_consistent().await;
+        let counts = store.lanes[0].applied_receipt_counts().await;
+        assert_eq!(counts.get(&3), Some(&2));
     });
 }

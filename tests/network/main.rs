@@ -15,6 +15,7 @@ mod cables;
 mod cashier;
 mod conflicts;
 mod frozen;
+mod head_office;
 mod joining;
 mod lan;
 mod lossy_link;

@@ -287,8 +287,35 @@ fn ordered_and_serialized_items_are_sold_once() {
         store.assert_consistent().await;
         assert_eq!(other.open_exceptions().await, NO_EXCEPTIONS);
         other.complete_sale("sell tv no SN-1 / risk cash").await;
-        other
+        let exceptions = other
             .wait_for_exception("Serial number SN-1 of item tv was sold twice")
             .await;
+        assert!(
+            exceptions.contains("The amount at stake is"),
+            "{exceptions}"
+        );
+    });
+}
+
+#[test]
+fn the_exception_for_a_coupon_used_twice_states_the_amount() {
+    runtime().block_on(async {
+        let Some(store) = store().await else { return };
+        let (other, offline) = (&store.lanes[0], &store.lanes[2]);
+        store.wait_replicated().await;
+        store.partition_lane(2);
+        store.wait_partitioned(2).await;
+        other
+            .complete_sale("scan kettle / coupon SAVE:17 / cash")
+            .await;
+        offline
+            .complete_sale("scan kettle / coupon SAVE:17 / risk cash")
+            .await;
+        store.lan.heal();
+        let exceptions = other.wait_for_exception("SAVE:17 was used twice").await;
+        assert!(
+            exceptions.contains("The amount at stake is 1.00"),
+            "{exceptions}"
+        );
     });
 }

@@ -215,6 +215,8 @@ fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
         *first =
             Lane::start_with_overrides(&first.dir, &["--terminal", &terminal], overrides).await;
         first.sign_in().await;
+        // Lane 1 must be known to be open, so that lane 2 hands the vote back to it.
+        first.wait_replicated().await;
         restart_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
         store.wait_connected().await;
         store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;

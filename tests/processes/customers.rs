@@ -60,8 +60,8 @@ fn customer_edits_during_a_partition_converge() {
             lane.sign_in_as(Role::Manager).await;
         }
         // Lane 1 goes offline, and two new customers sign up at that lane.
-        store.lanes[1].stop();
-        store.lanes[2].stop();
+        store.lanes[1].process.kill();
+        store.lanes[2].process.kill();
         let offline = &store.lanes[0];
         offline
             .wait_for_status("the lane is offline", |s| {

@@ -98,7 +98,8 @@ impl Demo {
     /// Returns whether the leader reports that it cannot reach head office.
     fn uploads_fail(&self) -> bool {
         let mut statuses = (1..=3).filter_map(|number| self.status(number));
-        statuses.any(|status| status.is_leader && status.hq.problem.is_some())
+        let is_unreachable = |problem: String| problem.contains("cannot be reached");
+        statuses.any(|status| status.is_leader && status.hq.problem.is_some_and(is_unreachable))
     }
 
     /// Returns the entries of a lane's own journal, as JSON lines.

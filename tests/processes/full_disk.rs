@@ -167,11 +167,60 @@ fn a_lane_with_a_full_disk_stops_and_resumes_when_space_is_freed() {
 fn a_leader_with_a_full_disk_resumes_when_space_is_freed() {
     runtime().block_on(async {
         let mut store = Store::start(2, false).await;
-        store.lanes[0].stop();
+        // A clean shutdown would hand the vote to lane 2.
+        store.lanes[0].process.kill();
         let dir = store.lane_dir(1);
         store.lanes[0] = Lane::start_ignoring_file_size_signal(&dir, &[]).await;
         store.wait_connected().await;
         assert_eq!(store.leader_index().await, 0);
         check(&store, 0, 1, &SpaceLimit::FileSize).await;
+    });
+}
+
+#[test]
+fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
+    runtime().block_on(async {
+        let mut store = Store::start(2, false).await;
+        let (dir, item) = (store.lane_dir(2), plain_items(1).remove(0));
+        store.lanes[1].stop();
+        let Some(space) = SpaceLimit::mount_small_disk(&dir) else {
+            return eprintln!("skipped: cannot mount a disk here");
+        };
+        store.lanes[1] = Lane::start_with(&dir, &["--moved"]).await;
+        store.lanes[1].sign_in().await;
+        for is_clean in [true, false] {
+            let lane = &mut store.lanes[1];
+            lane.sell(&item).await;
+            if is_clean {
+                lane.stop();
+            } else {
+                lane.process.kill();
+            }
+            space.fill(lane);
+            *lane = Lane::start(&dir).await;
+            // After a crash, the write-ahead log may still have room for a few entries.
+            if is_clean {
+                let mode = lane.status().await.mode;
+                assert!(mode.to_string().contains("the disk is full"), "{mode}");
+                let refused = lane.try_execute(scan(&item)).await;
+                assert!(
+                    matches!(refused, Err(LaneProblem::Stopped { .. })),
+                    "{refused:?}"
+                );
+            }
+            space.restore(lane);
+            store.wait_connected().await;
+            assert!(
+                !store.lanes[1]
+                    .process
+                    .output()
+                    .contains("no window can reach")
+            );
+        }
+        store.lanes[1].sell(&item).await;
+        store.wait_replicated().await;
+        store.assert_verified();
+        assert_eq!(store.receipt_count().await, 3);
+        store.lanes[1].stop();
     });
 }

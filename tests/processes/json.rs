@@ -118,7 +118,6 @@ fn commands_report_a_missing_lane_in_json() {
         "already contains a lane",
     );
     check_refused(&["lane", &none], FAILED, &none);
-    check_refused(&["recover", &none, "--yes"], FAILED, "holds no lane");
     check_refused(&["export", &none, "--out", &file], FAILED, &none);
     check_refused(&["hq", &file], FAILED, &file);
     check(&["verify", &none], FAILED, &["checked", "problems"]);
@@ -127,6 +126,7 @@ fn commands_report_a_missing_lane_in_json() {
     for lane in [&made, &none] {
         check_refused(&["status", lane], NOT_RUNNING, lane);
         check_refused(&["invite", lane], NOT_RUNNING, lane);
+        check_refused(&["recover", lane, "--yes"], NOT_RUNNING, lane);
         check_refused(&["import", lane, &file], NOT_RUNNING, lane);
         check_refused(
             &["retire", lane, "2", "--manager", "100"],
@@ -178,7 +178,7 @@ fn commands_at_a_running_lane_print_json() {
             FAILED,
             "no lane '9'",
         );
-        check_refused(&["recover", lane, "--yes"], FAILED, "is not running");
+        check_refused(&["recover", lane, "--yes"], FAILED, "the store is working");
         check(&["verify", lane], DONE, &["checked", "problems"]);
         let out = store.dir.path().join("journal.jsonl");
         let written = ["file", "lanes", "entries", "unreadable"];

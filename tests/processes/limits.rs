@@ -189,8 +189,8 @@ fn an_offline_lane_redeems_no_more_than_its_share() {
         store.lanes[2].sign_in().await;
         sell_until_doorbuster_applies(&store.lanes[2], &offers).await;
         store.wait_replicated().await;
-        store.lanes[0].stop();
-        store.lanes[1].stop();
+        store.lanes[0].process.kill();
+        store.lanes[1].process.kill();
         let offline = &store.lanes[2];
         let description = "the lane is offline";
         offline

@@ -1,13 +1,16 @@
 //! Tests with real processes: lanes and a head office in a temporary directory.
 
 mod approvals;
+mod bad_entries;
 mod bad_input;
 mod cards;
+mod closing_time;
 mod common;
 mod crash;
 mod customers;
 mod day;
 mod demo;
+mod edits;
 mod employees;
 mod full_disk;
 mod imports;
@@ -19,6 +22,7 @@ mod members;
 mod non_members;
 mod openapi;
 mod other_stores;
+mod outages;
 mod printing;
 mod publications;
 mod real_baskets;

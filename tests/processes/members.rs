@@ -1,17 +1,17 @@
-//! Tests membership changes: a wiped disk, a lost majority, dead voters, and closing overnight. Each test
-//! uses real processes and ends with `verify`.
+//! Tests membership changes: a wiped disk, a lost majority, dead voters, closing time and the next morning.
+//! Each test uses real processes.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use crate::common::{Lane, Store, path_str, plain_items, run_json, run_lanemesh};
-use api::Mode;
+use api::{LaneProblem, LaneStatus, Mode};
 use catalog::Role;
 use demo::sample;
-use model::ItemCommand;
-use serde_json::Value;
+use model::{ItemCommand, Refusal};
+use serde_json::{Value, json};
 use testkit::overrides;
+use testkit::syntax::command;
 
 /// Returns the number and PIN of the sample store's manager.
 fn manager() -> (String, String) {
@@ -67,6 +67,93 @@ fn retire(member: &Lane, lane: u32, pin: &str) -> (i32, Value) {
     run_json(&[&arguments[..], &["--pin-file", &file]].concat())
 }
 
+fn recover(lane: &Lane, pin: &str) -> (i32, Value) {
+    let ((number, _), file) = (manager(), pin_file(&lane.dir, pin));
+    let arguments = [
+        "recover",
+        path_str(&lane.dir),
+        "--yes",
+        "--manager",
+        &number,
+    ];
+    run_json(&[&arguments[..], &["--pin-file", &file]].concat())
+}
+
+#[track_caller]
+fn assert_fails((code, report): (i32, Value), words: &str) {
+    let error = report["error"].as_str().unwrap_or_default();
+    assert!(code == 1 && error.contains(words), "{code}: {report}");
+}
+
+fn printed_status(lane: &Lane) -> String {
+    let printed = run_lanemesh(&["status", path_str(&lane.dir)]).stdout;
+    String::from_utf8(printed).expect("text")
+}
+
+fn voter_count(status: &LaneStatus) -> usize {
+    status.lanes.iter().filter(|lane| lane.voter).count()
+}
+
+/// Runs commands that are separated by ` / `.
+async fn run(lane: &Lane, commands: &str) {
+    if !is_signed_in(lane).await {
+        lane.sign_in_as(Role::Manager).await;
+    }
+    for words in commands.split(" / ") {
+        lane.execute(command(words)).await;
+    }
+}
+
+/// Starts a two-lane store whose first lane has sold two gift cards of 25.00, `GC-1` and `GC-2`. A lane may
+/// risk 30.00 per day.
+async fn start_with_gift_cards(with_hq: bool) -> Store {
+    let store = Store::start(2, with_hq).await;
+    let items = "item_id,description,department,price,tax\nkettle,Kettle,Household,28.80,none\n";
+    for (kind, text) in [
+        ("items", items),
+        ("settings", "[offline]\nrisk_max_minor = 3000"),
+    ] {
+        let client = &store.lanes[0].client;
+        let report = client.import(Some(kind), text.into(), &mut |_| ()).await;
+        assert_eq!(report.expect("an import")["problem_count"], 0);
+    }
+    run(
+        &store.lanes[0],
+        "sell 20160 no GC-1 / cash / sell 20160 no GC-2 / cash",
+    )
+    .await;
+    store.wait_replicated().await;
+    store.wait_uploaded().await;
+    store
+}
+
+/// Tries to pay for a kettle with a gift card and cash, without any approval.
+async fn pay_with_card(lane: &Lane, card: &str) -> Result<(), Refusal> {
+    run(lane, "scan kettle").await;
+    let paid = match lane
+        .try_execute(command(&format!("with gift-card {card}")))
+        .await
+    {
+        Ok(_) => Ok(()),
+        Err(LaneProblem::Refused { refusal, .. }) => Err(refusal),
+        Err(problem) => panic!("{problem:?}"),
+    };
+    run(lane, if paid.is_ok() { "cash" } else { "void sale" }).await;
+    paid
+}
+
+/// Waits until the lanes are a working store with no open exception, then verifies it.
+async fn assert_reunited(store: &Store) {
+    store.wait_replicated().await;
+    store.wait_connected().await;
+    for lane in &store.lanes {
+        lane.wait_for_status("no exception is open", |status| status.exceptions == 0)
+            .await;
+    }
+    store.wait_uploaded().await;
+    store.assert_verified();
+}
+
 fn assert_verified(dirs: &[PathBuf], hq: Option<PathBuf>) {
     let mut arguments = vec!["verify"];
     arguments.extend(dirs.iter().map(|dir| path_str(dir)));
@@ -77,7 +164,7 @@ fn assert_verified(dirs: &[PathBuf], hq: Option<PathBuf>) {
     assert_eq!((code, &report["ok"]), (0, &Value::Bool(true)), "{report:#}");
 }
 
-fn has_warning(lane: &api::LaneStatus, words: &str) -> bool {
+fn has_warning(lane: &LaneStatus, words: &str) -> bool {
     lane.warnings.iter().any(|warning| warning.contains(words))
 }
 
@@ -116,98 +203,192 @@ async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
+async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
     let mut store = Store::start(3, true).await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 2).await;
     }
     store.wait_uploaded().await;
-    let mut last = store.lanes.pop().expect("three lanes");
-    let (number, pin) = manager();
-    let dir = last.dir.clone();
-    let recover = |wait: &str| {
-        let file = pin_file(&dir, &pin);
-        let arguments = ["recover", path_str(&dir), "--yes", "--manager", &number];
-        run_json(&[&arguments[..], &["--pin-file", &file, "--wait", wait]].concat())
-    };
-    last.process.kill();
-    let (code, refused) = recover("30");
-    assert_eq!(code, 1, "{refused}");
-    let error = refused["error"].as_str().expect("words");
-    assert!(error.contains("the store is not lost"), "{error}");
+    let (pin, item) = (manager().1, plain_items(1).remove(0));
 
-    // Lose both other lanes. One is gone permanently, and the other makes an offline sale before it goes
-    // down.
-    let mut gone = store.lanes.pop().expect("two lanes");
-    gone.process.kill();
-    let mut repaired = store.lanes.pop().expect("one lane");
-    let item = plain_items(1).remove(0);
-    repaired.sell(&item).await;
-    repaired.process.kill();
-    assert_pin_guessing_is_throttled(&dir, &number);
-    let (code, recovered) = recover("2");
+    // Lane 2 is gone permanently. Lane 1 makes a sale that no other lane sees before it goes down.
+    store.lanes[1].process.kill();
+    store.lanes[2].process.kill();
+    store.lanes[0].sell(&item).await;
+    store.lanes[0].process.kill();
+    let last = Lane::start(&store.lane_dir(3)).await;
+    let (code, unconfirmed) = run_json(&["recover", path_str(&last.dir)]);
     assert_eq!(
-        (code, &recovered["epoch"]),
-        (0, &Value::from(2)),
-        "{recovered}"
+        (code, &unconfirmed["waiting_for"]),
+        (1, &json!([1, 2])),
+        "{unconfirmed}"
     );
-    let missing = recovered["survey"]["others"].as_array().expect("lanes");
-    assert!(
-        missing.iter().all(|lane| lane["reachable"] == false),
-        "{recovered}"
+    assert_fails(
+        run_json(&["recover", path_str(&last.dir), "--yes"]),
+        "manager",
     );
-    let last = Lane::start(&dir).await;
-    last.wait_for_status("the lane forms a quorum on its own", |status| {
-        status.is_leader && status.lanes.len() == 1 && status.mode == Mode::Connected
+    assert_fails(recover(&last, "0000"), "PIN");
+    let (code, recovered) = recover(&last, &pin);
+    let expected = json!({ "ok": true, "epoch": 2, "without": [1, 2] });
+    assert_eq!((code, recovered), (0, expected));
+    sell_and_replicate(&last, 1).await;
+    let printed = printed_status(&last);
+    assert!(printed.contains("epoch 2"), "{printed}");
+
+    // Lane 1 is repaired. It returns under its own number and brings its sale with it.
+    let repaired = Lane::start(&store.lane_dir(1)).await;
+    sell_and_replicate(&repaired, 1).await;
+    assert_eq!(repaired.client.view().await.expect("a view").lane_number, 1);
+    last.wait_for_status("only lane 2 is missing", |status| {
+        status.exceptions == 1 && has_warning(status, "working without Lane 2.")
     })
     .await;
-    last.sell(&item).await;
-    last.wait_replicated().await;
+    assert_eq!(retire(&last, 2, &pin).0, 0);
+    last.wait_for_status("the limit is lifted", |status| {
+        status.lanes.len() == 2 && !has_warning(status, "working without")
+    })
+    .await;
+    store.lanes = vec![repaired, last];
+    store.wait_replicated().await;
+    store.wait_uploaded().await;
+    // Two sales on each lane, one offline, and one on each remaining lane afterward.
+    assert_eq!(store.receipt_count().await, 3 * 2 + 1 + 2);
+    assert_verified(&[1, 3].map(|n| store.lane_dir(n)), Some(store.hq_dir()));
+}
 
-    // One machine is repaired. It learns of the recovery, keeps selling, and joins again.
-    let mut repaired = Lane::start(&repaired.dir).await;
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_store_without_a_manager_continues_without_credentials() {
+    let root = tempfile::tempdir().expect("a temporary folder");
+    let dirs = ["lane-1", "lane-2"].map(|name| root.path().join(name));
+    assert_eq!(run_json(&["store", "create", path_str(&dirs[0])]).0, 0);
+    let mut first = Lane::start(&dirs[0]).await;
+    join(&first, &dirs[1], "Lane 2", &[]).await;
+    let second = Lane::start(&dirs[1]).await;
+    second.wait_replicated().await;
+    first.process.kill();
+    let (code, recovered) = run_json(&["recover", path_str(&second.dir), "--yes"]);
+    assert_eq!(
+        (code, &recovered["without"]),
+        (0, &json!([1])),
+        "{recovered}"
+    );
+    assert_eq!(second.status().await.mode, Mode::Connected);
+}
+
+/// Cases A5 and A6. Lane 1 dies, and lane 2 continues without it and redeems a gift card. Lane 2 is off when
+/// lane 1 returns, so only head office can tell lane 1 about the new epoch.
+async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
+    /// A lane reports a new epoch to head office within a second.
+    const REPORT_DELAY: Duration = Duration::from_secs(3);
+    let mut store = start_with_gift_cards(true).await;
+    store.lanes[0].process.kill();
+    let (survivor, pin) = (&store.lanes[1], manager().1);
+    let killed = Instant::now();
+    assert_fails(retire(survivor, 1, &pin), "lanemesh recover");
+    assert!(
+        killed.elapsed() < Duration::from_secs(15),
+        "the proposal timed out"
+    );
+    assert_eq!(recover(survivor, &pin).0, 0);
+    assert_eq!(pay_with_card(survivor, "GC-1").await, Ok(()));
+    if closes_cleanly {
+        store.lanes[1].stop();
+    } else {
+        tokio::time::sleep(REPORT_DELAY).await;
+        store.lanes[1].process.kill();
+    }
+
+    store.lanes[0] = Lane::start(&store.lane_dir(1)).await;
+    let repaired = &store.lanes[0];
+    assert!(pay_with_card(repaired, "GC-1").await.is_err());
     repaired
         .wait_for_status("the lane learns of the new epoch", |status| {
-            has_warning(status, "recovered on another register")
+            if closes_cleanly {
+                status.mode == Mode::Connected
+                    && ledger::Epoch::of(status.applied_index).number() == 3
+            } else {
+                status.waiting_for == [2]
+            }
         })
         .await;
-    repaired.sell(&item).await;
-    repaired.stop();
-    join(&last, &repaired.dir, "Lane 1 again", &["--again"]).await;
-    let repaired = Lane::start(&repaired.dir).await;
-    last.wait_for_status("both lanes are connected", |status| {
-        status.lanes.len() == 2 && status.lanes.iter().all(|lane| lane.reachable)
-    })
-    .await;
-    sell_and_replicate(&repaired, 1).await;
-    last.wait_for_status("head office has everything", |status| {
-        status.hq.lag_entries == 0
-    })
-    .await;
-    // Expected sales:
-    // - two on each of the three lanes
-    // - one made offline, before the majority was lost
-    // - one on each of the two remaining lanes, after the recovery
-    // - one after the repaired lane rejoined
-    let expected = 3 * 2 + 1 + 1 + 1 + 1;
-    for lane in [&last, &repaired] {
-        let receipts = async || -> u64 {
-            let totals = lane.client.totals().await.expect("totals");
-            let rows = totals.as_array().expect("rows").iter();
-            rows.map(|row| row["total"]["receipts"].as_u64().expect("a count"))
-                .sum()
-        };
-        while receipts().await < expected {
-            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-        }
-        assert_eq!(receipts().await, expected);
-    }
-    last.wait_for_status("head office has everything", |status| {
-        status.hq.lag_entries == 0
-    })
-    .await;
-    let dirs = [last.dir.clone(), repaired.dir.clone()];
-    assert_verified(&dirs, Some(store.hq_dir()));
+    let refusal = pay_with_card(repaired, "GC-1")
+        .await
+        .expect_err("the card is spent");
+    assert_eq!(
+        matches!(refusal, Refusal::RiskNeeded { .. }),
+        !closes_cleanly,
+        "{refusal:?}"
+    );
+    store.lanes[1] = Lane::start(&store.lane_dir(2)).await;
+    assert_reunited(&store).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_repaired_lane_takes_the_newer_state_from_head_office() {
+    check_card_pays_once_across_epochs(true).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_repaired_lane_stops_granting_when_head_office_knows_a_newer_epoch() {
+    check_card_pays_once_across_epochs(false).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() {
+    let mut store = start_with_gift_cards(true).await;
+    store.lanes[1].stop();
+    store.lanes[0].stop();
+    store.hq.as_mut().expect("head office").0.kill();
+    let is_unconfirmed = |status: &LaneStatus| has_warning(status, "cannot confirm");
+    store.lanes[0] = Lane::start(&store.lane_dir(1)).await;
+    let lane = &mut store.lanes[0];
+    lane.wait_for_status("the lane states the risk", is_unconfirmed)
+        .await;
+    assert_eq!(pay_with_card(lane, "GC-1").await, Ok(()));
+
+    // A restart neither asks for a manager nor resets the limit.
+    lane.crash_and_restart().await;
+    lane.wait_for_status("the lane states the risk again", is_unconfirmed)
+        .await;
+    let refused = pay_with_card(lane, "GC-2").await;
+    assert!(
+        matches!(&refused, Err(Refusal::RiskLimit { left, .. }) if left.minor() == 500),
+        "{refused:?}"
+    );
+    run(lane, "scan kettle / with gift-card GC-2 4.00 / cash").await;
+
+    // The only other lane confirms that it has not claimed the vote, which lifts the limit.
+    store.lanes[1] = Lane::start(&store.lane_dir(2)).await;
+    store.wait_connected().await;
+    run(&store.lanes[0], "scan kettle / with gift-card GC-2 / cash").await;
+    store.start_hq().await;
+    assert_reunited(&store).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn without_head_office_the_first_lane_to_open_names_the_last_to_close() {
+    let mut store = start_with_gift_cards(false).await;
+    store.lanes[0].stop();
+    store.lanes[1].stop();
+    store.lanes[0] = Lane::start(&store.lane_dir(1)).await;
+    let first = &store.lanes[0];
+    first
+        .wait_for_status("the lane names the register to switch on", |status| {
+            status.waiting_for == [2] && has_warning(status, "Switch on Lane 2.")
+        })
+        .await;
+    let printed = printed_status(first);
+    assert!(printed.contains("waiting for Lane 2"), "{printed}");
+    let refused = pay_with_card(first, "GC-1").await;
+    assert!(
+        matches!(refused, Err(Refusal::RiskNeeded { .. })),
+        "{refused:?}"
+    );
+
+    store.lanes[1] = Lane::start(&store.lane_dir(2)).await;
+    store.wait_connected().await;
+    run(&store.lanes[0], "scan kettle / with gift-card GC-1 / cash").await;
+    assert_reunited(&store).await;
 }
 
 /// Copies the files in a directory. Subdirectories are not copied.
@@ -306,41 +487,41 @@ async fn a_closing_leader_transfers_leadership() {
     store.assert_verified();
 }
 
-/// How long a voter must be silent to count as dead. The tests shorten this with an override, but release
-/// builds ignore it.
-const DEAD_AFTER: Duration = Duration::from_secs(if cfg!(debug_assertions) { 10 } else { 30 });
-
-/// Starts a store that replaces a silent voter after [`DEAD_AFTER`].
-async fn start_impatient_store(count: usize) -> Store {
-    let overrides = format!(
-        "{},dead_after_ms={}",
-        overrides::FAST,
-        DEAD_AFTER.as_millis()
-    );
-    Store::start_with_overrides(count, true, &overrides).await
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_dead_voter_is_replaced() {
-    let mut store = start_impatient_store(4).await;
+async fn lanes_that_are_switched_off_at_the_wall_lose_their_votes() {
+    let overrides = format!("{},dead_after_ms=4000", overrides::FAST);
+    let mut store = Store::start_with_overrides(4, true, &overrides).await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
 
-    // Three of the four lanes are voters. When a voter dies, the fourth lane replaces it, so the store can
-    // survive losing a second voter.
-    let first = kill_a_voter(&mut store).await;
+    // The fourth lane replaces the first dead voter. After the second, one voter is left.
+    let mut dead = Vec::new();
+    for voters in [3, 1] {
+        dead.push(kill_a_voter(&mut store).await);
+        for lane in &store.lanes {
+            lane.wait_for_status("the dead voter is demoted", |status| {
+                voter_count(status) == voters
+                    && status
+                        .lanes
+                        .iter()
+                        .all(|lane| !lane.voter || !dead.contains(&lane.number))
+                    && status.lanes.iter().all(|lane| !lane.switched_off)
+            })
+            .await;
+        }
+    }
+    let leader = store.leader_index().await;
+    let mut third = store.lanes.remove(1 - leader);
+    dead.push(third.client.view().await.expect("a view").lane_number);
+    third.process.kill();
+    sell_and_replicate(&store.lanes[0], 1).await;
     store.lanes[0]
-        .wait_for_status("another lane replaces the dead voter", |status| {
-            let voters = || status.lanes.iter().filter(|lane| lane.voter);
-            voters().count() == 3 && voters().all(|lane| lane.reachable && lane.number != first)
+        .wait_for_status("the last lane works, with a warning", |status| {
+            status.mode == Mode::Connected && has_warning(status, "was not shut down")
         })
         .await;
-    let second = kill_a_voter(&mut store).await;
-    for lane in &store.lanes {
-        sell_and_replicate(lane, 1).await;
-    }
-    for number in [first, second] {
+    for number in dead {
         let dir = store.lane_dir(number as usize);
         store.lanes.push(Lane::start(&dir).await);
     }
@@ -349,63 +530,36 @@ async fn a_dead_voter_is_replaced() {
     store.assert_verified();
 }
 
-async fn voters(store: &Store) -> BTreeSet<u32> {
-    let status = store.lanes[store.leader_index().await].status().await;
-    let voters = status.lanes.iter().filter(|lane| lane.voter);
-    voters.map(|lane| lane.number).collect()
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_that_closes_for_lunch_is_not_treated_as_dead() {
-    const LUNCH: Duration = DEAD_AFTER.saturating_add(Duration::from_secs(5));
-    let mut store = start_impatient_store(6).await;
-    let voting = voters(&store).await;
-    assert_eq!(voting.len(), 5, "five of six lanes are voters: {voting:?}");
-
-    // Shut down one voter for a lunch break. It must stay a voter, even though another lane is available to
-    // replace it.
-    let status = store.lanes[store.leader_index().await].status().await;
-    let may_close = |lane: &&api::PeerStatus| lane.voter && !lane.leader;
-    let number = status.lanes.iter().find(may_close).expect("a voter").number;
-    let dir = store.lane_dir(number as usize);
-    let index = store.lanes.iter().position(|lane| lane.dir == dir);
-    let index = index.expect("the lane is running");
-    store.lanes[index].stop();
-    let mut closed = store.lanes.remove(index);
-    let noon = Instant::now();
-    while noon.elapsed() < LUNCH {
-        assert_eq!(voters(&store).await, voting, "{:?}", noon.elapsed());
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
-    closed = store.start_lane(&closed.dir).await;
-    store.lanes.insert(index, closed);
-    store.wait_connected().await;
-    sell_and_replicate(&store.lanes[index], 1).await;
-    assert_eq!(voters(&store).await, voting);
-    store.wait_uploaded().await;
-    store.assert_verified();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_store_that_closes_for_the_night_keeps_its_voters() {
+async fn the_voters_follow_the_open_lanes_through_a_night() {
     let mut store = Store::start(6, true).await;
-    let voting = voters(&store).await;
-    sell_and_replicate(&store.lanes[0], 1).await;
-
-    // Close all lanes one by one in the evening, and open them all in the morning.
-    for lane in &mut store.lanes {
-        lane.stop();
+    for (index, voters) in [5, 3, 3, 1, 1].into_iter().enumerate() {
+        store.lanes[index].stop();
+        let last = &store.lanes[5];
+        last.wait_for_status("the open lanes are a working store", |status| {
+            let off = status.lanes.iter().filter(|lane| lane.switched_off);
+            status.mode == Mode::Connected
+                && voter_count(status) == voters
+                && off.filter(|lane| !lane.voter).count() == index + 1
+        })
+        .await;
+        sell_and_replicate(last, 1).await;
     }
-    for lane in &mut store.lanes {
+    let printed = printed_status(&store.lanes[5]);
+    assert_eq!(printed.matches("switched off").count(), 5, "{printed}");
+    store.lanes[5].stop();
+
+    // Lane 1 closed first and saw none of those sales. It opens alone and takes the vote from head office.
+    store.lanes[0] = Lane::start(&store.lane_dir(1)).await;
+    sell_and_replicate(&store.lanes[0], 1).await;
+    assert_eq!(store.receipt_count().await, 6);
+    for lane in &mut store.lanes[1..] {
         *lane = Lane::start(&lane.dir).await;
     }
-    store.wait_connected().await;
-    assert_eq!(voters(&store).await, voting);
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
-    store.wait_uploaded().await;
-    store.assert_verified();
+    assert_reunited(&store).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -431,27 +585,4 @@ async fn a_membership_change_survives_a_leader_crash() {
     }
     store.wait_uploaded().await;
     store.assert_verified();
-}
-
-/// Attempts a recovery with wrong PINs until further attempts are locked out, then waits for the lockout to
-/// end.
-fn assert_pin_guessing_is_throttled(dir: &std::path::Path, manager: &str) {
-    let file = pin_file(dir, "0000");
-    let guess = [
-        "recover",
-        path_str(dir),
-        "--yes",
-        "--wait",
-        "0",
-        "--manager",
-        manager,
-        "--pin-file",
-        &file,
-    ];
-    let wait = (0..8).find_map(|_| {
-        let (_, refused) = run_json(&guess);
-        let (_, wait) = refused["error"].as_str()?.split_once("try again in ")?;
-        wait.trim_end_matches(" s").parse().ok()
-    });
-    std::thread::sleep(std::time::Duration::from_secs(wait.expect("a wait")));
 }

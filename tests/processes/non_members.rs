@@ -43,7 +43,9 @@ async fn with_timeout<T>(description: &str, work: impl Future<Output = T>) -> T 
 
 /// Returns one request of each kind that members send each other.
 fn member_requests() -> Vec<LaneRequest> {
-    let command = Proposal::HqCursor { cursor: 0 };
+    let command = Proposal::Ingest {
+        entries: Vec::new(),
+    };
     vec![
         LaneRequest::Heads,
         LaneRequest::Contacts { known: Vec::new() },

@@ -39,8 +39,8 @@ fn an_offline_lane_keeps_selling_and_replicates_later() {
         let mut store = Store::start(3, true).await;
         let items = plain_items(5);
         store.lanes[2].sign_in().await;
-        store.lanes[0].stop();
-        store.lanes[1].stop();
+        store.lanes[0].process.kill();
+        store.lanes[1].process.kill();
         let (mut hq, url) = store.hq.take().expect("a head office");
         stop(&mut hq);
         let offline = &store.lanes[2];

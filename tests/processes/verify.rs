@@ -505,10 +505,10 @@ fn detects_a_different_entry_at_head_office() {
 fn reports_entries_that_head_office_quarantined() {
     check(
         |store| {
-            let mut batch = store.hq_batch(store.entries.len());
-            let last = batch.entries.last_mut().unwrap();
-            last.entry = store.forked_last_entry(2);
-            store.send_batch(batch);
+            let mut entry = store.forked_last_entry(2);
+            // This changes the previous hash, so that the entry belongs to no branch.
+            entry.bytes[70] ^= 1;
+            store.send_batch(store.hq_batch_of(&[entry]));
         },
         &[[
             HQ,
@@ -516,6 +516,15 @@ fn reports_entries_that_head_office_quarantined() {
             "Entry 4 of lane 3 (13131313) was quarantined: a different entry",
         ]],
     );
+}
+
+#[test]
+fn notes_a_fork_that_head_office_keeps() {
+    let store = StoreFixture::create(1);
+    store.send_batch(store.hq_batch_of(&[store.forked_last_entry(2)]));
+    let result = verify_all(&store);
+    result.assert_ok();
+    assert!(result.notes()[0].contains("lane 3 (13131313) forked at entry 4"));
 }
 
 #[test]

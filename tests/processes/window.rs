@@ -275,6 +275,8 @@ fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
         let has_them = |view: &LaneView| cart(view).len() >= count;
         cart(&runtime.block_on(wait_for_view(&dir, &format!("line {count}"), has_them)))
     };
+    let all_vote = |view: &LaneView| view.status.lanes.iter().all(|lane| lane.voter);
+    runtime.block_on(store.lanes[leader].wait_for_view("the lane votes again", all_vote));
     lines(0);
     let window = screen.wait_for_window(&register, 0);
     let items = plain_items(25);

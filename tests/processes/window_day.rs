@@ -285,3 +285,28 @@ fn the_first_run_ends_when_staff_are_imported() {
         .expect("an import");
     wait_for(&mut screen, "Sign in");
 }
+
+/// Case A6: the only voter of a two-lane store dies.
+#[test]
+fn a_manager_continues_without_a_dead_register_from_the_window() {
+    let runtime = runtime();
+    let mut store = runtime.block_on(Store::start(2, false));
+    let mut screen = screen(&store.lanes[1], &SucceededNames::default());
+    let mut run = |steps: &str| steps.split(", ").for_each(|step| play(&mut screen, step));
+    run("+Sign in, 301!, 1357!, +Nia, 20160!, G-1!, F12, F12, +Paid, 12*16328!, +12 items");
+    runtime.block_on(store.wait_replicated());
+    store.lanes[0].process.kill();
+    run(
+        "+Switch on Lane 1, [Registers and devices], [Continue without a register], +per register per day",
+    );
+    run("[Accept the risk], 101!, 4071!, +The store is working without Lane 1, +Nia");
+    run("Insert, [Gift card], G-1!, +balance: $25.00, 5!, +20.00 left, F12, +Paid");
+
+    store.lanes[0] = runtime.block_on(Lane::start(&store.lane_dir(1)));
+    runtime.block_on(store.wait_replicated());
+    runtime.block_on(store.wait_connected());
+    runtime.block_on(
+        store.lanes[1].wait_for_status("lane 1 has returned", |status| status.exceptions == 0),
+    );
+    store.assert_verified();
+}

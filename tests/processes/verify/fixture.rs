@@ -9,7 +9,7 @@ use std::sync::Arc;
 use catalog::{BookVersion, DepartmentId, EmployeeId, Item, ItemId, Record, TaxId};
 use futures::executor::block_on;
 use hq::{HqStore, SqliteStore};
-use ledger::{Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
+use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
 use model::{
     CartId, Event, Line, LineData, LineTax, LocalTime, Receipt, SaleEvent, Tender, Totals,
 };
@@ -17,7 +17,7 @@ use money::{Currency, Money, Quantity, Rate, Unit};
 use providers::SharedDisk;
 use rusqlite::Connection;
 use storage::{FileDisk, Journal, RaftLogDb, StateDb, StateTransaction, StorageError, WriteRetry};
-use wire::{HqBatch, HqEntry, HqLane};
+use wire::{HqBatch, HqLane, HqRoster, PackedEntries};
 
 const DAY: &str = "2026-11-27";
 pub const LANE_COUNT: usize = 3;
@@ -129,8 +129,6 @@ fn item() -> Item {
         brand: None,
         sold_by: Unit::Each,
         price: usd(100),
-        earlier_prices: Vec::new(),
-        price_since: BookVersion(0),
         tax: TaxId::from("standard"),
         age_min: None,
         deposit: None,
@@ -320,12 +318,20 @@ impl StoreFixture {
         let ingest = |entry: &Entry| Proposal::Ingest {
             entries: vec![entry.clone()],
         };
-        let commands = beginning.into_iter().chain(entries.iter().map(ingest));
+        // `None` stands for adding the first item, which bypasses the journals so that they hold only sales.
+        let first_item = (index == 0).then_some(None);
+        let commands = beginning.into_iter().map(Some).chain(first_item);
+        let commands = commands.chain(entries.iter().map(ingest).map(Some));
         for (index, command) in (index + 1..).zip(commands) {
             state
                 .writer
                 .transaction(|tables| {
-                    apply(tables, index, &command).unwrap();
+                    if let Some(command) = &command {
+                        apply(tables, index, command).unwrap();
+                    } else {
+                        let edit = ledger::Edit::new("Ada", vec![Record::Item(item())]);
+                        ledger::apply_edit(tables, index, edit, 0).unwrap().unwrap();
+                    }
                     tables.set_applied_index(index)
                 })
                 .unwrap();
@@ -359,40 +365,29 @@ impl StoreFixture {
                 now_ms: 5,
             });
         }
-        commands.push(Proposal::Reference {
-            at_ms: 0,
-            author: "Ada".to_owned(),
-            records: vec![Record::Item(item())],
-        });
-        assert_eq!(commands.len() as u64, SETUP_INDEX);
+        assert_eq!(commands.len() as u64 + 1, SETUP_INDEX);
         commands
     }
 
     /// Returns the first `count` entries as a batch for head office.
     pub fn hq_batch(&self, count: usize) -> HqBatch {
+        self.hq_batch_of(&self.entries[..count])
+    }
+
+    pub fn hq_batch_of(&self, entries: &[Entry]) -> HqBatch {
         let name = |lane: &Lane, number: u32| HqLane {
             lane: lane.id,
             number,
             name: format!("Lane {number}"),
         };
+        let lanes = self.lanes.iter().zip(1..);
         HqBatch {
-            store: self.store,
-            store_name: "Corner shop".to_owned(),
-            epoch: Epoch::FIRST,
-            lanes: self
-                .lanes
-                .iter()
-                .zip(1..)
-                .map(|(lane, number)| name(lane, number))
-                .collect(),
-            entries: self.entries[..count]
-                .iter()
-                .zip(1..)
-                .map(|(entry, global)| HqEntry {
-                    global,
-                    entry: entry.clone(),
-                })
-                .collect(),
+            roster: Some(HqRoster {
+                store_name: "Corner shop".to_owned(),
+                lanes: lanes.map(|(lane, number)| name(lane, number)).collect(),
+            }),
+            entries: PackedEntries::pack(self.store, entries).unwrap(),
+            ..HqBatch::empty(self.store)
         }
     }
 

@@ -1,0 +1,226 @@
+//! Tests syncing with head office when the quorum, a lane's WAN or bandwidth is missing.
+
+use std::time::{Duration, Instant};
+
+use demo::sample;
+use hq::OfflineHq;
+use serde_json::Value;
+
+use crate::lan::Host;
+use crate::store::{Lane, POLL_INTERVAL, Store, path_str, run_lanemesh};
+
+/// The longest that a sale may take to reach head office while any lane has a WAN.
+const UPLOAD_TIME_MAX: Duration = Duration::from_secs(10);
+
+impl Store {
+    fn cut_wan(&self, index: usize) {
+        self.lan
+            .partition(&[&self.lanes[index].host], &[&self.hq_host]);
+    }
+
+    fn receipts_at_head_office(&self) -> u64 {
+        let database = OfflineHq::open(&self.lanes[0].dir.with_file_name("hq"));
+        let totals = database.and_then(|database| database.totals(&Default::default()));
+        let totals = totals.expect("head office's database is readable");
+        totals.iter().map(|row| row.total.receipts).sum()
+    }
+
+    /// Waits until head office has `count` receipts, and returns how long that took.
+    async fn wait_for_receipts(&self, count: u64, limit: Duration) -> Duration {
+        let started = Instant::now();
+        while self.receipts_at_head_office() < count {
+            assert!(
+                started.elapsed() < limit,
+                "{:#?}",
+                self.lanes[0].status().await.hq
+            );
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        println!("receipt {count} arrived after {:?}", started.elapsed());
+        started.elapsed()
+    }
+}
+
+async fn printed_status(lane: &Lane) -> String {
+    let dir = lane.dir.clone();
+    let printed = lane
+        .host
+        .run(async move { run_lanemesh(&["status", path_str(&dir)]) });
+    String::from_utf8_lossy(&printed.await.stdout).into_owned()
+}
+
+#[tokio::test]
+async fn a_lane_without_a_quorum_uploads_and_reports_what_is_missing() {
+    let Some(store) = Store::start_with_kettles().await else {
+        return;
+    };
+    let index = store.other_indexes(&[store.leader_index().await])[0];
+    let lane = &store.lanes[index];
+    store.partition_lane(index);
+    lane.complete_sale("scan kettle / cash").await;
+    store.wait_for_receipts(1, UPLOAD_TIME_MAX).await;
+    lane.wait_for_status("nothing is missing", |status| status.hq.lag_sales == 0)
+        .await;
+
+    store.cut_wan(index);
+    for sales in 1..=4 {
+        lane.complete_sale("scan kettle / cash").await;
+        let hq = lane.status().await.hq;
+        assert!(
+            hq.lag_sales == sales && hq.lag_entries >= 5 * sales && hq.lag_since.is_some(),
+            "{hq:?}"
+        );
+    }
+    lane.wait_for_status("the outage is shown", |status| status.hq.problem.is_some())
+        .await;
+    let printed = printed_status(lane).await;
+    assert!(
+        printed.contains("lacks 4 sales") && printed.contains("cannot be reached"),
+        "{printed}"
+    );
+
+    store.lan.heal();
+    store.partition_lane(index);
+    store.wait_for_receipts(5, UPLOAD_TIME_MAX).await;
+    store.lan.heal();
+    store.assert_consistent().await;
+}
+
+#[tokio::test]
+async fn a_lane_without_a_quorum_receives_publications() {
+    let Some(store) = Store::start_with_kettles().await else {
+        return;
+    };
+    store.partition_lane(2);
+    store.wait_partitioned(2).await;
+    let started = Instant::now();
+    store.publish("prices.csv", "item_id,price\nkettle,12.00\n");
+    while store.lanes[2]
+        .complete_sale("scan kettle / cash")
+        .await
+        .totals
+        .total
+        .minor()
+        != 1200
+    {
+        assert!(
+            started.elapsed() < Duration::from_secs(30),
+            "the price has not arrived"
+        );
+        tokio::time::sleep(10 * POLL_INTERVAL).await;
+    }
+}
+
+#[tokio::test]
+async fn the_only_lane_with_a_wan_takes_over_from_the_leader() {
+    let Some(store) = Store::start_with_kettles().await else {
+        return;
+    };
+    let leader = store.leader_index().await;
+    let online = store.other_indexes(&[leader])[1];
+    store.assert_consistent().await;
+    store
+        .other_indexes(&[online])
+        .into_iter()
+        .for_each(|index| store.cut_wan(index));
+    store.lanes[leader]
+        .complete_sale("scan kettle / cash")
+        .await;
+    store.wait_for_receipts(1, UPLOAD_TIME_MAX).await;
+    store.publish("prices.csv", "item_id,price\nkettle,12.00\n");
+    store.lanes[leader]
+        .complete_sale("scan kettle / cash")
+        .await;
+    let name = format!("Lane {}", store.lanes[online].number);
+    for lane in &store.lanes {
+        lane.wait_for_status("the other lane syncs in both directions", |status| {
+            let hq = &status.hq;
+            hq.syncing_lane.as_ref() == Some(&name)
+                && hq.problem.is_none()
+                && (hq.lag_entries, hq.published) == (0, 1)
+        })
+        .await;
+    }
+    store.assert_consistent().await;
+}
+
+fn tc(host: &Host, arguments: &str) -> Vec<u8> {
+    let output = host.command("tc").args(arguments.split(' ')).output();
+    let output = output.expect("tc runs");
+    assert!(output.status.success(), "{output:?}");
+    output.stdout
+}
+
+/// Returns the bytes that a host has sent since its rate was limited, including all packet headers.
+fn sent_bytes(host: &Host) -> u64 {
+    let stats: Value =
+        serde_json::from_slice(&tc(host, "-s -j qdisc show dev eth0")).expect("JSON");
+    stats[0]["bytes"].as_u64().expect("a byte count")
+}
+
+/// Rings up sales of 11 different items, drawn from all over the sample store's catalog.
+async fn sell_baskets(lane: &Lane, sales: usize) {
+    let mut files = sample::SAMPLE_FILES.iter();
+    let items = files
+        .find(|file| file.kind == "items")
+        .expect("the sample has items");
+    // These items need no weight, age check or other input.
+    let is_plain = |row: &&str| {
+        let row = row.trim_end_matches(',');
+        row.ends_with("each,reduced") || row.ends_with("each,standard")
+    };
+    let ids = Vec::from_iter(
+        items
+            .text
+            .lines()
+            .filter(is_plain)
+            .filter_map(|row| row.split(',').next()),
+    );
+    for sale in 0..sales {
+        let scans =
+            (0..11).map(|line| format!("scan {} / ", ids[(sale * 11 + line) * 7_919 % ids.len()]));
+        lane.complete_sale(&(String::from_iter(scans) + "cash"))
+            .await;
+    }
+}
+
+#[tokio::test]
+async fn a_backlog_drains_over_a_slow_line_in_few_bytes() {
+    const SALES: usize = 100;
+    const BYTES_PER_SECOND: f64 = 8_000.0;
+    let Some(store) = Store::start(1).await else {
+        return;
+    };
+    let lane = &store.lanes[0];
+    lane.run_commands("in 101 4071").await;
+    store.assert_consistent().await;
+    store.cut_wan(0);
+    sell_baskets(lane, SALES).await;
+    lane.wait_for_status("the outage is shown", |status| status.hq.problem.is_some())
+        .await;
+
+    for host in [&lane.host, &store.hq_host] {
+        tc(
+            host,
+            "qdisc add dev eth0 root tbf rate 64kbit burst 1600 latency 2s",
+        );
+    }
+    store.lan.heal();
+    lane.wait_for_status("the line is back", |status| status.hq.problem.is_none())
+        .await;
+    let before = sent_bytes(&lane.host);
+    let elapsed = store
+        .wait_for_receipts(SALES as u64, Duration::from_secs(60))
+        .await;
+    let sent = sent_bytes(&lane.host);
+    let used = (sent - before) as f64 / elapsed.as_secs_f64() / BYTES_PER_SECOND;
+    println!(
+        "{} bytes per sale, using {:.0}% of the line",
+        sent / SALES as u64,
+        used * 100.0
+    );
+    // The goal is 700 bytes. With HTTP, TCP and Ethernet headers, a sale currently takes about 755.
+    assert!(sent / SALES as u64 <= 800);
+    assert!(used >= 0.8);
+    store.assert_consistent().await;
+}
