@@ -71,8 +71,6 @@ impl Reference for TestReference {
             brand: None,
             sold_by: Unit::Each,
             price: Money::from_minor(137, Currency::USD),
-            earlier_prices: Vec::new(),
-            price_since: BookVersion(1),
             tax: TaxId::from("food"),
             age_min: None,
             deposit: None,
