@@ -17,8 +17,8 @@ use crate::processes::ProcessExit;
 const RESTART_AFTER: Duration = Duration::from_secs(10);
 /// The number of consecutive failures after which the demo stops restarting a process.
 const FAILURES_MAX: u32 = 3;
-/// How long a process may take to shut down cleanly. A lane may need 25 s to hand over its vote.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long a process may take to shut down cleanly. A lane may need 32 s to hand over its vote.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(35);
 /// The number of recent events shown on the board.
 const NOTES_MAX: usize = 3;
 const SIGKILL: i32 = 9;

@@ -20,8 +20,8 @@ use std::time::Duration;
 
 use futures::channel::oneshot;
 use ledger::{
-    Entry, Journals, LaneId, Row, Seq, Table, TableError, Tables, TentativeBook, TentativeState,
-    TentativeTables,
+    Entry, Epoch, Journals, LaneId, Row, Seq, Table, TableError, Tables, TentativeBook,
+    TentativeState, TentativeTables,
 };
 use model::BusinessDay;
 use providers::{SharedClock, SharedDisk, timeout};
@@ -155,7 +155,9 @@ impl Shared {
             let is_quick = pending(journal, &fresh.state, |_| true) <= INLINE_ENTRIES_MAX;
             // The old overlay is unusable if it predates this lane's admission, because this lane's entries
             // cannot be applied to it.
-            if is_quick || overlay.state.next(own).is_none() {
+            // It is also unusable in a new epoch, whose state may lack entries that the overlay builds on.
+            let is_new_epoch = Epoch::of(overlay.applied_index) != Epoch::of(applied_index);
+            if is_quick || is_new_epoch || overlay.state.next(own).is_none() {
                 *overlay = Arc::new(fresh);
             }
         }

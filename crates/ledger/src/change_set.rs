@@ -273,6 +273,14 @@ impl StoreView<'_> {
             (_, Some(reason)) => return Ok(Err(reason.clone())),
         };
         self.release_moved_codes(&mut records)?;
+        let currency = self.settings().currency;
+        let changes_currency =
+            |record: &Record| matches!(record, Record::Settings(new) if new.currency != currency);
+        if edit.starts_ms.is_some() && edit.records.iter().any(changes_currency) {
+            let reason =
+                "A change of currency cannot be scheduled. Import it without a start time.";
+            return Ok(Err(reason.to_owned()));
+        }
         let id = self.next_change_set_id(lane, now_ms, edit.starts_ms)?;
         let removed_managers = records.iter().filter_map(|record| match record {
             Record::Employee(new) if !new.is_active_manager() => {

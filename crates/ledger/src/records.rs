@@ -328,7 +328,7 @@ pub enum ExceptionKind {
     AccountOverLimit,
     /// A sale was charged to the account of a customer who was erased before the sale completed.
     AccountErased,
-    /// A lane was missing when the store was recovered, so its last sales may be unknown.
+    /// A manager continued the store without a lane, so its last sales may be unknown.
     LaneMissing,
     /// Two processes claimed the same lane because its disk was cloned.
     LaneCloned,

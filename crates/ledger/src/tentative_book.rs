@@ -48,7 +48,7 @@ impl TentativeBook {
                     }
                 }
             }
-            rules.apply_change_fact(entry, &body.fact)?;
+            rules.isolate(|rules| rules.apply_change_fact(entry, &body.fact))?;
         }
         let mut rows = over.changed;
         rows.retain_tables(Table::is_reference);

@@ -3,7 +3,7 @@
 //! Invariants:
 //! - Each request asks for the next publication after the last one that the store applied. That position
 //!   always comes from the store's own state, never from what head office or a peer reported.
-//! - Only one operation is in flight at a time: a request, a proposal or a pause. A request is completed
+//! - Only one operation is in flight at a time: a request, a write or a pause. A request is completed
 //!   even if another lane takes over, because a slow download can itself make this lane's uploads time out.
 //! - Publications never delay the upload of sales, which runs in a separate task.
 //!
@@ -34,14 +34,13 @@ const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 /// The timeout for applying a publication.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(12);
 
-/// The downloader's access to the store's committed state on this lane.
+/// The downloader's access to the store's state on this lane.
 #[async_trait]
 pub trait PublicationSink: Send + Sync + 'static {
     /// Returns the store id and the number of the last applied publication, or `None` if this lane does not
     /// know its store yet.
     fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedStateError>;
-    /// Proposes the publication that follows number `after` and waits until it is applied on this lane.
-    /// Returns an error if the store refuses it.
+    /// Journals the publication that follows number `after`, and waits until it is in effect on this lane.
     async fn apply_publication(
         &self,
         after: u64,
@@ -240,9 +239,7 @@ impl Downloader {
             let taken = sink.apply_publication(after, publication);
             let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, taken).await;
             let timeout_error = || {
-                CommittedStateError(format!(
-                    "no response from the store within {ATTEMPT_TIMEOUT:?}"
-                ))
+                CommittedStateError(format!("it did not take effect within {ATTEMPT_TIMEOUT:?}"))
             };
             let response = response.unwrap_or_else(|| Err(timeout_error()));
             Event::Applied { number, response }

@@ -44,11 +44,16 @@ impl PublicationSink for PublicationJournal {
         after: u64,
         publication: HqPublication,
     ) -> Result<(), CommittedStateError> {
+        let number = publication.number;
         let (edit, _) =
             self.read(|store| validation::publication_edit(publication, after, store))?;
-        edits::submit(&self.0, edit)
-            .await
-            .map(drop)
-            .map_err(sink_error)
+        edits::submit(&self.0, edit).await.map_err(sink_error)?;
+        // An error makes the downloader back off instead of journaling the publication again at once.
+        match self.last_applied()? {
+            Some((_, last)) if last >= number => Ok(()),
+            _ => Err(sink_error(format!(
+                "publication {number} did not take effect"
+            ))),
+        }
     }
 }

@@ -52,7 +52,8 @@ impl HqSync {
             is_copied.is_ok()
                 && (has_all()
                     || (backfill::copy_applied(core, |_| true).await.is_ok()
-                        && self.uploader.flush().await))
+                        && self.uploader.flush().await
+                        && has_all()))
         };
         timeout(core.clock.as_ref(), limit, Box::pin(flushed)).await == Some(true)
     }

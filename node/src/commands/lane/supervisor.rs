@@ -18,8 +18,8 @@ use crate::commands::shutdown_requested;
 use crate::production::{PANIC_EXIT_CODE, RestartBackoff};
 use crate::report::Report;
 
-/// The time that a process has to exit before it is killed. A lane may need 25 s to hand over its vote.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
+/// The time that a process has to exit before it is killed. A lane may need 32 s to hand over its vote.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(35);
 
 pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     let mut lane = Command::from(current_exe_command()?);
