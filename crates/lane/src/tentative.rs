@@ -546,6 +546,20 @@ mod tests {
             entries
         }
 
+        /// Replaces the committed state, as the snapshot of a new epoch does.
+        fn enter_new_epoch(&mut self, mut rows: BTreeMap<(Table, Vec<u8>), Vec<u8>>) {
+            self.index = Epoch::of(self.index).next(2).base();
+            let replaced = self.state.writer.transaction(|state| {
+                for (table, key) in copy_tables(state).into_keys() {
+                    let value = rows.remove(&(table, key.clone()));
+                    state.set(table, &key, value.as_deref())?;
+                }
+                state.set_applied_index(self.index)?;
+                Ok::<_, LaneError>(())
+            });
+            replaced.unwrap();
+        }
+
         /// Returns the number of units in stock, and whether that number may be outdated.
         fn stock(&self) -> (i64, bool) {
             let read = self.reader.read(|tables| {
@@ -588,6 +602,19 @@ mod tests {
         assert_eq!(fixture.stock(), (many + 4, false));
         fixture.ingest(own);
         assert_eq!(fixture.stock(), (many + 4, false));
+    }
+
+    #[test]
+    fn committed_entries_stay_visible_when_a_new_epoch_lacks_them() {
+        const MANY: u64 = 2 * INLINE_ENTRIES_MAX;
+        let many = i64::try_from(MANY).unwrap();
+        let mut fixture = Fixture::new();
+        let before = fixture.state.reader().read(copy_tables).unwrap();
+        let own = fixture.write(OWN, MANY);
+        fixture.ingest(own);
+        assert_eq!(fixture.stock(), (many, false));
+        fixture.enter_new_epoch(before);
+        assert_eq!(fixture.stock(), (many, false));
     }
 
     #[test]
@@ -652,23 +679,11 @@ mod tests {
         assert_eq!(names(&fixture), ["by 1", "by 1"]);
         fixture.ingest(vec![remote]);
         assert_eq!(names(&fixture), ["by 1", "by 2", "by 2"]);
-        let mut without_own = fixture.state.reader().read(copy_tables).unwrap();
+        let without_own = fixture.state.reader().read(copy_tables).unwrap();
         fixture.ingest(vec![own]);
         assert_eq!(names(&fixture), ["by 1", "by 2", "by 2"]);
 
-        fixture.index += 1;
-        let replaced = fixture.state.writer.transaction(|state| {
-            for (table, key) in copy_tables(state).into_keys() {
-                state.set(
-                    table,
-                    &key,
-                    without_own.remove(&(table, key.clone())).as_deref(),
-                )?;
-            }
-            state.set_applied_index(fixture.index)?;
-            Ok::<_, LaneError>(())
-        });
-        replaced.unwrap();
+        fixture.enter_new_epoch(without_own);
         assert_eq!(names(&fixture), ["by 1", "by 2", "by 2"]);
     }
 

@@ -276,7 +276,7 @@ impl StoreView<'_> {
         let currency = self.settings().currency;
         let changes_currency =
             |record: &Record| matches!(record, Record::Settings(new) if new.currency != currency);
-        if edit.starts_ms.is_some() && edit.records.iter().any(changes_currency) {
+        if edit.starts_ms.is_some() && records.iter().any(changes_currency) {
             let reason =
                 "A change of currency cannot be scheduled. Import it without a start time.";
             return Ok(Err(reason.to_owned()));

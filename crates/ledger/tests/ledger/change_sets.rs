@@ -453,3 +453,25 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_change_of_currency_cannot_be_scheduled() {
+    let settings = catalog::Settings {
+        currency: "EUR".parse().unwrap(),
+        ..catalog::Settings::default()
+    };
+    let edit = || Edit::new("101", vec![Record::Settings(settings.clone())]);
+    let mut store = crate::fixtures::TestStore::with_lanes("a");
+    let starts_ms = Some(50);
+    let refusal = store
+        .edit(
+            10,
+            Edit {
+                starts_ms,
+                ..edit()
+            },
+        )
+        .unwrap_err();
+    assert!(refusal.contains("cannot be scheduled"), "{refusal}");
+    store.edit(10, edit()).unwrap();
+}
