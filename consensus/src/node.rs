@@ -540,11 +540,11 @@ impl Consensus {
             let _no_change = inner.control.changing.lock().await;
             inner.control.wake.notify_one();
             let is_closed = inner.control.closed_lanes().contains(&node);
+            // A leader stays until its successor has taken over, and then asks that lane.
+            let may_leave = node != inner.me || failpoints::is("leadership-not-handed-over");
             match inner.settled_voters().filter(|_| is_closed) {
                 Some(voters) if voters.iter().eq([&node]) => VoteRelease::OnlyVoter,
-                Some(voters) if !voters.contains(&node) && node != inner.me => {
-                    VoteRelease::Released
-                }
+                Some(voters) if !voters.contains(&node) && may_leave => VoteRelease::Released,
                 _ => VoteRelease::Pending,
             }
         })

@@ -417,26 +417,26 @@ impl FaultDriver {
             return;
         };
         let begun = Instant::now();
-        let Some(seq) = self.journal_fact(process).await else {
-            return;
+        let is_committed = match self.journal_fact(process).await {
+            Some(seq) => process.wait_committed(seq, 2 * limit).await >= Some(seq),
+            // The register accepts no command right now, so commit a manager's change instead.
+            None => {
+                let invited = tokio::time::timeout(2 * limit, process.create_invitation());
+                invited.await.is_ok_and(|invited| invited.is_ok())
+            }
         };
-        let applied = process.wait_committed(seq, 2 * limit).await;
         let took = begun.elapsed();
         self.store.update_counters(|counts| {
             let took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
             counts.failovers_ms.push(took_ms);
         });
         let timeline = &self.store.timeline;
-        match applied {
-            Some(applied) if applied >= seq && took <= limit => {
-                let message =
-                    format!("its next fact was committed {took:?} after the leader was lost");
-                timeline.record_event(&slot.name, message);
-            }
-            _ => {
-                let message = format!("nothing was committed within {limit:?} (waited {took:?})");
-                timeline.record_violation(Check::Expected, &slot.name, message);
-            }
+        if is_committed && took <= limit {
+            let message = format!("its next fact was committed {took:?} after the leader was lost");
+            timeline.record_event(&slot.name, message);
+        } else {
+            let message = format!("nothing was committed within {limit:?} (waited {took:?})");
+            timeline.record_violation(Check::Expected, &slot.name, message);
         }
     }
 

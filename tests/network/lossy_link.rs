@@ -115,9 +115,10 @@ fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
             .collect();
         robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
         // The sales made so far must be committed while the link is still lossy. It does not matter which
-        // lane is the leader.
+        // lane is the leader. TCP's backoff makes the duration unpredictable, so only a stall fails the test.
         let sold = robots.sale_counts();
         let started = Instant::now();
+        let mut progress = (0, started);
         loop {
             let applied = store.lanes[0].applied_receipt_counts().await;
             let all = (1_u64..).zip(&sold);
@@ -125,7 +126,12 @@ fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
             if all.into_iter().all(|(n, sold)| counted(n) >= *sold as u64) {
                 break;
             }
-            assert!(started.elapsed() < TIMEOUT, "{sold:?} sold, {applied:?}");
+            let pending = (1_u64..).zip(&sold);
+            let done = pending.map(|(n, sold)| counted(n).min(*sold as u64)).sum();
+            if done > progress.0 {
+                progress = (done, Instant::now());
+            }
+            assert!(progress.1.elapsed() < TIMEOUT, "{sold:?} sold, {applied:?}");
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         println!("committed after {:?}", started.elapsed());

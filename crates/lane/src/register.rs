@@ -465,6 +465,10 @@ impl RegisterTask {
     /// Publishes the new durable state and then responds. This order ensures that a caller who has a response
     /// also sees the command's effect.
     fn publish(&mut self, decided: Vec<PendingReply>, state: &watch::Sender<Arc<RegisterState>>) {
+        // The status counts receipts by their marks, so the marks must arrive before the state.
+        for pending in decided.iter().filter(|pending| !pending.repeated) {
+            self.mark_receipts(&pending.done);
+        }
         state.send_replace(Arc::new(self.snapshot()));
         for PendingReply {
             reply,
@@ -484,19 +488,25 @@ impl RegisterTask {
         }
     }
 
-    fn publish_events(&self, done: &CommandOutput) {
+    fn mark_receipts(&self, done: &CommandOutput) {
         let first = done.seq + 1 - done.events.len() as Seq;
         for (seq, event) in (first..).zip(&done.events) {
             if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
                 let at = receipt.priced_at;
                 let _ = self.receipts.send(ReceiptMark { seq, at });
-                self.parts.flush_signal.flush(seq);
             }
+        }
+    }
+
+    fn publish_events(&self, done: &CommandOutput) {
+        let first = done.seq + 1 - done.events.len() as Seq;
+        for (seq, event) in (first..).zip(&done.events) {
             // Replicate these events immediately, because other lanes may be waiting for the sale or for its
             // reservations.
             if matches!(
                 event,
-                Event::Sale(SaleEvent::Suspended { .. })
+                Event::Sale(SaleEvent::Completed { .. })
+                    | Event::Sale(SaleEvent::Suspended { .. })
                     | Event::Sale(SaleEvent::Resumed { .. })
                     | Event::Sale(SaleEvent::CartVoided { .. })
             ) {
@@ -533,6 +543,10 @@ impl RegisterTask {
             reason: message.clone(),
             since_ms: already.map_or(now_ms, |s| s.since_ms),
         });
+        // The status counts receipts by their marks, so the marks must arrive before the state.
+        for pending in decided.iter().filter(|pending| !pending.repeated) {
+            self.mark_receipts(&pending.done);
+        }
         state.send_replace(Arc::new(self.snapshot()));
         for PendingReply { reply, .. } in decided {
             let message = message.clone();

@@ -54,6 +54,7 @@ const FAULTS = {
   "dead-voter": "A voter stays down for so long that another lane must replace it.",
   "crash-during-reconfig": "The leader is killed during a membership or voter change.",
   "night-shutdown": "The lanes shut down in turn for the night and start in turn in the morning.",
+  "manager-continues": "At a lane that waits for absent lanes, a manager continues without them.",
   "majority-lost": "Most lanes are lost, and the store recovers on one lane in a new epoch. The others return later.",
 };
 // Faults that degrade a link without cutting it.

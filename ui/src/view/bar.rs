@@ -67,12 +67,8 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         pos2(clock.left() - 4.0, inner.bottom()),
     );
     if let Some(who) = &view.register.cashier {
-        c.draw_text_right(
-            cashier,
-            &who.name,
-            theme::text(theme::FONT_SIZE_SMALL),
-            text_color,
-        );
+        let font = theme::text(theme::FONT_SIZE_SMALL);
+        c.draw_text_right(cashier, &who.name, font, text_color);
     }
     let indicator_rect = |place: f32| {
         let right = cashier.left() - place * INDICATOR_WIDTH;

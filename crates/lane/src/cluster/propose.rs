@@ -13,7 +13,7 @@ use crate::cluster::relay::Router;
 
 /// How long one attempt may take before the leader is looked up again.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
-/// The delay between attempts.
+/// The delay between attempts, unless a new leader becomes known sooner.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Clone, thiserror::Error)]
@@ -54,7 +54,9 @@ impl Proposer {
     ) -> Result<Outcome, ProposeFailure> {
         let deadline = self.clock.monotonic_time() + limit;
         let payload = command.encode();
+        let mut status = self.consensus.watch_status();
         loop {
+            let tried = status.borrow().leader.clone();
             match self.attempt(&payload).await {
                 Ok(Some(outcome)) => return Ok(outcome),
                 Ok(None) => {}
@@ -63,7 +65,13 @@ impl Proposer {
             if self.clock.monotonic_time() >= deadline {
                 return Err(ProposeFailure::NoQuorum);
             }
-            self.clock.sleep(RETRY_DELAY).await;
+            // A handover at closing time must fit within the time that a cashier's command may wait.
+            let elected = status.wait_for(|now| now.leader.is_some() && now.leader != tried);
+            tokio::select! {
+                biased;
+                true = async { elected.await.is_ok() } => {}
+                () = self.clock.sleep(RETRY_DELAY) => {}
+            }
         }
     }
 
