@@ -102,6 +102,7 @@ impl OutageCost {
         let (risked, losses) = (Cents(self.risked_minor), Cents(self.risk_losses_minor));
         let (p50, max) = (Span(lag.p50_ms), Span(lag.max_ms));
         let is_lag_bounded = expect.hq_lag_max.or(expect.hq_lag_p50_max).is_some();
+        let bytes = self.wan_bytes_sent.checked_div(sales).unwrap_or(0);
         let broken = [
             judge("refusals_max", expect.refusals_max, refusals, requests),
             judge(
@@ -115,6 +116,12 @@ impl OutageCost {
             judge("exceptions_max", expect.exceptions_max, exceptions, sales),
             judge("hq_lag_p50_max", expect.hq_lag_p50_max, p50, sales),
             judge("hq_lag_max", expect.hq_lag_max, max, sales),
+            judge(
+                "hq_bytes_per_sale_max",
+                expect.hq_bytes_per_sale_max,
+                bytes,
+                sales,
+            ),
             (is_lag_bounded && lag.missing > 0)
                 .then(|| format!("{} of {sales} sales never reached head office", lag.missing)),
         ];
@@ -376,7 +383,7 @@ mod tests {
             risk_losses_minor: 200,
             exceptions: [("coupon-used-twice".to_owned(), 1)].into(),
             hq_lag: HqLag::from_uploads(&[(0, Some(9_000)), (5, Some(1_005)), (7, Some(2_007))]),
-            wan_bytes_sent: 0,
+            wan_bytes_sent: 2_100,
         };
         for (key, met, exceeded, found) in [
             ("refusals_max", "3", "2", "reached 3"),
@@ -386,6 +393,7 @@ mod tests {
             ("exceptions_max", "1", "0", "reached 1"),
             ("hq_lag_p50_max", "'2s'", "'1999ms'", "reached 2s"),
             ("hq_lag_max", "'9s'", "'8s'", "reached 9s"),
+            ("hq_bytes_per_sale_max", "700", "699", "reached 700"),
         ] {
             let met = format!("{key} = {met}");
             check(&cost, &met, &[]);

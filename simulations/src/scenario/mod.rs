@@ -220,6 +220,8 @@ pub struct ScenarioExpectations {
     pub exceptions_max: Option<u64>,
     pub hq_lag_p50_max: Option<Span>,
     pub hq_lag_max: Option<Span>,
+    /// The most bytes that the store may send to head office, on average, for each sale.
+    pub hq_bytes_per_sale_max: Option<u64>,
     /// Whether every offer with a store-wide limit must be fully redeemed.
     #[serde(default)]
     pub sells_out: bool,
@@ -618,6 +620,7 @@ impl fmt::Display for ScenarioExpectations {
             exceptions_max,
             hq_lag_p50_max,
             hq_lag_max,
+            hq_bytes_per_sale_max,
             sells_out,
         } = self;
         writeln!(f, "\n[expect]\nsettles_within = \"{settles_within}\"")?;
@@ -637,6 +640,7 @@ impl fmt::Display for ScenarioExpectations {
             ("exceptions_max", count(exceptions_max)),
             ("hq_lag_p50_max", span(hq_lag_p50_max)),
             ("hq_lag_max", span(hq_lag_max)),
+            ("hq_bytes_per_sale_max", count(hq_bytes_per_sale_max)),
         ] {
             max.map_or(Ok(()), |max| writeln!(f, "{key} = {max}"))?;
         }
