@@ -114,7 +114,7 @@ fn write_message(code: &mut String, message: &Message, name: &str) {
         code,
         "#[derive(Clone, Copy, Debug)]\npub struct {name}<{types}> {{ {fields} }}\n\
          impl<{bounds}> {name}<{types}> {{\n\
-         pub fn localize(self, language: ::i18n::Language) -> String {{ TEXTS.format(language, {id:?}, [{values}]) }}\n}}"
+         pub fn localize(self, locale: impl Into<::i18n::Locale>) -> String {{ TEXTS.format(locale, {id:?}, [{values}]) }}\n}}"
     );
     // A note stores its arguments as strings, so messages that select a variant by number get no `note`
     // method.

@@ -3,8 +3,11 @@
 //! The build script generates a type for each message (see `generate.rs`), so a wrong name or argument is a
 //! compile error: `printout::Slip { number }.localize(language)`. A message whose id is only known at run time,
 //! such as a refusal, is formatted by id: `TEXTS.format(language, "refusal-no-sale", [])`. Numbers, amounts
-//! and dates are passed as strings, already formatted by [`Language`]. This crate does no I/O and uses no
+//! and dates are passed as strings, already formatted by [`Locale`]. This crate does no I/O and uses no
 //! clock.
+//!
+//! An English message may have two attributes that are not translated. `.gb` is its British variant.
+//! `.details` holds technical [`details()`], which are appended in every language and never shown on screen.
 //!
 //! # Messages in other crates
 //!
@@ -38,12 +41,17 @@
 
 extern crate self as i18n;
 
+mod details;
 mod language;
+mod locale;
 mod note;
 mod texts;
 
+pub use details::{details, has_details, only_details, without_details};
+pub use fluent_bundle::FluentValue;
 pub use fluent_bundle::types::FluentNumber as Number;
 pub use language::Language;
+pub use locale::{CountryCode, CountryCodeError, Locale, currency_symbol, parse_decimal};
 pub use note::Note;
 pub use texts::{Text, Texts, number, text};
 

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Language, TEXTS, text};
+use crate::{Language, Locale, TEXTS, text};
 
 /// A human-readable message, stored as Fluent message ids and arguments. Each reader sees it in their own
 /// language, and stored data does not depend on the wording of any release.
@@ -39,12 +39,12 @@ impl Note {
         self
     }
 
-    pub fn localize(&self, language: Language) -> String {
+    pub fn localize(&self, locale: impl Into<Locale>) -> String {
+        let locale = locale.into();
         let sentences = self.0.iter().map(|sentence| {
             let with = sentence.with.iter();
-            let with =
-                with.map(|(name, value)| (name.as_str(), text(language.format_value(value))));
-            TEXTS.format(language, &sentence.text, with)
+            let with = with.map(|(name, value)| (name.as_str(), text(locale.format_value(value))));
+            TEXTS.format(locale, &sentence.text, with)
         });
         sentences.collect::<Vec<_>>().join(" ")
     }

@@ -5,9 +5,9 @@ use std::fmt::Display;
 use std::sync::OnceLock;
 
 use fluent_bundle::concurrent::FluentBundle;
-use fluent_bundle::{FluentArgs, FluentResource, FluentValue};
+use fluent_bundle::{FluentArgs, FluentAttribute, FluentMessage, FluentResource, FluentValue};
 
-use crate::{Language, Note, Number};
+use crate::{Language, Locale, Note, Number};
 
 type Bundle = FluentBundle<FluentResource>;
 
@@ -48,11 +48,17 @@ impl Texts {
 
     /// Looks up a message that has no arguments. An id such as `id.hint` refers to the message's `hint`
     /// attribute.
-    pub fn find(&'static self, language: Language, id: &str) -> Option<&'static str> {
-        let bundle = self.bundle(language);
+    pub fn find(&'static self, locale: impl Into<Locale>, id: &str) -> Option<&'static str> {
+        let locale = locale.into();
+        let bundle = self.bundle(locale.language);
         let pattern = match id.split_once('.') {
             Some((id, attribute)) => bundle.get_message(id)?.get_attribute(attribute)?.value(),
-            None => bundle.get_message(id)?.value()?,
+            None => {
+                let message = bundle.get_message(id)?;
+                british(&message, locale)
+                    .map(|variant| variant.value())
+                    .or(message.value())?
+            }
         };
         match bundle.format_pattern(pattern, None, &mut Vec::new()) {
             Cow::Borrowed(text) => Some(text),
@@ -65,21 +71,42 @@ impl Texts {
     /// Formats a message with arguments. Returns the id if there is no such message.
     pub fn format<'w>(
         &self,
-        language: Language,
+        locale: impl Into<Locale>,
         id: &str,
         arguments: impl IntoIterator<Item = (&'w str, FluentValue<'w>)>,
     ) -> String {
-        let bundle = self.bundle(language);
+        let locale = locale.into();
+        let bundle = self.bundle(locale.language);
         let message = bundle.get_message(id);
-        let Some(pattern) = message.and_then(|message| message.value()) else {
+        let british = message
+            .as_ref()
+            .and_then(|message| british(message, locale));
+        let Some(pattern) = british
+            .map(|variant| variant.value())
+            .or_else(|| message?.value())
+        else {
             return id.to_owned();
         };
         let arguments: FluentArgs<'_> = arguments.into_iter().collect();
         let mut missing = Vec::new();
         let text = bundle.format_pattern(pattern, Some(&arguments), &mut missing);
+        let english = self.bundle(Language::English);
+        let details = english
+            .get_message(id)
+            .and_then(|message| message.get_attribute("details"));
+        let details = details
+            .map(|details| english.format_pattern(details.value(), Some(&arguments), &mut missing));
         debug_assert!(missing.is_empty(), "{id}: {missing:?}");
-        text.into_owned()
+        match details {
+            Some(details) => format!("{text} {}", crate::details(details)),
+            None => text.into_owned(),
+        }
     }
+}
+
+/// Returns a message's `gb` attribute, if it has one and the locale uses British terms.
+fn british<'m>(message: &FluentMessage<'m>, locale: Locale) -> Option<FluentAttribute<'m>> {
+    locale.is_british().then(|| message.get_attribute("gb"))?
 }
 
 /// A message without arguments.
@@ -99,8 +126,8 @@ impl Text {
         Note::new(self.id, [])
     }
 
-    pub fn localize(self, language: Language) -> &'static str {
-        self.texts.find(language, self.id).unwrap_or(self.id)
+    pub fn localize(self, locale: impl Into<Locale>) -> &'static str {
+        self.texts.find(locale, self.id).unwrap_or(self.id)
     }
 }
 

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use fluent_syntax::ast::{Entry, Expression, InlineExpression, Message, Pattern, PatternElement};
-use i18n::Language;
+use i18n::{Language, Locale};
+use money::Money;
 
 #[expect(dead_code, reason = "only build scripts generate code")]
 #[path = "../generate.rs"]
@@ -65,6 +66,10 @@ fn shape(message: &Message<&str>) -> Result<Shape, String> {
     let mut attributes = BTreeSet::new();
     for attribute in &message.attributes {
         let name = attribute.id.name;
+        // These attributes exist only in English. `generate.rs` reads their arguments.
+        if ["gb", "details"].contains(&name) {
+            continue;
+        }
         if !matches!(
             attribute.value.elements.as_slice(),
             [PatternElement::TextElement { .. }]
@@ -141,8 +146,9 @@ fn every_message_is_used() {
             read_sources(&dir, &mut sources);
         }
         let index = SourceIndex::from_source(&sources);
-        for (id, shape) in shapes(&dir, Language::English) {
-            if !index.is_used(&id, !shape.arguments.is_empty()) {
+        for id in shapes(&dir, Language::English).into_keys() {
+            // A message's only arguments may be in its details.
+            if !index.is_used(&id, true) && !index.is_used(&id, false) {
                 unused.push(id);
             }
         }
@@ -226,5 +232,141 @@ fn selects_plural_forms_without_isolation_marks() {
             ],
         ]
         .map(|texts| texts.map(str::to_owned))
+    );
+}
+
+fn locale(tag: &str) -> Locale {
+    let (language, country) = tag.split_once('-').unwrap_or((tag, ""));
+    let language = Language::ALL
+        .into_iter()
+        .find(|known| known.code() == language);
+    Locale::new(
+        language.expect("a supported language"),
+        country.parse().ok(),
+    )
+}
+
+#[test]
+fn amounts_dates_and_times_follow_the_locale() {
+    for (tag, currency, expected) in [
+        ("en-US", "USD", "$1,850.88 | 12/26/2005 6:00 PM"),
+        ("es-US", "USD", "$1,850.88 | 12/26/2005 6:00 p.m."),
+        ("en-GB", "GBP", "£1,850.88 | 26/12/2005 18:00"),
+        ("en-IE", "EUR", "€1,850.88 | 26/12/2005 18:00"),
+        ("en-CA", "CAD", "$1,850.88 | 2005-12-26 6:00 p.m."),
+        ("fr-CA", "CAD", "1\u{a0}850,88 $ | 2005-12-26 18 h 00"),
+        ("de-DE", "EUR", "1.850,88 € | 26.12.2005 18:00"),
+        ("en-DE", "EUR", "1.850,88 € | 26.12.2005 18:00"),
+        ("de-CH", "CHF", "CHF 1'850.88 | 26.12.2005 18:00"),
+        ("fr-FR", "EUR", "1\u{a0}850,88 € | 26/12/2005 18:00"),
+        ("es-ES", "EUR", "1.850,88 € | 26/12/2005 18:00"),
+        ("es-MX", "MXN", "$1,850.88 | 26/12/2005 6:00 p.m."),
+        ("en", "USD", "$1850.88 | 2005-12-26 18:00"),
+    ] {
+        let locale = locale(tag);
+        let amount = Money::parse("1850.88", currency.parse().unwrap()).unwrap();
+        let (money, time) = (
+            locale.format_money(amount),
+            locale.format_date_time("2005-12-26 18:00"),
+        );
+        assert_eq!(format!("{money} | {time}"), expected, "{tag}");
+        // Whatever is shown can be typed back in.
+        let (typed_amount, typed_date) = (
+            locale.format_amount(amount),
+            locale.format_date("2005-12-26"),
+        );
+        assert_eq!(
+            locale.parse_amount(&typed_amount).as_deref(),
+            Some("1850.88"),
+            "{tag}"
+        );
+        assert_eq!(
+            locale.parse_date(&typed_date).as_deref(),
+            Some("2005-12-26"),
+            "{tag}"
+        );
+    }
+    let us = locale("en-US");
+    assert_eq!(
+        ["00:05", "12:00"].map(|time| us.format_time(time)),
+        ["12:05 AM", "12:00 PM"]
+    );
+    assert_eq!(
+        ["-999.00", "-1234567.00"].map(|amount| us.format_amount(amount)),
+        ["-999.00", "-1,234,567.00"]
+    );
+}
+
+#[test]
+fn typed_numbers_accept_both_decimal_separators() {
+    for (tag, typed, amount, quantity) in [
+        ("en-US", "1,850", Some("1850"), Some("1.850")),
+        ("en-US", "5,00", Some("5.00"), Some("5.00")),
+        ("en-US", "0,455", Some("0.455"), Some("0.455")),
+        ("en-US", "1,234,567", Some("1234567"), None),
+        ("de-DE", "1.850", Some("1850"), Some("1.850")),
+        ("de-DE", "18.50", Some("18.50"), Some("18.50")),
+        ("de-DE", "1.234,50", Some("1234.50"), Some("1234.50")),
+        ("de-DE", ",5", Some("0.5"), Some("0.5")),
+        ("de-DE", "12,", Some("12"), Some("12")),
+        ("de-DE", "1,2,3", None, None),
+        ("de-DE", "10%", None, None),
+        ("de-DE", ",", None, None),
+    ] {
+        assert_eq!(
+            locale(tag).parse_amount(typed).as_deref(),
+            amount,
+            "{tag} {typed}"
+        );
+        assert_eq!(i18n::parse_decimal(typed).as_deref(), quantity, "{typed}");
+    }
+}
+
+#[test]
+fn typed_dates_are_read_in_the_order_of_the_locale() {
+    for (tag, typed, expected) in [
+        ("en-US", "3/4/2005", Some("2005-03-04")),
+        ("en-US", "03042005", Some("2005-03-04")),
+        ("en-GB", "3/4/2005", Some("2005-04-03")),
+        ("de-DE", "03042005", Some("2005-04-03")),
+        ("de-DE", "2005-03-04", Some("2005-03-04")),
+        ("de-DE", "29.2.2004", Some("2004-02-29")),
+        ("de-DE", "29.2.2005", None),
+        ("en-CA", "3/4/2005", None),
+        ("en-US", "12/31/99", None),
+    ] {
+        assert_eq!(
+            locale(tag).parse_date(typed).as_deref(),
+            expected,
+            "{tag} {typed}"
+        );
+    }
+}
+
+#[test]
+fn british_stores_get_british_terms() {
+    let check = ["en-US", "en-GB", "fr-GB"].map(|tag| i18n::tender::CHECK.localize(locale(tag)));
+    assert_eq!(check, ["Check", "Cheque", "Chèque"]);
+}
+
+#[test]
+fn technical_details_can_be_removed() {
+    for reason in [
+        "refused (os error 111)",
+        "[::1]:80 is down",
+        "an unmatched ] bracket",
+        "an unmatched [",
+    ] {
+        let message = i18n::hq::Unreachable { reason }.localize(Language::German);
+        assert!(i18n::has_details(&message), "{message}");
+        let embedded = format!("{message}. {}", i18n::details(&message));
+        assert_eq!(
+            i18n::without_details(&embedded),
+            "die Zentrale ist nicht erreichbar."
+        );
+    }
+    assert_eq!(
+        i18n::only_details(&i18n::details("a [b] c")),
+        Some("a [b] c")
     );
 }

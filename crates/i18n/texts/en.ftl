@@ -78,6 +78,7 @@ refusal-recalled = { $description } was recalled: { $reason }
     .hint = Do not sell it. Tell a manager.
 refusal-past-best-before = { $description } is past its best-by date of { $best_before }.
     .hint = Take it off the shelf and offer the customer another one.
+    .gb = { $description } is past its best-before date of { $best_before }.
 refusal-coupon-unknown = The coupon { $coupon } does not match any promotion here.
     .hint = Hand it back. A manager can ask head office about it.
 refusal-coupon-outside-validity = The coupon { $coupon } is valid { $good }.
@@ -148,8 +149,6 @@ refusal-day-open = The business day { $day } is open.
     .hint = Close it first.
 refusal-store-closed = The store's business day { $day } is already closed.
     .hint = No action is needed. Sales that sync later are added to that day and marked late.
-refusal-no-day-open = No business day is open at this register.
-    .hint = Run Start of day first. Until then, business days follow the calendar.
 refusal-bad-day = { $day } is not a valid date.
     .hint = Enter it like 2026-11-27.
 refusal-drawer-open = The drawer is in use and has not been counted.
@@ -163,7 +162,7 @@ refusal-unknown-employee = There is no employee { $employee }.
 refusal-bad-pin = A PIN has 4 to 8 digits.
     .hint = Choose another.
 refusal-last-manager = The store has no other manager.
-    .hint = Import another manager first.
+    .hint = Make another employee a manager first.
 refusal-unknown-receipt = Receipt { $receipt } was not found at this register.
     .hint = Check the number. It may be from an offline register that has not synced yet.
 refusal-other-store = Receipt { $receipt } is from another store.
@@ -236,7 +235,10 @@ refusal-gift-card-line = The price of { $description } is the amount loaded onto
     .hint = Void the line, and load another amount.
 refusal-no-points = Points cannot be used for this sale.
     .hint = Add the customer first. The value of points is in the store settings.
-refusal-insufficient-points = The customer has { $points } points, redeemable in steps of { $step }.
+refusal-insufficient-points = The customer has { $points } { $points ->
+        [one] point
+       *[other] points
+    }, redeemable in steps of { $step }.
     .hint = Redeem no more than that, and use another tender for the rest.
 refusal-no-account = The sale has no customer who may buy on account.
     .hint = Add the customer first, or use another tender.
@@ -253,7 +255,7 @@ refusal-account-owed = The customer owes { $owed } on account.
 refusal-no-such-tender = There is no payment { $number } in this sale.
     .hint = Choose a payment that is shown.
 refusal-no-terminal = This register has no card terminal.
-    .hint = Use another tender. The terminal is configured when the register starts.
+    .hint = Use another tender. A manager can add a terminal under Devices.
 refusal-terminal-busy = The card terminal is processing { $amount }.
     .hint = Wait for the result, or cancel. If the result stays unknown, choose Resolve later.
 refusal-no-card-request = No card payment is in progress.
@@ -336,7 +338,8 @@ why-contains-returns = it includes a return
 why-partly-returned = some of its items were already returned
 why-charged-later = its offline card payment has not been charged yet
 why-already-spent = the amount it loaded onto { $number } was spent, and { $left } is left
-why-invalid-sale = This sale cannot be processed ({ $reason }). Nothing was changed. Call a manager.
+why-invalid-sale = This sale cannot be processed. Nothing was changed. Call a manager.
+    .details = { $reason }
 why-verbatim = { $words }
 amount-not-a-currency = '{ $text }' is not a currency: enter its ISO 4217 code, such as USD.
 amount-not-an-amount = '{ $text }' is not an amount: write it like 12.34.
@@ -401,12 +404,16 @@ tender-rounding = Rounding
 tender-foreign-cash = Foreign cash
 tender-voucher = Voucher
 tender-check = Check
+    .gb = Cheque
 tender-store-credit = Store credit
+    .gb = Credit note
 tender-gift-card = Gift card
 tender-ebt = EBT
 tender-points = Points
 tender-account = On account
 tender-card = Card
+tender-standalone-card = Card (standalone)
+tender-custom = Other
 
 ## Tenders within a sentence: “A payment { $tender } must be at least 5.00.”
 
@@ -416,11 +423,15 @@ with-foreign-cash = in foreign cash
 with-voucher = by voucher
 with-ebt = with EBT
 with-check = by check
+    .gb = by cheque
 with-store-credit = with store credit
+    .gb = by credit note
 with-gift-card = by gift card
 with-points = with points
 with-account = on account
 with-card = by card
+with-standalone-card = on the standalone terminal
+with-custom = with that tender
 with-other = with { $tender }
 
 ## Printed text. Receipts are 42 or 32 columns wide, including the amount
@@ -469,6 +480,7 @@ printout-charged = Charged to card
 printout-foreign-rate = { $amount } { $currency } at { $rate }
 printout-face-value = { $number } worth { $amount }
 printout-store-credit = Store credit { $number }
+    .gb = Credit note { $number }
 printout-balance = { $number } balance { $amount }
 printout-points-redeemed = { $points } redeemed, { $left } left
 printout-points-credited = { $points } credited, { $left } left
@@ -480,17 +492,20 @@ printout-signer-failed = Signing device failed
 printout-gift-receipt-of = Gift receipt { $receipt }
 printout-card-slip-of = Card slip { $receipt }
 printout-store-credit-of = Store credit for receipt { $receipt }
+    .gb = Credit note for receipt { $receipt }
 printout-gift-receipt = GIFT RECEIPT
 printout-card-slip = CARD SLIP
 printout-card-payment = Card payment { $number }
 printout-card-transaction = Transaction { $id }
 printout-card-refunded = Refunded to card
 printout-store-credit-title = STORE CREDIT
+    .gb = CREDIT NOTE
 printout-suspended-sale = SALE ON HOLD - NOT A RECEIPT
 printout-quote-title = QUOTE - NOT A RECEIPT
 printout-order-title = ORDER - NOT A RECEIPT
 printout-valid-until = Valid until { $day }
 printout-pickup-on = Pickup on { $day }
+    .gb = Collection on { $day }
 printout-balance-due = Balance due
 printout-ticket = Ticket { $number }
 printout-paid-so-far = Paid so far
@@ -519,6 +534,7 @@ printout-tips = Tips (not in tenders)
 printout-surcharges = Card surcharges
 printout-drawer = DRAWER
 printout-floats = Starting cash
+    .gb = Opening float
 printout-paid-in = Paid in
 printout-paid-out = Paid out
 printout-drops = Cash drops
@@ -550,7 +566,6 @@ printout-account-payment = Payment on account
 
 ## Approval requests
 
-approval-price = { $item }: { $new } instead of { $old }
 approval-unconfirmed = { $lane } did not confirm the approval. Check there before you approve it again.
 
 ## Not-found errors
@@ -570,7 +585,7 @@ unprinted-unknown = That receipt was not found at this register.
 unprinted-other-store = Receipt { $receipt } is from another store.
 unprinted-no-head-office = Receipt { $receipt } is from another store, and head office cannot be reached right now.
 unprinted-not-applicable = That document is not available for this receipt. A gift receipt needs sold items, a card slip needs a card payment, and a store credit needs a refund to store credit. Training receipts have none of these.
-unprinted-no-printer = This register has no printer: start it with --printer, or print the receipt at another register.
+unprinted-no-printer = This register has no printer. A manager can add one under Devices.
 unprinted-queue-full = Too many print jobs are waiting: fix the printer first, or cancel some.
 unsent-queue-empty = No print jobs are waiting at this register.
 unsent-in-progress = The print jobs are already being sent to another register, or this register is shutting down.
@@ -582,10 +597,10 @@ unsent-other-version = it runs a different version
 unsent-just-started = it or this register has just started: try again in a moment
 unsent-no-printer = it has no printer
 unsent-queue-full = too many print jobs are waiting there
-mail-no-server = No mail server is set up in the store settings. Print the receipt instead.
+mail-no-server = Email receipts are not set up. A manager can set them up under Devices.
 mail-no-address = That is not an email address. Enter it like name@example.com.
 mail-full = Too many emails are waiting. Print the receipt instead.
-mail-waiting = Email receipts waiting: { $count }. Sending will be retried ({ $why }).
+mail-waiting = Email receipts waiting: { $count }. They are kept and will be sent later. { $why }
 unsent-redirected = { $count ->
     [one] 1 document
    *[other] { $count } documents
@@ -593,17 +608,31 @@ unsent-redirected = { $count ->
 
 ## Membership faults and other states of the register
 
-register-stuck = This register no longer receives the store's updates, so its prices and balances may be out of date. You can keep selling, and your sales are saved. Restart the register; if this message returns, call support. Cause: { $reason }
+register-stuck = This register no longer receives the store's updates, so its prices and balances may be out of date. You can keep selling, and your sales are saved. Restart the register; if this message returns, call support.
+    .details = { $reason }
 register-internal-error = Something went wrong, and nothing was changed. If it happens again, void the sale and call a manager.
 register-shutting-down = This register is shutting down.
+register-cannot-save = This register cannot save sales, because its disk is full or faulty. Nothing was changed.
+    .details = { $reason }
+register-disk-problem = This register had a problem with its disk. Your sales are kept. If this message stays, call support.
+    .details = { $reason }
+register-request-failed = That did not work. Try again in a moment. If it keeps failing, check that the other registers are on, or call support.
+register-not-signing = Receipts are not signed. Check the signing device.
+    .details = { $reason }
+register-no-discovery = This register cannot search the network for other registers. Check its network connection.
+    .details = { $reason }
 hq-not-contacted = not in contact with head office yet
-hq-unreachable = head office cannot be reached: { $reason }
-hq-refused = head office refused the store: { $reason }
+hq-unreachable = head office cannot be reached
+    .details = { $reason }
+hq-refused = head office refused the store
+    .details = { $reason }
 hq-forked = head office has different sales for { $lane }, from a machine with a copy of its disk. It keeps the sales made here as evidence but does not count them. Switch on a second register to confirm them, or contact head office
-hq-stuck = the sales of { $lane } cannot be uploaded ({ $reason }). Other registers are not affected. Run `lanemesh verify`
+hq-stuck = the sales of { $lane } cannot be uploaded. Other registers are not affected. Call support
+    .details = { $reason }; run `lanemesh verify`
 register-lagging = This register has a poor connection to the others: stock, totals and prices may be a few seconds out of date. You can keep selling. If this continues, check its network cable or Wi-Fi.
-membership-rejoin = close this register, run `lanemesh invite` on a register in the store to get a code, and run `lanemesh join DIR --again --code CODE` here
+membership-rejoin = ask support to add it to the store again
 membership-left = This register no longer belongs to the store: { $why }. It can still sell, and its sales are kept. To sync them: { $rejoin }.
+    .details = close this register, run `lanemesh invite` on a register in the store to get a code, and run `lanemesh join DIR --again --code CODE` here
 membership-switch-on = Switch on { $names }. Until then, gift cards, coupons and refunds need a manager. If that is not possible, a manager can continue without it.
 membership-vote-unconfirmed = Head office cannot confirm that no other register has been used since closing. Gift cards, coupons and refunds are accepted up to the daily offline limit.
 membership-missing = The store is working without { $names }. Gift cards, coupons and refunds are accepted up to the daily offline limit until it returns or a manager resolves its exception.
@@ -611,15 +640,17 @@ membership-unreachable = { $names } cannot be reached and was not shut down. New
 membership-catching-up = The store continues without the missing register, but is still adding up the latest sales. Wait until the status shows Connected.
 membership-not-waiting = The store is not waiting for any register, so there is nothing to continue without. Nothing was changed.
 membership-cloned = This machine is running with a copy of another register's disk, and that register is running. This register has stopped so that no sale is counted twice. Its sales are kept here. To set it up as a separate register: { $rejoin }.
+    .details = close this register, run `lanemesh invite` on a register in the store to get a code, and run `lanemesh join DIR --again --code CODE` here
 membership-forked = Another machine ran as this register with a copy of its disk, and the store has accepted that machine's sales. This register has stopped so that no balance is spent twice. Its sales are kept here. To set it up as a separate register: { $rejoin }.
+    .details = close this register, run `lanemesh invite` on a register in the store to get a code, and run `lanemesh join DIR --again --code CODE` here
 departure-retired = a manager removed it
 departure-replaced = this machine rejoined the store as a new register
 departure-never-started = it was admitted but did not start in time
 
 ## Printer faults. The remedy comes after the last colon
 
-printer-unreachable = the printer { $at } cannot be reached ({ $reason }): check that it is on and plugged in
-printer-connection-failing = the connection to the printer keeps failing ({ $reason }): check its cable
+printer-unreachable = the printer cannot be reached: check that it is on and plugged in
+printer-connection-failing = the connection to the printer keeps failing: check its cable
 clock-in-doubt = This register's clock may be wrong. Confirm the date and time.
 clock-corrected = This computer's clock is wrong, so the register uses the store's time. Set the clock and check its battery.
 printer-paper-out = the printer is out of paper: load a new roll
@@ -627,16 +658,16 @@ printer-cover-open = the printer's cover is open: close it
 printer-cutter = the printer's cutter is jammed: open the cover, clear the jam, and turn the printer off and on
 printer-offline = the printer is offline: turn it off and on
 printer-stalled = the printer has stopped accepting data: check its paper and its cover
-printer-lost = the printer disconnected during a print job ({ $reason }): check its cable
-printer-missing-glyphs = receipts cannot show { $letters }: install fonts with these characters on this computer, such as fonts-noto-core and fonts-noto-cjk, and restart the register
+printer-lost = the printer disconnected during a print job: check its cable
+printer-missing-glyphs = receipts cannot show { $letters }: install a font with these characters on this computer, and restart the register
 printer-ended = this register has lost its printer: restart the register
 printer-drawer-not-opened = The drawer did not open, so use its key: { $why }
 
 ## Card terminal errors
 
-terminal-untrusted = there is no secure connection to the card terminal ({ $reason }): check its name and the file given with --terminal-key
-terminal-unreachable = the card terminal cannot be reached ({ $reason }): check its cable and its network
-terminal-unexpected-response = the card terminal sent an unexpected response ({ $lacks })
+terminal-untrusted = there is no secure connection to the card terminal: check its type, name and key under Devices
+terminal-unreachable = the card terminal cannot be reached: check that it is on and connected to the network
+terminal-unexpected-response = the card terminal sent an unexpected response: restart it
 terminal-refused = the card terminal refused: { $reason }
 terminal-no-amount = { $amount } cannot be charged
 terminal-never-received = the terminal never received the payment
@@ -649,6 +680,7 @@ terminal-not-accepted = the terminal did not accept the payment
 terminal-unknown-reader = the terminal that read the card is unknown
 terminal-tried = the terminal tried { $times } times
 terminal-canceled = canceled at the terminal
+    .gb = cancelled at the terminal
 terminal-busy = the terminal is busy
 terminal-hardware-fault = the terminal has a hardware fault
 terminal-card-inserted = a card is still in the terminal
@@ -710,11 +742,15 @@ exception-account-over-limit = Customer { $customer } owes { $owed } on account,
 exception-overspent = was overspent by { $amount } with receipt { $receipt } at register { $lane }. Check who used it.
 exception-lane-missing = Manager { $by } continued the store without register { $number } ({ $name }). Its last sales are added when it is switched on again. Until then, balances that it spent can be spent again, up to each register's daily offline limit. If it is gone for good, retire it or resolve this exception to lift the limit.
 exception-lane-copied = Two computers ran as register { $number } ({ $name }) at the same time because its disk was copied. The second one was stopped and still has its sales. Have it rejoin the store as a new register.
-exception-broken-chain = Register { $lane } sent a journal that does not continue the one it synced before ({ $reason }). Its later sales stay on that register until someone resolves this.
-exception-unreadable = A record from register { $lane } cannot be processed ({ $reason }). It is saved and sent to head office, but the store's totals leave it out, even after an upgrade. Update all registers to the same version, and add it manually.
+exception-broken-chain = Register { $lane } sent a journal that does not continue the one it synced before. Its later sales stay on that register until someone resolves this.
+    .details = { $reason }
+exception-unreadable = A record from register { $lane } cannot be processed. It is saved and sent to head office, but the store's totals leave it out, even after an upgrade. Update all registers to the same version, and add it manually.
+    .details = { $reason }
 exception-sold-on-copy = Receipt { $receipt } for { $total } was issued by a second computer that ran as register { $lane } with a copy of its disk. It is saved and sent to head office, but the store's totals leave it out. Count that computer's drawer, and add the sale manually.
-exception-quarantined = Record { $entry } from register { $lane } is invalid and was quarantined ({ $reason }). It is saved and sent to head office, but no total or balance includes it. If it is a sale, find it with `lanemesh export` and add it manually.
-exception-not-counted = Receipt { $receipt } from register { $lane } is not in the totals for { $day } ({ $reason }). It is saved; add it manually.
+exception-quarantined = A record from register { $lane } is invalid and was quarantined. It is saved and sent to head office, but no total or balance includes it. If it is a sale, ask support to add it.
+    .details = record { $entry } ({ $reason }); find it with `lanemesh export`
+exception-not-counted = Receipt { $receipt } from register { $lane } is not in the totals for { $day }. It is saved; add it manually.
+    .details = { $reason }
 exception-wrong-pins = A wrong PIN was entered { $count } times for employee { $employee } on { $day }, most recently at { $lane }. Ask whether it was them.
 exception-unknown-sign-ins = Unknown employee IDs or badges were tried { $count } times on { $day }, most recently at { $lane }. Find out who was there.
 exception-code-moved = The code { $code } belonged to item { $before } and now belongs to item { $item }. If that is wrong, give item { $item } another code.
@@ -765,8 +801,10 @@ exception-last-one-twice = The last { $description } (item { $item }) was sold t
 exception-price-conflict = { $description } (item { $item }): head office sent a price of { $theirs }, and { $by } had set { $ours } here.
 exception-record-conflict = head office sent a change, and { $by } had made one here.
 exception-last-manager-stays = Changes at different registers removed all managers. Employee { $employee } is still a manager until you make someone else a manager.
-exception-ours-stays = The store's version stays in effect (rule: { $rule }).
-exception-theirs-stands = Head office's version is now in effect (rule: { $rule }).
+exception-ours-stays = The store's version stays in effect.
+    .details = rule: { $rule }
+exception-theirs-stands = Head office's version is now in effect.
+    .details = rule: { $rule }
 exception-keep-or-take = Keep the store's version, or use head office's.
 record-tax = Tax { $name }:
 record-department = Department { $name }:
@@ -782,12 +820,16 @@ exception-closed-without = { $day } was closed while register { $lane } was offl
 ## New store defaults
 
 store-other-items = Other items
+store-tax-number = Tax ID { $number }
+store-receipt-footer = Thank you. Please come again.
+store-register-name = Register { $number }
 
 resource-offer = Offer { $promotion }
 resource-coupon = Coupon …{ $end }
 resource-voucher = Voucher …{ $end }
 resource-gift-card = Gift card …{ $end }
 resource-credit-note = Store credit { $number }
+    .gb = Credit note { $number }
 resource-points = Point balance of customer { $customer }
 resource-account = Account of customer { $customer }
 resource-refund = Receipt { $receipt }
@@ -798,3 +840,166 @@ resource-offline-cards = Limit for offline card payments
 resource-slip = Sale { $slip }
 resource-open-sale = Open sale
 resource-amount = ({ $amount }).
+
+## Setting up and testing devices
+
+mail-unreachable = The mail server cannot be reached. Check the internet connection, and the server's name and port.
+mail-insecure = There is no secure connection to the mail server. Check its encryption and port under Devices.
+mail-no-password = This register does not have the mail password. A manager can enter it under Devices.
+mail-login-failed = The mail server did not accept the user name or password. Check them under Devices.
+mail-rejected = The mail server refused a message: “{ $reply }”
+mail-not-queued = This register could not read or save an email. Check that its disk is not full.
+mail-unencrypted-login = A password is never sent without encryption. Choose STARTTLS or TLS.
+mail-enter-password = Enter the password for this server and user name.
+mail-invalid-server = Enter only the server's name, such as smtp.example.com.
+mail-test-subject = Test message from your register
+mail-test-body = This register can send receipts by email.
+mail-test-sent = A test message was sent to { $address }.
+device-test-page = TEST PAGE
+device-test-page-help = The printer works. If the dashed lines wrap, choose the narrower paper under Devices.
+device-test-page-sent = A test page was sent. Check that it came out.
+device-terminal-ready = The card terminal is ready. Nothing was charged.
+device-terminal-in-use = A card payment is in progress, so nothing was changed. Finish the sale first.
+device-terminal-needed = Card payments that were accepted offline have not been charged yet. Keep the terminal until they are.
+device-scale-reads = The scale reads { $weight }.
+device-scale-empty = The scale works, and nothing is on it.
+device-scale-unstable = The weight keeps changing. Put the scale on a steady surface.
+device-scale-overloaded = The scale is overloaded. Take something off.
+device-scale-unreachable = The scale cannot be reached. Check that it is on and plugged in.
+device-scale-wrong-protocol = The scale sends no weight. In its own settings, choose the Toledo 8217 protocol.
+device-invalid-printer = That is not a printer's address. Choose a printer from the list, or enter an address such as 192.168.1.50.
+device-invalid-scale = That is not a scale's address. Choose a port from the list, or enter an address such as 192.168.1.60:4001.
+device-invalid-terminal = Enter the terminal's ID, and an address such as 192.168.1.20. Both are in the terminal's own settings.
+device-invalid-certificate = Put Adyen's root certificate on a USB drive, plug it in, and choose the file.
+device-enter-passphrase = Enter the passphrase of the terminal's key.
+device-not-set-up = This device is not set up yet.
+device-not-saved = The change could not be saved. Check that this register's disk is not full, and try again.
+device-overridden = This device was fixed when the register was installed. Ask the installer to change it.
+device-usb-printer = USB printer { $number }
+device-usb-serial-port = USB serial adapter { $number }
+device-serial-port = Serial port { $number }
+
+# Loss prevention
+refusal-not-for-gift-cards = Vouchers and bottle returns cannot pay for gift cards.
+    .hint = Use another tender, or sell the gift card separately.
+printout-prepayment-refund = Refund of prepayment
+printout-refunded-prepayments = PREPAYMENTS REFUNDED
+printout-refund-approved-by = Approved by { $name }
+printout-refund-received = Received by (signature)
+printout-bottle-returns = Bottle returns included
+printout-canceled-payments = Payments canceled
+printout-drawer-openings = Drawer openings
+
+## Employees, locking and approvals
+
+refusal-locked = This register is locked.
+    .hint = Sign in to unlock it. The open sale is kept.
+refusal-weak-pin = That PIN is too easy to guess.
+    .hint = Avoid patterns such as 0000, 1212 or 1234.
+refusal-wrong-recovery-code = That is not this store's recovery code.
+    .hint = Check it for typos. Only the newest code works, and only once.
+refusal-employee-name-needed = An employee needs a name.
+    .hint = Enter the name to show at sign-in.
+headline-pin-recovered = The recovery code was used
+exception-pin-recovered = The recovery code was used at { $lane } on { $day } to set a new PIN for { $name }. If it was not them, reset that PIN and create a new recovery code.
+recovery-title = Recovery code
+recovery-instructions = Keep this code somewhere safe, away from the register. If a manager forgets their PIN, choose "Forgot PIN?" at sign-in and enter it. It works once.
+approval-change = { $new } instead of { $old }
+approval-percent-off = { $percent } off
+approval-merge = { $from } into { $into }
+approval-receipt = Receipt { $receipt }
+approval-in-training = Training: { $action }
+action-open-sale = New sale
+action-void-sale = Void sale
+action-suspend = Hold sale
+action-save-document = Save quote or order
+action-resume = Recall sale
+action-take-over = Take over sale
+action-sell = Sell item
+action-custom-amount = Custom amount
+action-quantity = Quantity change
+action-void-item = Void item
+action-price = Price override
+action-tax = Tax override
+action-edit-sale = Edit sale
+action-discount = Discount
+action-coupon = Coupon
+action-reprice = Reprice
+action-return = Return
+action-return-unreceipted = Return without receipt
+action-bottle-return = Bottle return
+action-refund-method = Refund to another tender
+action-void-receipt = Void receipt
+action-accept-risk = Accept without confirmation
+action-set-clock = Set date and time
+action-begin-training = Start training mode
+action-end-training = End training mode
+action-add-customer = Add customer
+action-edit-customer = Edit customer
+action-merge-customers = Merge customers
+action-delete-customer = Delete customer
+action-payment = Accept payment
+action-pay-account = Payment on account
+action-cancel-payment = Cancel and refund payment
+action-defer-card = Resolve card payment later
+action-open-day = Start of day
+action-close-day = End of day
+action-close-store = End of day for the store
+action-opening-float = Starting cash
+action-assign-drawer = Assign drawer
+action-no-sale = No sale (open drawer)
+action-cash-drop = Cash drop
+action-pay-in = Pay in
+action-pay-out = Pay out
+action-close-drawer = Close drawer
+action-report-z = Z report
+action-receive-stock = Receive stock
+action-count-stock = Count stock
+action-adjust-stock = Adjust stock
+action-transfer-stock = Transfer stock
+
+## Refusals of tenders
+
+refusal-refused-scans = { $count ->
+        [one] { $count } scan was not added to the sale.
+       *[other] { $count } scans were not added to the sale.
+    }
+    .hint = Sell or dismiss each one, then take the payment.
+refusal-no-refused-scan = That alert was already dismissed.
+    .hint = Continue with the sale.
+refusal-other-sale = That payment was for a sale that is no longer open here.
+    .hint = No payment was recorded.
+refusal-total-changed = The amount due has changed to { $due }.
+    .hint = Tell the customer, then take the payment.
+refusal-not-executed = The last entry was not recorded because the register was down.
+    .hint = Check the sale, and enter it again if it still applies.
+refusal-tender-not-accepted = This store does not accept payment { $tender }.
+    .hint = Use another payment method.
+refusal-use-standalone-terminal = Enter { $amount } on the standalone card terminal.
+    .hint = Record the payment once the terminal approves it.
+refusal-bad-payment-types = The payment types were not saved.
+    .hint = Use up to six different names of at most 20 characters.
+
+## Custom amounts and item editing
+
+refusal-item-archived = { $description } is no longer sold.
+    .hint = Set it aside. A manager can restore it with Edit item.
+refusal-code-in-use = The code { $scanned } already belongs to { $description }.
+    .hint = Scan the code to sell that item, or edit that item.
+refusal-not-an-item-code = That code belongs to a card, coupon or receipt.
+    .hint = Scan the barcode on the item, or leave the barcode empty.
+refusal-item-name-needed = The item needs a name.
+    .hint = Enter the name that should appear on receipts.
+refusal-unknown-department = The store has no such department.
+    .hint = Choose another department.
+printout-custom-amount = Custom amount
+why-sold-by-the-piece = This item can only be sold by the piece.
+printout-untaxed = No tax
+
+## Item import
+
+import-failed = The file could not be imported, and nothing was changed. Check that its drive is still plugged in, then try again.
+
+## A window whose lane is down
+
+register-no-response = This register is down. When it is back, check whether that went through.
