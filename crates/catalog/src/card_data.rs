@@ -8,6 +8,7 @@ use serde_json::Value;
 
 const DIGITS_MIN: usize = 13;
 const DIGITS_MAX: usize = 19;
+const EXPIRY_DIGITS: usize = 4;
 /// The minimum number of digits for a value in a code field to count as a card number. Item numbers often
 /// have 13 or 14 digits, whereas card numbers rarely do.
 const CODE_DIGITS_MIN: usize = 15;
@@ -133,7 +134,11 @@ fn detect_in_ascii_digits(text: &str, digits_min: usize) -> bool {
             Some(b'0'..=b'9') => false,
             // An international phone number has up to 15 digits.
             Some(b'+') => starts_with_number(&text[at..], 16),
-            _ => starts_with_track(&bytes[at..]) || starts_with_number(&text[at..], digits_min),
+            _ => {
+                starts_with_track(&bytes[at..])
+                    || starts_with_number(&text[at..], digits_min)
+                    || starts_with_short_groups(&text[at..])
+            }
         }
     })
 }
@@ -152,7 +157,7 @@ fn starts_with_track(bytes: &[u8]) -> bool {
 
 /// Matches a card number at the start of `text`, written with or without group separators.
 fn starts_with_number(text: &str, digits_min: usize) -> bool {
-    let mut digits = [0; DIGITS_MAX + 1];
+    let mut digits = [0; DIGITS_MAX + EXPIRY_DIGITS];
     let (mut count, mut group) = (0, 0);
     for c in text.chars().chain(['?']) {
         if let Some(digit) = c.to_digit(10) {
@@ -167,7 +172,9 @@ fn starts_with_number(text: &str, digits_min: usize) -> bool {
             }
             continue;
         }
-        if (digits_min..=DIGITS_MAX).contains(&count) && is_card_number(&digits[..count]) {
+        if (digits_min..=DIGITS_MAX).contains(&count) && is_card_number(&digits[..count])
+            || ends_with_security_code(&digits[..count])
+        {
             return true;
         }
         let separates = c.is_whitespace()
@@ -190,6 +197,45 @@ fn starts_with_number(text: &str, digits_min: usize) -> bool {
 fn ends_with_expiry(digits: &[u32]) -> bool {
     matches!(digits, [number @ .., m1, m2, 2..=4, _]
         if matches!(number.len(), 15 | 16) && (1..=12).contains(&(m1 * 10 + m2)) && is_card_number(number))
+}
+
+/// Matches a number followed immediately by its security code, and optionally by its expiration date. The
+/// code has three digits after a number of 16 digits, and four digits after a number of 15.
+fn ends_with_security_code(digits: &[u32]) -> bool {
+    let is_complete = match digits.get(DIGITS_MAX..) {
+        Some([]) => true,
+        Some([m1, m2, 2..=4, _]) => (1..=12).contains(&(m1 * 10 + m2)),
+        _ => false,
+    };
+    is_complete && (is_card_number(&digits[..16]) || is_card_number(&digits[..15]))
+}
+
+/// Matches a number of 15 or 16 digits that is written in equal groups of one to three digits, such as pairs.
+fn starts_with_short_groups(text: &str) -> bool {
+    let size = text.bytes().take_while(u8::is_ascii_digit).count();
+    let separator = text[size..].chars().next();
+    let Some(separator @ (' ' | '-' | '.' | '/' | '\u{a0}')) = separator.filter(|_| size <= 3)
+    else {
+        return false;
+    };
+    let mut digits = Vec::new();
+    for part in text.split(separator).take(16) {
+        let group = part.chars().map_while(|c| c.to_digit(10));
+        let length = group.clone().count();
+        if !(1..=size).contains(&length) {
+            return false;
+        }
+        digits.extend(group);
+        if matches!(digits.len(), 15 | 16) && is_card_number(&digits) {
+            // Numbers in strictly ascending or descending order are a list, such as one of shoe sizes.
+            let groups = || digits[..15].chunks_exact(size);
+            return !groups().is_sorted_by(|a, b| a < b) && !groups().is_sorted_by(|a, b| a > b);
+        }
+        if length < size || length < part.len() {
+            return false;
+        }
+    }
+    false
 }
 
 fn is_card_number(digits: &[u32]) -> bool {
@@ -256,6 +302,16 @@ mod tests {
             ("٤١١١١١١١١١١١١١١#", 1),
             ("411111111111111#1230", 1),
             ("411111111111111#1230999", 1),
+            ("411111111111111#737", 2),
+            ("4111 1111 1111 111#737", 2),
+            ("37828224631000#7373", 1),
+            ("411111111111111#7371230", 1),
+            ("41 11 11 11 11 11 11 1#", 1),
+            ("card 41-11-11-11-11-11-11-1#, thanks", 1),
+            ("37 82 82 24 63 10 00 #", 1),
+            ("411 111 111 111 111 #", 1),
+            ("4 1 1 1 1 1 1 1 1 1 1 1 1 1 1 #", 1),
+            ("open 22:30 23:45 10:00 11:0#", 0),
             ("parcel 411111111111111#5599", 0),
             ("817199992766000#", 1),
             ("636297000045701#", 1),

@@ -233,6 +233,16 @@ impl ItemCode {
         }
     }
 
+    /// Returns the code as it is printed on the item, without the padding of a GTIN.
+    pub fn to_printed(&self) -> String {
+        match self {
+            ItemCode::Gtin(Gtin(number @ 10_000_000..100_000_000)) => number.to_string(),
+            ItemCode::Gtin(Gtin(number)) => format!("{number:012}"),
+            ItemCode::Plu(number) | ItemCode::Embedded(number) => number.to_string(),
+            ItemCode::Internal(text) => text.clone(),
+        }
+    }
+
     /// Parses the output of `key`, or a bare code as a scanner would send it. The item part of an embedded
     /// code can only be written as `e:12345`.
     pub fn parse(text: &str) -> Result<ItemCode, CodeError> {

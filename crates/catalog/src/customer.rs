@@ -9,6 +9,7 @@ use strum::VariantArray;
 
 use crate::dates::{is_date, parse_month_and_day};
 use crate::item::text_id;
+use crate::matching::{name_matches, phone_matches};
 
 text_id!(
     /// A customer's number, as printed on the loyalty card.
@@ -279,29 +280,17 @@ impl Customer {
         if words.is_empty() {
             return false;
         }
-        let digits = |text: &str| {
-            text.chars()
-                .filter(char::is_ascii_digit)
-                .collect::<String>()
-        };
-        let query_digits = digits(&words);
-        let looks_like_phone = is_phone(&words) && query_digits.len() >= PHONE_DIGITS_MIN;
-        let phone = self.phone.as_deref().map(digits).unwrap_or_default();
+        let phone = self.phone.as_deref().unwrap_or_default();
         let email = self.detail.email.as_deref().unwrap_or_default();
-        let name = self.name.to_lowercase();
         self.id.0.to_lowercase() == words
-            || (looks_like_phone && phone.ends_with(&query_digits))
+            || (is_phone(&words) && phone_matches(phone, &words))
             || (words.contains('@') && email.to_lowercase() == words)
-            || words.split_whitespace().all(|word| name.contains(word))
+            || name_matches(&self.name, &words)
     }
 }
 
-/// The minimum number of digits in a search by phone number. The digits are matched against the end of the
-/// number.
-const PHONE_DIGITS_MIN: usize = 4;
-
 fn is_phone(text: &str) -> bool {
-    let is_allowed = |c: char| c.is_ascii_digit() || " +-().".contains(c);
+    let is_allowed = |c: char| c.is_ascii_digit() || " +-()./".contains(c);
     text.len() <= PHONE_CHARS_MAX && text.chars().all(is_allowed)
 }
 

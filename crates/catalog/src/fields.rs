@@ -32,7 +32,7 @@ macro_rules! fields {
 }
 
 fields!(Item, compare_items, copy_item_field:
-    description, department, brand, price + sold_by, tax, age_min, deposit, codes, selling);
+    description, department, brand, price + sold_by, tax, age_min, deposit, codes, selling, archived);
 fields!(Employee, compare_employees, copy_employee_field: name, role, pin_hash, left);
 
 impl Record {

@@ -51,6 +51,23 @@ pub struct Department {
     pub name: String,
 }
 
+impl Department {
+    /// Returns the record that removes a department. Records cannot be deleted, so it has an empty name.
+    pub fn removed(id: DepartmentId) -> Department {
+        let name = String::new();
+        Department { id, name }
+    }
+
+    pub fn is_removed(&self) -> bool {
+        self.name.is_empty()
+    }
+}
+
+impl DepartmentId {
+    /// The department of items that were not given one.
+    pub const OTHER: &str = "other";
+}
+
 /// A tax category and its rate. The tax is either added to the price (`included: false`) or included in it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaxCategory {
@@ -130,6 +147,9 @@ pub struct Item {
     pub codes: Vec<ItemCode>,
     #[serde(default, skip_serializing_if = "SellingOptions::is_default")]
     pub selling: SellingOptions,
+    /// Whether the store no longer sells the item. It keeps its codes and can still be returned.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub archived: bool,
 }
 
 /// Special rules for selling an item.

@@ -8,6 +8,7 @@ mod attributes;
 mod card_data;
 mod code;
 mod conflicts;
+mod country;
 mod coupon;
 mod customer;
 mod dates;
@@ -16,6 +17,7 @@ mod gs1;
 mod import;
 mod item;
 mod mail;
+mod matching;
 mod offline_policy;
 mod people;
 mod record;
@@ -30,12 +32,13 @@ pub use attributes::Attributes;
 pub use card_data::{code_contains_card_data, contains_card_data, value_contains_card_data};
 pub use code::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode};
 pub use conflicts::{ConflictRule, RecordKind};
+pub use country::{Country, DrinkingAges, VatRates};
 pub use coupon::{MinimumPurchase, Purchase, PurchaseRule, Purchases};
 pub use customer::{
     Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, is_email,
 };
 pub use fields::RecordField;
-pub use i18n::Language;
+pub use i18n::{CountryCode, Language, Locale};
 pub use import::{
     ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, Merger, PinHasher,
     RowPatch, merge_settings,
@@ -45,6 +48,7 @@ pub use item::{
     TaxHoliday, TaxId, TaxPart, TaxThreshold,
 };
 pub use mail::{MailSecurity, MailServer};
+pub use matching::fold_text;
 pub use offline_policy::{OfflinePolicy, OfflineRule, ResourceKind};
 pub use people::{Employee, EmployeeId, Role, RoleLimits};
 pub use record::{BookVersion, Recall, Record, Reference};

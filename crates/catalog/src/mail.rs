@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::is_email;
 
 /// An SMTP server. Settings are replicated to every lane and to head office, so they do not include the
-/// password. Instead, each lane reads the password from the `mail-password` file in its data directory.
+/// password. Instead, a manager enters the password at each register, under Devices.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MailServer {

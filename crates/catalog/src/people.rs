@@ -65,6 +65,15 @@ impl Employee {
     pub fn is_valid_pin(pin: &str) -> bool {
         Employee::PIN_DIGITS.contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit())
     }
+
+    /// Returns whether a PIN is among the first that anyone would try: a repeated digit or pair of digits,
+    /// such as 0000 or 1212, or a run, such as 1234 or 4321.
+    pub fn is_weak_pin(pin: &str) -> bool {
+        let digits = pin.as_bytes();
+        let step = |pair: &[u8]| (i16::from(pair[1]) - i16::from(pair[0])).rem_euclid(10);
+        let is_run = |by| digits.windows(2).all(|pair| step(pair) == by);
+        is_run(1) || is_run(9) || digits.windows(3).all(|three| three[0] == three[2])
+    }
 }
 
 impl fmt::Debug for Employee {

@@ -11,7 +11,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::mail::MailServer;
-use crate::{EmbeddedLayout, Language, OfflinePolicy, Role, RoleLimits, SalesBan, TenderRule};
+use crate::{
+    CountryCode, EmbeddedLayout, Language, Locale, OfflinePolicy, Role, RoleLimits, SalesBan,
+    TenderRule,
+};
 
 /// The settings of a store. An omitted setting takes its default, which is `false`, 0 or empty unless stated
 /// otherwise.
@@ -22,6 +25,9 @@ pub struct Settings {
     pub store_name: String,
     /// The lines printed below the store's name on receipts.
     pub address: Vec<String>,
+    /// The store's tax number, such as a VAT ID. It is printed below the address on receipts.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub tax_number: String,
     /// The store's currency, as an ISO 4217 code. It cannot be changed once anything has a price.
     pub currency: Currency,
     /// The IANA time zone for business days and promotion schedules.
@@ -40,10 +46,14 @@ pub struct Settings {
     /// The mail server for sending receipts by email.
     #[serde(skip_serializing_if = "MailServer::is_default")]
     pub mail: Box<MailServer>,
-    /// The language of printed documents and messages. It also determines number and date formats.
+    /// The language of printed documents and messages.
     #[serde(skip_serializing_if = "Language::is_default")]
     #[schemars(!skip_serializing_if)]
     pub language: Language,
+    /// The store's country, as an ISO 3166-1 code such as `US`. Together with the language, it determines the
+    /// formats of dates, times and amounts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub country: Option<CountryCode>,
     /// Whether receipts are printed only on request. Card slips, tickets and reports are always printed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub receipts_on_request: bool,
@@ -67,6 +77,10 @@ pub struct Settings {
     /// Whether only the cashier assigned to a drawer may handle its cash.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub drawer_per_cashier: bool,
+    /// The number of idle minutes after which a register locks. Defaults to 10, and 0 disables the idle lock.
+    /// Self-checkout lanes never lock by themselves.
+    #[serde(skip_serializing_if = "is_default_lock_time")]
+    pub lock_after_minutes: u32,
     /// The increment for rounding cash payments, in minor units. For example, use 5 if the smallest coin is 5
     /// cents. 0 disables rounding. Other tenders are never rounded.
     #[serde(skip_serializing_if = "is_rounding_disabled")]
@@ -112,6 +126,18 @@ pub struct Settings {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = { "enum": TenderRule::KINDS }))]
     pub tenders: BTreeMap<String, TenderRule>,
+    /// Whether lanes without an integrated terminal take cards on a standalone terminal. The cashier enters
+    /// the amount there and confirms the outcome.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub standalone_terminal: bool,
+    /// The kinds of tender that customers cannot pay with. Refunds still go back to them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(extend("items" = { "enum": TenderRule::OPTIONAL_KINDS }))]
+    pub disabled_tenders: BTreeSet<String>,
+    /// The names of up to six tenders that the store defines, such as `Bank transfer`. They give no change and
+    /// do not open the drawer.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub custom_tenders: Vec<String>,
     /// The limits on card payments while the acquirer is unreachable.
     #[serde(skip_serializing_if = "OfflineCards::is_default")]
     pub offline_cards: OfflineCards,
@@ -137,9 +163,28 @@ pub struct Settings {
     /// The limits on returns without a receipt.
     #[serde(skip_serializing_if = "UnreceiptedReturns::is_default")]
     pub unreceipted_returns: Box<UnreceiptedReturns>,
+    /// The maximum refund for bottle returns per sale without the `exceed-limit` permission, in minor units.
+    /// Defaults to 25 dollars, or a similar round amount in the store's currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
+    pub bottle_return_limit_minor: Option<u32>,
+    /// The maximum that vouchers may pay per sale without the `exceed-limit` permission, in minor units.
+    /// Defaults to 50 dollars, or a similar round amount in the store's currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
+    pub voucher_limit_minor: Option<u32>,
     /// The days and hours during which certain items cannot be sold.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_sold: Vec<SalesBan>,
+    /// The highest price of a custom amount, in minor units. A higher price needs the `override-price`
+    /// permission. Defaults to 100 dollars, or a similar round amount in the store's currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
+    pub custom_amount_max_minor: Option<i64>,
+    /// The item numbers on the register's tiles, by department id or `favorites`. A department that is not
+    /// listed shows its items that have no barcode.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub tiles: BTreeMap<crate::DepartmentId, Vec<crate::ItemId>>,
 }
 
 /// How to compute a partial refund when promotions caused the units on a line to have different prices.
@@ -396,6 +441,22 @@ pub struct ForeignRate {
 impl ForeignRate {
     const DECIMALS_MAX: usize = 8;
 
+    /// Returns the smallest foreign amount that covers `due`, or `None` if the rate is invalid.
+    pub fn amount_covering(&self, due: Money) -> Option<Money> {
+        const MINOR_MAX: i64 = 1_000_000_000_000;
+        let foreign = |minor| Money::from_minor(minor, self.currency);
+        let (mut low, mut high) = (0, MINOR_MAX);
+        while low < high {
+            let middle = low + (high - low) / 2;
+            if self.convert(foreign(middle), due.currency())? < due {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        Some(foreign(low))
+    }
+
     /// Converts a foreign amount, rounding down. Returns `None` if the rate is not a positive number or the
     /// result is out of range.
     pub fn convert(&self, foreign: Money, into: Currency) -> Option<Money> {
@@ -424,11 +485,18 @@ fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
     *number == T::default()
 }
 
+const LOCK_AFTER_MINUTES: u32 = 10;
+
+fn is_default_lock_time(minutes: &u32) -> bool {
+    *minutes == LOCK_AFTER_MINUTES
+}
+
 impl Default for Settings {
     fn default() -> Settings {
         Settings {
             store_name: String::new(),
             address: Vec::new(),
+            tax_number: String::new(),
             currency: Currency::USD,
             time_zone: "UTC".to_owned(),
             receipt_footer: "Thank you. Please come again.".to_owned(),
@@ -436,6 +504,7 @@ impl Default for Settings {
             receipt_qr: String::new(),
             mail: Box::default(),
             language: Language::default(),
+            country: None,
             receipts_on_request: false,
             print_redirect_after_s: 0,
             embedded_codes: EmbeddedLayout::defaults(),
@@ -443,6 +512,7 @@ impl Default for Settings {
             role_limits: BTreeMap::new(),
             day_starts_at_hour: 0,
             drawer_per_cashier: false,
+            lock_after_minutes: LOCK_AFTER_MINUTES,
             cash_rounding_minor: 0,
             foreign_cash: Vec::new(),
             store_number: String::new(),
@@ -456,6 +526,9 @@ impl Default for Settings {
             exempt_from_included: false,
             tips: false,
             tenders: BTreeMap::new(),
+            standalone_terminal: false,
+            disabled_tenders: BTreeSet::new(),
+            custom_tenders: Vec::new(),
             offline_cards: OfflineCards::default(),
             offline: Box::default(),
             conflicts: BTreeMap::new(),
@@ -463,7 +536,11 @@ impl Default for Settings {
             account_limit_minor: None,
             partial_returns: PartialReturns::Prorated,
             unreceipted_returns: Box::default(),
+            bottle_return_limit_minor: None,
+            voucher_limit_minor: None,
             not_sold: Vec::new(),
+            custom_amount_max_minor: None,
+            tiles: BTreeMap::new(),
         }
     }
 }
@@ -487,9 +564,49 @@ fn permissions(generator: &mut SchemaGenerator) -> Schema {
 }
 
 impl Settings {
+    /// Returns how long the lane with this number may be idle before it locks, or `None` if there is no limit.
+    pub fn idle_limit(&self, lane: u32) -> Option<std::time::Duration> {
+        let locks = self.lock_after_minutes > 0 && !self.self_checkout_lanes.contains(&lane);
+        locks.then(|| std::time::Duration::from_secs(u64::from(self.lock_after_minutes) * 60))
+    }
+
+    pub fn locale(&self) -> Locale {
+        Locale::new(self.language, self.country)
+    }
+
+    /// Returns the lines printed below the store's name on receipts: the address, then the tax number.
+    pub fn receipt_header(&self) -> Vec<String> {
+        let number = &self.tax_number;
+        let tax_line =
+            (!number.is_empty()).then(|| i18n::store::TaxNumber { number }.localize(self.language));
+        self.address.iter().cloned().chain(tax_line).collect()
+    }
+
     /// Returns the JSON Schema of a settings file, for editors and for programs that generate one.
     pub fn schema() -> Value {
         schema_for!(Settings).to_value()
+    }
+
+    /// Returns the largest refund for bottle returns per sale that needs no approval.
+    pub fn bottle_return_limit(&self) -> Money {
+        self.limit_or_usd(self.bottle_return_limit_minor, 25)
+    }
+
+    /// Returns the most that vouchers may pay per sale without approval.
+    pub fn voucher_limit(&self) -> Money {
+        self.limit_or_usd(self.voucher_limit_minor, 50)
+    }
+
+    fn limit_or_usd(&self, minor: Option<u32>, dollars: i64) -> Money {
+        let default = || self.currency.approx_minor_for_usd(dollars);
+        Money::from_minor(minor.map_or_else(default, i64::from), self.currency)
+    }
+
+    /// Returns the highest price of a custom amount that needs no approval.
+    pub fn custom_amount_limit(&self) -> Money {
+        let default = || self.currency.approx_minor_for_usd(100);
+        let minor = self.custom_amount_max_minor.unwrap_or_else(default);
+        Money::from_minor(minor, self.currency)
     }
 
     /// Returns the minimum role for an action in this store.
@@ -551,12 +668,20 @@ pub enum Permission {
     ReturnUnreceipted,
     /// Refund deposits for returned bottles.
     BottleReturn,
+    /// Exceed the limit per sale for bottle returns or vouchers.
+    ExceedLimit,
     /// Issue a refund to a tender other than the one used for the original payment.
     OverrideRefundMethod,
     /// Void an entire receipt.
     VoidReceipt,
     /// Accept a check.
     AcceptCheck,
+    /// Sell a custom amount, for something that is not in the catalog.
+    CustomAmount,
+    /// Add an item to the catalog.
+    AddItem,
+    /// Edit, archive and restore items, and arrange the tiles.
+    EditItem,
     /// Receive items into stock.
     ReceiveStock,
     /// Count stock.
@@ -596,6 +721,7 @@ impl Permission {
             | Permission::OpenDrawer
             | Permission::EditCustomer
             | Permission::BottleReturn
+            | Permission::CustomAmount
             | Permission::CashDrop
             | Permission::CountDrawer => Role::Cashier,
             Permission::OverridePrice
@@ -609,6 +735,8 @@ impl Permission {
             | Permission::Return
             | Permission::VoidReceipt
             | Permission::AcceptCheck
+            | Permission::ExceedLimit
+            | Permission::AddItem
             | Permission::ReceiveStock
             | Permission::CountStock
             | Permission::TransferStock
@@ -623,6 +751,7 @@ impl Permission {
             | Permission::ReturnUnreceipted
             | Permission::OverrideRefundMethod
             | Permission::EditCustomerTerms
+            | Permission::EditItem
             | Permission::EraseCustomer
             | Permission::AdjustStock => Role::Manager,
         }

@@ -1,9 +1,11 @@
 //! Restrictions on a kind of tender.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::ItemFilter;
+use crate::{ItemFilter, Settings, contains_card_data};
 
 /// The restrictions on one kind of tender. Without a rule, a tender may pay any amount up to the balance due.
 /// A cash payment in any currency may exceed the balance, in which case the customer gets change.
@@ -53,6 +55,17 @@ impl TenderRule {
         "card",
         "ebt",
     ];
+    /// The kinds of tender that a store can turn off.
+    pub const OPTIONAL_KINDS: [&str; 8] = [
+        "gift-card",
+        "store-credit",
+        "voucher",
+        "points",
+        "account",
+        "check",
+        "foreign-cash",
+        "ebt",
+    ];
     /// The kinds of tender that may exceed the balance due.
     pub const OVERPAYABLE_KINDS: [&str; 4] = ["cash", "foreign-cash", "voucher", "check"];
 
@@ -68,6 +81,30 @@ impl TenderRule {
         Self::KINDS.contains(&kind)
             && is_overpay_valid
             && limits.into_iter().flatten().all(|l| l >= 0)
+    }
+}
+
+impl Settings {
+    /// The maximum number of custom tenders.
+    pub const CUSTOM_TENDERS_MAX: usize = 6;
+    /// The maximum length of a custom tender's name, in characters.
+    pub const TENDER_NAME_CHARS_MAX: usize = 20;
+
+    /// Returns whether only optional tenders are turned off, and the custom tenders have short, distinct names.
+    pub fn has_valid_payment_types(&self) -> bool {
+        let names = &self.custom_tenders;
+        let is_name = |name: &String| {
+            (1..=Self::TENDER_NAME_CHARS_MAX).contains(&name.chars().count())
+                && name.trim() == name
+                && !name.contains(char::is_control)
+                && !contains_card_data(name)
+        };
+        let distinct = BTreeSet::from_iter(names.iter().map(|name| name.to_lowercase()));
+        let mut disabled = self.disabled_tenders.iter();
+        disabled.all(|kind| TenderRule::OPTIONAL_KINDS.contains(&kind.as_str()))
+            && names.len() <= Self::CUSTOM_TENDERS_MAX
+            && distinct.len() == names.len()
+            && names.iter().all(is_name)
     }
 }
 

@@ -302,6 +302,15 @@ impl Merger {
             None => None,
         };
         let mut records = reference::item(patch, patch.currency, &mut self.seen)?;
+        if let Some(Record::Item(item)) = records.last_mut()
+            && old.is_some_and(|old| old.archived)
+        {
+            item.archived = true;
+            self.add_note(
+                patch.row,
+                "The item is archived and stays archived: restore it at a register to sell it",
+            );
+        }
         let is_counted =
             matches!(records.last(), Some(Record::Item(item)) if item.sold_by == Unit::Each);
         if is_counted && stock.is_some_and(|milli| milli % 1000 != 0) {

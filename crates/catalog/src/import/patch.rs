@@ -230,7 +230,9 @@ impl Translator {
                 text.replace(',', "")
             }
             "rate" | "stock" => normalize_number(text.trim_end_matches(['%', ' '])).unwrap_or(text),
-            "pin" if Employee::is_valid_pin(&text) => (self.map_pin)(&text),
+            "pin" if Employee::is_valid_pin(&text) && !Employee::is_weak_pin(&text) => {
+                (self.map_pin)(&text)
+            }
             "pin" => String::new(),
             "tax_flag" if text.is_empty() => text,
             "tax_flag" if parse_yes_no(&text) == Some(false) => "none".to_owned(),

@@ -16,9 +16,12 @@ pub(super) fn parse_employee(
             "manager" => Ok(Role::Manager),
             _ => Err(cells.field_problem("role", "write cashier, supervisor or manager")),
         });
-    let pin = cells
-        .required_text("pin")
-        .map_err(|_| cells.field_problem("pin", "a PIN has 4 to 8 digits and nothing else"));
+    let pin = cells.required_text("pin").map_err(|_| {
+        cells.field_problem(
+            "pin",
+            "a PIN has 4 to 8 digits and no pattern such as 0000 or 1234",
+        )
+    });
     let left = cells.parse_flag("left");
     let named = both(id(cells, "employee_id"), cells.required_text("name"));
     let ((id, name), (role, (pin, left))) = both(named, both(role, both(pin, left)))?;

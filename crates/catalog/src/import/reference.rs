@@ -64,6 +64,7 @@ pub(super) fn item(
         deposit,
         codes: codes.iter().map(|(_, code)| code.clone()).collect(),
         selling,
+        archived: false,
     };
     let mut keys = vec![("item_id", ItemCode::Internal(own.to_owned()).key())];
     keys.extend(codes.iter().map(|(field, code)| (*field, code.key())));

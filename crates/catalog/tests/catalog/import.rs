@@ -198,7 +198,7 @@ fn reports_every_error_in_a_row() {
         &[
             "line 2, name: it is empty",
             "line 2, role 'boss': write cashier, supervisor or manager",
-            "line 2, pin: a PIN has 4 to 8 digits and nothing else",
+            "line 2, pin: a PIN has 4 to 8 digits and no pattern such as 0000 or 1234",
         ],
     );
     check(
@@ -403,12 +403,13 @@ fn imports_price_floors() {
 #[test]
 fn imports_people_taxes_and_departments() {
     check(
-        "employee_id,name,role,pin\n101,Ada Reed,Manager,48213\n102,Ben,boss,1111\n103,Cy,cashier,12a4\n101,Di,cashier,7777\n",
+        "employee_id,name,role,pin\n101,Ada Reed,Manager,48213\n102,Ben,boss,7391\n103,Cy,cashier,12a4\n101,Di,cashier,5038\n104,Ed,cashier,0000\n",
         &[
             "employee 101 Ada Reed Manager $hash$5",
             "line 3, role 'boss': write cashier, supervisor or manager",
-            "line 4, pin: a PIN has 4 to 8 digits and nothing else",
+            "line 4, pin: a PIN has 4 to 8 digits and no pattern such as 0000 or 1234",
             "line 5, employee_id: duplicate of line 2: change one of the two",
+            "line 6, pin: a PIN has 4 to 8 digits and no pattern such as 0000 or 1234",
         ],
     );
     check(
@@ -489,7 +490,7 @@ fn errors_never_contain_a_pin() {
         "101,Ann,cashier,\"48213",
         "101,Ann,cashier,482 13",
         "101,Ann cashier 48213",
-        "48213,Ann,cashier,1234\n48213,Bo,cashier,1234",
+        "48213,Ann,cashier,7391\n48213,Bo,cashier,7391",
     ] {
         let file = format!("employee_id,name,role,pin\n{row}\n");
         let problems: Vec<_> = import(file.as_bytes(), None)
