@@ -26,6 +26,19 @@ impl BearerCode {
         last_four(&self.0)
     }
 
+    /// Returns the part that is safe to show: a store credit's label, or else the last four characters.
+    pub(crate) fn visible_part(&self) -> String {
+        self.as_store_credit()
+            .unwrap_or_else(|| self.last_four().to_owned())
+    }
+
+    fn as_store_credit(&self) -> Option<String> {
+        let label = self.store_credit_label();
+        ReceiptCode::from_store_credit(&label)
+            .is_some()
+            .then_some(label)
+    }
+
     /// Removes the secret from a store credit number or barcode, so that it is safe to display or print.
     pub fn store_credit_label(&self) -> String {
         let mut parts: Vec<&str> = self.0.split('-').collect();
@@ -57,11 +70,9 @@ impl fmt::Display for BearerCode {
     /// Shows only the last four characters. For a store credit number, those characters are part of the
     /// secret, so [`BearerCode::store_credit_label`] is shown instead.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let label = self.store_credit_label();
-        if label != self.0 && ReceiptCode::from_store_credit(&label).is_some() {
-            f.write_str(&label)
-        } else {
-            write!(f, "**** {}", self.last_four())
+        match self.as_store_credit() {
+            Some(label) => f.write_str(&label),
+            None => write!(f, "**** {}", self.last_four()),
         }
     }
 }

@@ -160,6 +160,9 @@ impl CardApproval {
             }
         }
         self.transaction.id = escape_transaction_id(&self.transaction.id);
+        if catalog::contains_card_data(&self.transaction.time) {
+            self.transaction.time.clear();
+        }
         self.transaction.time = truncate_text(&self.transaction.time);
         self
     }

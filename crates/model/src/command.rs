@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::topics::by_topic;
-use crate::{CartId, DocumentKind, PaymentMethod, StockOperation};
+use crate::{CartId, DocumentKind, ExpectedSale, PaymentMethod, RefusedScan, StockOperation};
 
 /// A PIN or a badge code. With a badge, the employee number may be empty. Never displayed, logged or
 /// journaled.
@@ -27,6 +27,17 @@ impl Pin {
             Pin::BADGE_PREFIX,
             Pin::BADGE_RANDOM_DIGITS
         ))
+    }
+
+    /// Checks that this may be chosen as a new PIN.
+    pub fn check_new(&self) -> Result<(), crate::Refusal> {
+        if !catalog::Employee::is_valid_pin(&self.0) {
+            Err(crate::Refusal::BadPin)
+        } else if catalog::Employee::is_weak_pin(&self.0) {
+            Err(crate::Refusal::WeakPin)
+        } else {
+            Ok(())
+        }
     }
 
     pub fn is_badge(&self) -> bool {
@@ -48,8 +59,17 @@ by_topic! {
     pub enum Command {
         /// Signing in, approvals, the date and training mode.
         Session(SessionCommand) {
+            /// Signs in, or unlocks a locked register. Whoever unlocks it becomes its cashier and continues the
+            /// open sale.
             SignIn { employee: EmployeeId, pin: Pin },
             SignOut,
+            /// Locks the register. It then refuses every command except `sign-in`.
+            Lock,
+            /// Lets a manager or supervisor work at this register while the cashier stays signed in. Reports,
+            /// edits, and drawer and stock commands then use their role and are recorded under their name.
+            /// This ends with the next item or payment, or when the register locks or the cashier signs out.
+            BeginManagerAccess { employee: EmployeeId, pin: Pin },
+            EndManagerAccess,
             /// Executes a command with the approval of someone who enters their PIN on this lane.
             Approved {
                 employee: EmployeeId,
@@ -58,6 +78,10 @@ by_topic! {
                 /// The reason for the approval, used if the command has no reason of its own.
                 #[serde(default)]
                 reason: String,
+                /// The id of the approval request that this answers, if any. The command is refused if that
+                /// request has just been approved or declined.
+                #[serde(default)]
+                request: Option<String>,
             },
             /// Executes a command even though the other lanes cannot confirm that what it spends, such as a
             /// gift card balance, is still available.
@@ -126,10 +150,37 @@ by_topic! {
                 #[serde(default)]
                 lot: Option<String>,
             },
+            /// Sells something that is not in the catalog at an entered price. A price above the store's limit
+            /// needs a supervisor.
+            CustomAmount {
+                /// The price per piece.
+                price: String,
+                #[serde(default)]
+                quantity: Option<String>,
+                /// The barcode that was not found, if there is one. The code of a known item is refused.
+                #[serde(default)]
+                code: Option<String>,
+                #[serde(default)]
+                department: Option<catalog::DepartmentId>,
+                /// The tax category. Defaults to the standard one.
+                #[serde(default)]
+                tax: Option<TaxId>,
+                /// The buyer's minimum age in years.
+                #[serde(default)]
+                age_min: Option<u8>,
+            },
             /// Confirms that the customer is at least `years` old. Applies to the whole sale.
             ConfirmAge { years: u8 },
             /// Confirms the customer's age from a date of birth such as `1999-12-31`. Only the age is stored.
             ConfirmBirthDate { born: String },
+            /// Keeps a refused scan with the sale, opening one if necessary. No tender is accepted until the code
+            /// is sold or dismissed.
+            RecordRefusedScan { scan: RefusedScan },
+            /// Dismisses the refused scan with this code, or all refused scans.
+            DismissScan {
+                #[serde(default)]
+                code: Option<String>,
+            },
         }
 
         /// Changing the lines of a sale.
@@ -209,6 +260,9 @@ by_topic! {
             TenderCash {
                 #[serde(default)]
                 amount: Option<String>,
+                /// If set, the payment is refused unless it applies to this cart and balance.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                expect: Option<ExpectedSale>,
             },
             /// Pays or refunds with any tender other than cash in the store's currency. The amount defaults to the
             /// amount due, or to the most that can be refunded with this tender.
@@ -216,6 +270,9 @@ by_topic! {
                 with: PaymentMethod,
                 #[serde(default)]
                 amount: Option<String>,
+                /// If set, the payment is refused unless it applies to this cart and balance.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                expect: Option<ExpectedSale>,
             },
             /// Adds a payment on the customer's account. The amount defaults to the full balance.
             PayAccount {
@@ -249,6 +306,19 @@ by_topic! {
                 /// The item's serial number, if it has one.
                 #[serde(default)]
                 serial: Option<String>,
+            },
+            /// Returns several lines of one receipt in one operation, which needs at most one approval. Either all
+            /// of them are returned or none.
+            ReturnLines {
+                receipt: String,
+                lines: Vec<ReturnedLine>,
+                reason: String,
+                /// Whether the items go back into stock.
+                #[serde(default)]
+                restock: bool,
+                /// The serial numbers of the items that require one, in the order of `lines`.
+                #[serde(default)]
+                serials: Vec<String>,
             },
             /// Returns items without a receipt, at their current price. Requires a manager. The person returning them
             /// must be the sale's customer or show an identity document.
@@ -290,7 +360,8 @@ by_topic! {
                 #[serde(default)]
                 day: Option<String>,
             },
-            /// Ends the lane's business day. The drawer must have been counted.
+            /// Ends the lane's business day, whether or not it was opened explicitly. An open drawer must be
+            /// counted first.
             CloseDay,
             /// Closes a business day for the whole store. The date defaults to this lane's current business
             /// day. The result lists the lanes that are unreachable or have not closed the day. Sales that
@@ -336,6 +407,16 @@ by_topic! {
     }
 }
 
+/// A receipt line to return.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReturnedLine {
+    pub line: u32,
+    /// Defaults to everything on the line that has not been returned yet.
+    #[serde(default)]
+    pub quantity: Option<String>,
+}
+
 /// One row of a drawer count: a number of coins, bills, checks or vouchers of the same value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -349,6 +430,12 @@ pub struct CountedCash {
 }
 
 impl Command {
+    /// Returns whether the command may be executed late, such as when a lane restarts. Only commands that ring up
+    /// items may. Any other command could move money that nobody is there to hand over.
+    pub fn may_wait(&self) -> bool {
+        matches!(self, Command::Item(item) if !matches!(item, ItemCommand::DismissScan { .. }))
+    }
+
     pub fn reason(&self) -> Option<&str> {
         match self {
             Command::Line(LineCommand::SetQuantity {
@@ -363,6 +450,7 @@ impl Command {
             | Command::Drawer(DrawerCommand::PayIn { reason, .. })
             | Command::Drawer(DrawerCommand::PayOut { reason, .. })
             | Command::Return(ReturnCommand::Return { reason, .. })
+            | Command::Return(ReturnCommand::ReturnLines { reason, .. })
             | Command::Return(ReturnCommand::ReturnUnreceipted { reason, .. })
             | Command::Return(ReturnCommand::OverrideRefundMethod { reason })
             | Command::Return(ReturnCommand::VoidReceipt { reason, .. })

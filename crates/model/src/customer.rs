@@ -38,9 +38,15 @@ impl Line {
         self.detail.gift_card.is_some() || self.detail.account.is_some()
     }
 
+    /// Whether this line refunds a deposit for returned bottles.
+    pub fn is_bottle_return(&self) -> bool {
+        let unreceipted = self.unreceipted_return();
+        unreceipted.is_some_and(|of| of.from == crate::Returner::BottleReturn)
+    }
+
     /// Returns the amount this line adds to a gift card or account, in minor units. Negative when voiding a
     /// receipt.
-    pub(crate) fn loaded_minor(&self) -> i64 {
+    pub fn loaded_minor(&self) -> i64 {
         let price = self.unit_price.minor();
         match self.detail.returned {
             None => price,

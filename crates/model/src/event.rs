@@ -232,6 +232,16 @@ pub enum Tender {
         amount: Money,
         card: Box<CardPayment>,
     },
+    /// A card charge or refund that the cashier confirmed on a standalone terminal.
+    StandaloneCard {
+        amount: Money,
+    },
+    /// A payment or refund with a tender that the store defines.
+    Custom {
+        /// The tender's name with the prefix `custom:`.
+        kind: String,
+        amount: Money,
+    },
 }
 
 impl Tender {
@@ -247,6 +257,8 @@ impl Tender {
             | Tender::GiftCard { amount, .. }
             | Tender::Points { amount, .. }
             | Tender::Ebt { amount, .. }
+            | Tender::StandaloneCard { amount }
+            | Tender::Custom { amount, .. }
             | Tender::Card { amount, .. } => *amount,
         }
     }
@@ -265,8 +277,20 @@ impl Tender {
     }
 
     /// Returns the name of the tender type, such as `cash` or `gift-card`, as used in totals and reports.
-    pub fn kind(&self) -> &'static str {
-        self.into()
+    /// Each custom tender is a kind of its own.
+    pub fn kind(&self) -> &str {
+        match self {
+            Tender::Custom { kind, .. } => kind,
+            _ => self.into(),
+        }
+    }
+
+    /// Returns the kind whose rules apply. See [`crate::PaymentMethod::rule_kind`].
+    pub fn rule_kind(&self) -> &str {
+        match self {
+            Tender::StandaloneCard { .. } => "card",
+            _ => self.kind(),
+        }
     }
 }
 
@@ -281,6 +305,15 @@ by_topic! {
             /// employee numbers.
             SignInFailed { employee: EmployeeId, at: LocalTime },
             SignedOut { at: LocalTime },
+            Locked { reason: crate::LockReason, at: LocalTime },
+            /// The cashier unlocked the register. If anyone else unlocks it, the cashier is signed out and the
+            /// other employee is signed in instead.
+            Unlocked { by: EmployeeId, at: LocalTime },
+            /// A manager or supervisor entered their PIN to do office work at a cashier's register.
+            ManagerAccessStarted { employee: EmployeeId, name: String, role: Role, at: LocalTime },
+            ManagerAccessEnded { at: LocalTime },
+            /// The store's recovery code was used to replace this manager's PIN.
+            PinRecovered { employee: EmployeeId, name: String, at: LocalTime },
             /// Someone approved a command. The command's events follow this one.
             Approved {
                 by: EmployeeId,
@@ -311,6 +344,19 @@ by_topic! {
                 /// The command's name, such as `override-price`.
                 command: String,
                 reason: String,
+                at: LocalTime,
+            },
+            /// Someone at this lane declined an approval request.
+            ApprovalDeclined {
+                by: EmployeeId,
+                name: String,
+                role: Role,
+                /// The number of the requesting lane.
+                lane: u32,
+                /// The cashier who requested approval.
+                requested_by: EmployeeId,
+                /// The command's name, such as `override-price`.
+                command: String,
                 at: LocalTime,
             },
             /// Someone confirmed the date and time.
@@ -460,6 +506,9 @@ by_topic! {
                 number: u32,
             },
             TendersCanceled { cart: CartId },
+            ScanRefused { cart: CartId, scan: crate::RefusedScan },
+            /// A refused scan was dismissed or sold. If that leaves the cart blank, the cart is closed.
+            ScanDismissed { cart: CartId, code: String },
         }
 
         /// Requests to the card terminal, and their outcomes.
@@ -533,6 +582,16 @@ by_topic! {
                 kind: String,
                 /// Always positive.
                 amount: Money,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// Payments that were collected earlier, at another lane or by another cashier were handed back.
+            /// The event that removes them from the cart follows this one.
+            PrepaymentRefunded {
+                cart: CartId,
+                /// The kind and amount of each tender. See [`Tender::kind`].
+                tenders: Vec<(String, Money)>,
+                cashier: EmployeeId,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -638,7 +697,7 @@ pub struct LaneAtClose {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum LaneDayStatus {
-    /// The lane has closed the day, or never opened it.
+    /// The lane has closed the day, or has neither opened it nor sold anything.
     Closed,
     /// The day is still open.
     Open,
@@ -653,6 +712,30 @@ pub enum CashMovement {
     Drop,
     PayIn,
     PayOut,
+}
+
+impl Event {
+    /// Whether this event opens the cash drawer. The drawer never opens in training mode.
+    pub fn opens_drawer(&self) -> bool {
+        match self {
+            Event::Cart(CartEvent::Tendered { tender, .. }) => matches!(
+                tender,
+                Tender::Cash { .. }
+                    | Tender::ForeignCash { .. }
+                    | Tender::Check { .. }
+                    | Tender::Voucher { .. }
+            ),
+            Event::Drawer(
+                DrawerEvent::NoSale { .. }
+                | DrawerEvent::CashMoved { .. }
+                | DrawerEvent::DrawerOpened { .. },
+            )
+            | Event::Cart(CartEvent::TenderVoided { .. } | CartEvent::TendersCanceled { .. }) => {
+                true
+            }
+            _ => false,
+        }
+    }
 }
 
 impl CartEvent {
@@ -679,6 +762,8 @@ impl CartEvent {
             | CartEvent::LimitsUpdated { cart, .. }
             | CartEvent::ReservationsHeld { cart, .. }
             | CartEvent::RefundMethodOverridden { cart, .. }
+            | CartEvent::ScanRefused { cart, .. }
+            | CartEvent::ScanDismissed { cart, .. }
             | CartEvent::TendersCanceled { cart } => *cart,
         }
     }

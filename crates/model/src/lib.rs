@@ -9,9 +9,11 @@ mod breakdown;
 mod card;
 mod command;
 mod customer;
+mod day_reports;
 mod event;
 mod history;
 mod ids;
+mod masking;
 mod pin_attempts;
 mod points;
 mod price;
@@ -19,6 +21,7 @@ mod receipt;
 mod receipt_code;
 mod refund;
 mod refusal;
+mod refused_scan;
 mod register;
 mod reservation;
 mod returns;
@@ -36,7 +39,9 @@ mod totals;
 mod validation;
 mod void;
 
-pub use approval::{ApprovalRequest, Approver};
+pub use approval::{
+    ApprovalItem, ApprovalOutcome, ApprovalRequest, ApprovalSummary, Approver, ClosedApproval,
+};
 pub use bearer_code::BearerCode;
 pub use breakdown::{Breakdown, ReturnTotals, Sales};
 pub use card::{
@@ -47,8 +52,9 @@ pub use command::{
     CartCommand, CustomerCommand, DrawerCommand, ItemCommand, LineCommand, PricingCommand,
     ReturnCommand, SessionCommand, StockCommand, TenderCommand,
 };
-pub use command::{Command, CountedCash, Pin};
+pub use command::{Command, CountedCash, Pin, ReturnedLine};
 pub use customer::{ACCOUNT_PAYMENT_ID, account_balance_key};
+pub use day_reports::{CashierActivity, ItemSales};
 pub use event::{
     CardEvent, CartEvent, CustomerEvent, DrawerEvent, FiscalEvent, SaleEvent, SessionEvent,
     StockEvent, TrainingEvent,
@@ -59,18 +65,25 @@ pub use event::{
 };
 pub use history::{PurchaseHistory, ReturnedQuantities, unreturned_pieces};
 pub use ids::{CartId, IdError, LaneId, ReceiptId, StoreId};
-pub use pin_attempts::{PinAttempts, WrongPins, placeholder_employee_id};
+pub use masking::MaskCodes;
+pub use pin_attempts::{PinAttempts, WrongPins, placeholder_employee_id, recovery_attempt_id};
 pub use points::{parse_points_key, points_key};
 pub use price::{
     LineTotal, PointsTotal, PriceCheck, PromotionTotal, TaxDetail, TaxPartTotal, TaxRules,
     TaxTotal, Totals,
 };
-pub use promotions::{Hint, PriorRedemptions, PromotionVerdict, Shortfall};
+pub use promotions::{
+    Explanation, Hint, PriorRedemptions, PromotionId, PromotionVerdict, Shortfall,
+};
 pub use receipt::{Receipt, ReceiptDetail};
 pub use receipt_code::{BASE32_ALPHABET, ReceiptCode, STORE_CREDIT_PREFIX, is_receipt_or_ticket};
-pub use refund::{Refund, RefundMethod, RefundableTender};
+pub use refund::{Refund, RefundMethod, RefundOption, RefundableTender};
 pub use refusal::{Reason, Refusal};
-pub use register::{CART_LINES_MAX, Cart, CartPhase, Cashier, Drawer, Register, Training};
+pub use refused_scan::{REFUSED_SCANS_MAX, RefusedScan};
+pub use register::{
+    CART_LINES_MAX, Cart, CartPhase, Cashier, Drawer, LockReason, Register, Training,
+    UncountedTakings,
+};
 pub use reservation::{
     DayRisk, Demand, LimitedResource, Reservation, Risk, Share, ShareId, Shortage,
 };
@@ -80,13 +93,16 @@ pub use returns::{
 };
 pub use signing::{Signature, SignatureChain, SignatureLink, SigningEvent, SigningInput};
 pub use status_change::{LaneCondition, ModeKind, PeerLink, StatusChange};
-pub use stock::{StockMove, StockOperation};
+pub use stock::{CUSTOM_AMOUNT_ID, StockMove, StockOperation};
 pub use stored_value::{gift_card_key, parse_gift_card_key, parse_voucher_key, voucher_key};
 pub use suspend::{
     DocumentKind, InheritedCardRequest, OpenSale, SYSTEM_EMPLOYEE_ID, SavedDocument, StrayCharge,
     TICKET_PREFIX, TakeoverSource, is_suspend_ticket, split_ticket_barcode,
 };
-pub use tender::{EBT_TENDER_KIND, PaymentMethod, localize_tender_kind};
+pub use tender::{
+    EBT_TENDER_KIND, ExpectedSale, PaymentMethod, custom_tender_kind, custom_tender_name,
+    localize_tender_kind,
+};
 pub use terms::{
     COUPON_SERIAL_SEPARATOR, COUPONS_MAX, CartDiscount, CustomerSnapshot, DISCOUNTS_MAX,
     DiscountValue, PresentedCoupon, PrintedCoupon, PromotionUses, SaleSite, Terms,

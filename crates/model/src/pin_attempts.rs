@@ -26,6 +26,11 @@ pub fn placeholder_employee_id(hash: u64) -> EmployeeId {
     EmployeeId(format!("{PLACEHOLDER_PREFIX}{}", hash % PLACEHOLDERS))
 }
 
+/// Returns the placeholder id under which wrong recovery codes are counted.
+pub fn recovery_attempt_id() -> EmployeeId {
+    EmployeeId(format!("{PLACEHOLDER_PREFIX}recovery"))
+}
+
 /// Consecutive wrong PINs for one employee number on this lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PinAttempts {

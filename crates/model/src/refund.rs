@@ -13,6 +13,8 @@ use crate::{Receipt, ReceiptId, SoldReceipt, Tender};
 pub enum RefundMethod {
     Ebt,
     Card,
+    StandaloneCard,
+    Custom,
     Account,
     GiftCard,
     StoreCredit,
@@ -25,6 +27,8 @@ impl RefundMethod {
     pub fn for_tender(tender: &Tender) -> RefundMethod {
         match tender {
             Tender::Card { .. } => RefundMethod::Card,
+            Tender::StandaloneCard { .. } => RefundMethod::StandaloneCard,
+            Tender::Custom { .. } => RefundMethod::Custom,
             Tender::Account { .. } => RefundMethod::Account,
             Tender::GiftCard { .. } => RefundMethod::GiftCard,
             Tender::StoreCredit { .. } | Tender::Voucher { .. } => RefundMethod::StoreCredit,
@@ -47,9 +51,23 @@ impl RefundMethod {
     pub fn is_personal(self) -> bool {
         matches!(
             self,
-            RefundMethod::Ebt | RefundMethod::Card | RefundMethod::Account | RefundMethod::Points
+            RefundMethod::Ebt
+                | RefundMethod::Card
+                | RefundMethod::StandaloneCard
+                | RefundMethod::Custom
+                | RefundMethod::Account
+                | RefundMethod::Points
         )
     }
+}
+
+/// A tender that the open sale can be refunded to now.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefundOption {
+    /// See [`Tender::kind`].
+    pub kind: String,
+    /// The amount that is refunded unless the cashier enters another. Always positive.
+    pub amount: Money,
 }
 
 /// An amount that was refunded to one of the tenders on an earlier receipt.
@@ -107,8 +125,11 @@ impl RefundableTender {
     }
 
     /// Returns the tender kind used to refund this payment. See [`Tender::kind`].
-    pub fn refund_kind(&self) -> &'static str {
-        self.method().tender_kind()
+    pub fn refund_kind(&self) -> &str {
+        match self.method() {
+            RefundMethod::Custom => self.tender.kind(),
+            method => method.tender_kind(),
+        }
     }
 
     /// The customer whose account or points were used.

@@ -6,7 +6,7 @@ mod worded;
 
 use std::collections::BTreeMap;
 
-use catalog::{CustomerField, ItemId, Language, Role};
+use catalog::{CustomerField, ItemId, Language, Locale, Role};
 use i18n::TEXTS;
 use money::{Money, Unit};
 use schemars::JsonSchema;
@@ -24,6 +24,10 @@ worded! {
     pub enum Refusal in "refusal-" {
         NotSignedIn,
         AlreadySignedIn { name: String },
+        Locked,
+        WeakPin,
+        WrongRecoveryCode,
+        EmployeeNameNeeded,
         WrongPin,
         TooManyWrongPins { seconds: u32 },
         TooManyWrongNumbers { seconds: u32 },
@@ -64,6 +68,11 @@ worded! {
             description: String,
         },
         PriceIsFixed { description: String },
+        ItemArchived { description: String },
+        CodeInUse { scanned: String, description: String },
+        NotAnItemCode,
+        ItemNameNeeded,
+        UnknownDepartment,
         SerialNeeded {
             scanned: String,
             description: String,
@@ -141,7 +150,6 @@ worded! {
         UnknownTicket { slip: String },
         DayOpen { day: BusinessDay },
         StoreClosed { day: BusinessDay },
-        NoDayOpen,
         BadDay { day: String },
         DrawerOpen,
         NoDrawer,
@@ -175,6 +183,7 @@ worded! {
         NotForRefunds,
         CurrencyNotAccepted { currency: String },
         BadNumber,
+        NotForGiftCards,
         DuplicateVoucher { number: String },
         VoucherUsed { number: String, receipt: String },
         UnknownCredit { number: String },
@@ -216,13 +225,25 @@ worded! {
         CouponUnconfirmed { coupon: String },
         NoSaleAtLane { lane: u32 },
         TakenOver { lane: u32 },
+        RefusedScans { count: usize },
+        NoRefusedScan,
+        OtherSale,
+        TotalChanged { due: Money },
+        NotExecuted,
+        TenderNotAccepted { tender: String },
+        UseStandaloneTerminal {
+            /// The amount to charge, or to refund if it is negative.
+            amount: Money,
+        },
+        BadPaymentTypes,
     }
 }
 
 impl Refusal {
-    /// Returns the message and the hint in the given language, with localized numbers and dates.
-    pub fn localize(&self, language: Language) -> (String, &'static str) {
-        (self.words(language), self.hint_in(language))
+    /// Returns the message and the hint in the given locale, with localized numbers and dates.
+    pub fn localize(&self, locale: impl Into<Locale>) -> (String, &'static str) {
+        let locale = locale.into();
+        (self.words(locale), self.hint_in(locale.language))
     }
 
     /// Returns a suggestion for what the user can do next, in English.

@@ -25,6 +25,17 @@ pub struct Cashier {
     pub since: LocalTime,
 }
 
+/// The reason a register was locked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum LockReason {
+    /// The cashier locked it.
+    Requested,
+    Idle,
+    /// The lane was shut down, or was not running for longer than the idle time.
+    Shutdown,
+}
+
 /// The phase of a cart.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -77,6 +88,9 @@ pub struct Cart {
     /// The number of times the cart has been taken over.
     #[serde(default, skip_serializing_if = "is_default")]
     pub takeovers: u32,
+    /// The scans that were neither sold nor dismissed, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refused_scans: Vec<crate::RefusedScan>,
 }
 
 /// A cash drawer in use.
@@ -90,6 +104,14 @@ pub struct Drawer {
     /// The expected amounts of everything other than local cash, in minor units. Each key is `check`,
     /// `voucher`, or the currency code for foreign cash. Never shown before the drawer is counted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub others: BTreeMap<String, i64>,
+}
+
+/// The money that a lane took while no drawer was open, because nobody had entered a float. The next drawer
+/// starts with it. The fields are those of a [`Drawer`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct UncountedTakings {
+    pub cash_minor: i64,
     pub others: BTreeMap<String, i64>,
 }
 
@@ -133,6 +155,12 @@ impl Cart {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Register {
     pub cashier: Option<Cashier>,
+    /// Whether the register refuses all commands until someone signs in. The cashier and the sale are kept.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub locked: bool,
+    /// The manager or supervisor who has entered their PIN to do office work at this register.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub manager: Option<Box<Cashier>>,
     pub cart: Option<Cart>,
     /// The sequence number of the most recently opened cart.
     pub carts: u64,
@@ -147,6 +175,16 @@ pub struct Register {
     pub day: Option<BusinessDay>,
     #[serde(default)]
     pub drawer: Option<Drawer>,
+    /// The takings since the last Z report that belong to no drawer yet.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub uncounted: UncountedTakings,
+    /// How many of the open cart's first tenders were collected earlier, at another lane or by another
+    /// cashier. Handing them back is a refund.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub prepaid_tenders: usize,
+    /// The business day of the first receipt since the last Z report.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_sale_day: Option<BusinessDay>,
     /// Totals since the last Z report.
     #[serde(default)]
     pub period: Arc<Tally>,
@@ -187,7 +225,10 @@ impl Register {
     pub fn redacted(&self) -> Register {
         let mut redacted = self.active_register().clone();
         redacted.wrong_pins.clone_from(&self.wrong_pins);
+        redacted.locked = self.locked;
+        redacted.manager.clone_from(&self.manager);
         redacted.period = Arc::default();
+        redacted.uncounted = UncountedTakings::default();
         if let Some(drawer) = &mut redacted.drawer {
             drawer.cash_minor = 0;
             drawer.others.clear();

@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Event, Line, Receipt, SaleEvent, StockEvent};
 
+/// The item id of lines that were sold as a custom amount.
+pub const CUSTOM_AMOUNT_ID: &str = "custom-amount";
+
 /// A stock movement other than a sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
@@ -55,12 +58,19 @@ pub struct StockMove<'a> {
 }
 
 impl Line {
-    /// Returns this line's stock movements. For a kit, these are movements of its components. Fees, account
-    /// payments and returns that are not restocked have no stock movements.
+    /// Returns whether this line is a custom amount. Its code is the unknown barcode, or empty.
+    pub fn is_custom_amount(&self) -> bool {
+        self.item.0 == CUSTOM_AMOUNT_ID
+    }
+
+    /// Returns this line's stock movements. For a kit, these are movements of its components. Fees, custom
+    /// amounts, account payments and returns that are not restocked have no stock movements.
     pub fn stock_moves(&self) -> Vec<StockMove<'_>> {
         let detail = &self.detail;
         let sign = match &detail.returned {
-            _ if detail.fee || detail.account.is_some() => return Vec::new(),
+            _ if detail.fee || detail.account.is_some() || self.is_custom_amount() => {
+                return Vec::new();
+            }
             None => -1,
             Some(of) if of.restock => 1,
             Some(_) => return Vec::new(),

@@ -1,10 +1,24 @@
 //! Payment methods.
 
-use catalog::Language;
+use catalog::Locale;
+use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::CartId;
+
 pub const EBT_TENDER_KIND: &str = "ebt";
+/// The prefix that turns a custom tender's name into its kind.
+const CUSTOM_KIND_PREFIX: &str = "custom:";
+
+/// The sale that the cashier saw when taking a payment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExpectedSale {
+    pub cart: CartId,
+    /// The balance due, which is negative for a refund.
+    pub due: Money,
+}
 
 /// A payment method other than cash in the store's currency.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::IntoStaticStr)]
@@ -41,6 +55,12 @@ pub enum PaymentMethod {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         tip: Option<String>,
     },
+    /// A card that a standalone terminal has already charged or refunded.
+    StandaloneCard,
+    /// One of the store's custom tenders.
+    Custom {
+        name: String,
+    },
 }
 
 impl PaymentMethod {
@@ -48,10 +68,28 @@ impl PaymentMethod {
     pub fn kind(&self) -> &'static str {
         self.into()
     }
+
+    /// Returns the kind whose rules and prices apply. A card is a card on any terminal.
+    pub fn rule_kind(&self) -> &'static str {
+        match self {
+            PaymentMethod::StandaloneCard => "card",
+            _ => self.kind(),
+        }
+    }
+}
+
+/// Returns the kind of the custom tender with this name. See [`crate::Tender::kind`].
+pub fn custom_tender_kind(name: &str) -> String {
+    format!("{CUSTOM_KIND_PREFIX}{name}")
+}
+
+/// Returns the name in a custom tender's kind, or `None` for any other kind.
+pub fn custom_tender_name(kind: &str) -> Option<&str> {
+    kind.strip_prefix(CUSTOM_KIND_PREFIX)
 }
 
 /// Returns the localized name of a tender kind (see [`crate::Tender::kind`]), or `None` if this release does
 /// not know the kind.
-pub fn localize_tender_kind(kind: &str, language: Language) -> Option<&'static str> {
-    i18n::TEXTS.find(language, &format!("tender-{kind}"))
+pub fn localize_tender_kind(kind: &str, locale: impl Into<Locale>) -> Option<&str> {
+    custom_tender_name(kind).or_else(|| i18n::TEXTS.find(locale, &format!("tender-{kind}")))
 }

@@ -114,6 +114,18 @@ pub struct BusinessDayError(String);
 #[schemars(with = "String")]
 pub struct BusinessDay(Date);
 
+impl BusinessDay {
+    /// Returns the day before this one.
+    pub fn previous(self) -> BusinessDay {
+        BusinessDay(self.0.yesterday().unwrap_or(self.0))
+    }
+
+    /// Returns the day after this one.
+    pub fn next(self) -> BusinessDay {
+        BusinessDay(self.0.tomorrow().unwrap_or(self.0))
+    }
+}
+
 impl FromStr for BusinessDay {
     type Err = BusinessDayError;
 

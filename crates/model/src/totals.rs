@@ -134,12 +134,22 @@ pub struct Tally {
     pub resumed: u64,
     pub approvals: u64,
     pub no_sales: u64,
+    /// How often the drawer was opened, for any reason.
+    pub drawer_openings: u64,
+    /// How often a tender was voided, or all of a sale's tenders were canceled.
+    pub canceled_payments: u64,
+    /// Payments that were collected earlier or elsewhere and handed back here, by tender kind.
+    #[serde(skip_serializing_if = "Sums::is_empty")]
+    pub refunded_prepayments: Sums,
+    /// Bottle return lines and their refunds, as a positive amount.
+    #[serde(skip_serializing_if = "is_default")]
+    pub bottle_returns: Sum,
     pub floats: Sum,
     pub drops: Sum,
     pub paid_in: Sum,
     pub paid_out: Sum,
     /// Cash paid toward sales that were suspended here, minus cash already paid toward sales that were
-    /// resumed here.
+    /// resumed here and not refunded.
     ///
     /// A receipt attributes all of its cash to the lane that completes the sale, even if another lane took
     /// some of it. This value corrects the expected drawer contents accordingly.
@@ -175,16 +185,15 @@ impl Tally {
                 | Event::Sale(SaleEvent::Surrendered { .. })
                 | Event::Sale(SaleEvent::Resumed { .. })
                 | Event::Session(SessionEvent::Approved { .. })
-                | Event::Drawer(DrawerEvent::NoSale { .. })
-                | Event::Drawer(DrawerEvent::DrawerOpened { .. })
-                | Event::Drawer(DrawerEvent::CashMoved { .. })
+                | Event::Drawer(DrawerEvent::PrepaymentRefunded { .. })
                 | Event::Drawer(DrawerEvent::TenderDropped { .. })
                 | Event::Drawer(DrawerEvent::DrawerCounted { .. })
-        )
+        ) || event.opens_drawer()
     }
 
     /// Adds an event. Events that do not affect reports are ignored.
     pub fn add(&mut self, event: &Event) {
+        self.drawer_openings += u64::from(event.opens_drawer());
         match event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => self.add_receipt(receipt),
             Event::Sale(SaleEvent::CartVoided { .. }) => self.voided_sales += 1,
@@ -205,13 +214,30 @@ impl Tally {
                     .saturating_add(drawer_cash_change(event));
             }
             Event::Session(SessionEvent::Approved { .. }) => self.approvals += 1,
-            Event::Drawer(DrawerEvent::NoSale { .. }) => self.no_sales += 1,
-            Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
-                self.floats.add(float.minor())
+            Event::Cart(CartEvent::TenderVoided { .. } | CartEvent::TendersCanceled { .. }) => {
+                self.canceled_payments += 1
             }
-            Event::Drawer(DrawerEvent::CashMoved {
+            Event::Drawer(event) => self.add_drawer_event(event),
+            _ => {}
+        }
+    }
+
+    fn add_drawer_event(&mut self, event: &DrawerEvent) {
+        match event {
+            DrawerEvent::NoSale { .. } => self.no_sales += 1,
+            DrawerEvent::DrawerOpened { float, .. } => self.floats.add(float.minor()),
+            DrawerEvent::PrepaymentRefunded { tenders, .. } => {
+                for (kind, amount) in tenders {
+                    add_to(&mut self.refunded_prepayments, kind, amount.minor());
+                    // Resuming the sale deducted this cash. It moves to the row for refunds.
+                    if kind == "cash" {
+                        self.suspended_cash = self.suspended_cash.saturating_add(amount.minor());
+                    }
+                }
+            }
+            DrawerEvent::CashMoved {
                 movement, amount, ..
-            }) => match movement {
+            } => match movement {
                 CashMovement::Drop => self.drops.add(amount.minor()),
                 CashMovement::PayIn => self.paid_in.add(amount.minor()),
                 CashMovement::PayOut if failpoints::is("pay-out-counted-as-pay-in") => {
@@ -219,16 +245,16 @@ impl Tally {
                 }
                 CashMovement::PayOut => self.paid_out.add(amount.minor()),
             },
-            Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
+            DrawerEvent::TenderDropped { kind, amount, .. } => {
                 let sum = self.counts.entry(kind.clone()).or_default();
                 sum.dropped = sum.dropped.saturating_add(amount.minor());
             }
-            Event::Drawer(DrawerEvent::DrawerCounted {
+            DrawerEvent::DrawerCounted {
                 counted,
                 expected,
                 others,
                 ..
-            }) => {
+            } => {
                 let over = counted.minor().saturating_sub(expected.minor());
                 self.over_short.add(over);
                 self.add_drawer_count(expected.currency().code(), *counted, *expected);
@@ -278,6 +304,9 @@ impl Tally {
             let cost = totals.lines.iter().find(|total| total.line == line.number);
             let net = cost.map_or(0, |cost| cost.net().minor());
             add_to(&mut self.departments, &line.department.0, net);
+            if line.is_bottle_return() {
+                self.bottle_returns.add(line.refund_minor());
+            }
         }
         for tax in &totals.taxes {
             let exempt = if tax.exempt { " exempt" } else { "" };
@@ -324,6 +353,7 @@ impl Tally {
             (&mut self.paid_out, &other.paid_out),
             (&mut self.over_short, &other.over_short),
             (&mut self.tips, &other.tips),
+            (&mut self.bottle_returns, &other.bottle_returns),
             (&mut self.surcharges, &other.surcharges),
         ];
         for (sum, more) in pairs {
@@ -339,6 +369,7 @@ impl Tally {
             (&mut self.promotions, &other.promotions),
             (&mut self.hours, &other.hours),
             (&mut self.cashiers, &other.cashiers),
+            (&mut self.refunded_prepayments, &other.refunded_prepayments),
         ];
         for (sums, more) in named {
             merge_all(sums, more);
@@ -356,6 +387,8 @@ impl Tally {
             (&mut self.resumed, other.resumed),
             (&mut self.approvals, other.approvals),
             (&mut self.no_sales, other.no_sales),
+            (&mut self.drawer_openings, other.drawer_openings),
+            (&mut self.canceled_payments, other.canceled_payments),
         ];
         for (count, more) in counts {
             *count = count.saturating_add(more);
@@ -366,9 +399,10 @@ impl Tally {
     }
 
     /// Returns the expected cash in the drawer: floats, cash tenders, pay-ins and cash paid on suspended
-    /// sales, minus drops and payouts.
+    /// sales, minus drops, payouts and refunded prepayments.
     pub fn expected_cash_minor(&self) -> i64 {
-        let taken = self.tenders.get("cash").map_or(0, |sum| sum.amount);
+        let cash = |sums: &Sums| sums.get("cash").map_or(0, |sum| sum.amount);
+        let taken = cash(&self.tenders).saturating_sub(cash(&self.refunded_prepayments));
         [
             self.floats.amount,
             taken,
@@ -414,8 +448,8 @@ fn is_zero(amount: &i64) -> bool {
 }
 
 /// Returns the net amount of each tender on a receipt. Change is always deducted from cash.
-fn net_tender_amounts(receipt: &Receipt) -> Vec<(&'static str, i64)> {
-    let mut net: Vec<(&'static str, i64)> = receipt
+fn net_tender_amounts(receipt: &Receipt) -> Vec<(&str, i64)> {
+    let mut net: Vec<(&str, i64)> = receipt
         .tenders
         .iter()
         .map(|tender| (tender.kind(), tender.amount().minor()))

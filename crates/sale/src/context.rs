@@ -218,7 +218,7 @@ impl Context<'_> {
     ) -> Result<(), Refusal> {
         let name = resource.display_name();
         if self.request_from_chain(resource, !can_pay) && !can_pay {
-            let resource = name.localize(self.reference.settings().language);
+            let resource = name.localize(self.reference.settings().locale());
             return Err(Refusal::BalanceAtOtherStore { what: resource });
         }
         Ok(())

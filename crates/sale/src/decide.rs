@@ -8,12 +8,13 @@ use model::{
     is_suspend_ticket,
 };
 
+use crate::cart::custom_amounts::{self, CustomAmountArgs};
 use crate::cart::open::{open_cart, refuse_if_paying, with_cart};
-use crate::cart::{items, lines, scan, suspend, takeover};
+use crate::cart::{items, lines, refused_scans, scan, suspend, takeover};
 use crate::context::{Decision, finish_decision};
 use crate::input::{reject_card_data, reject_invalid_events};
 use crate::office::{counting, customers, drawer, stock};
-use crate::payment::{accounts, card, methods, tender};
+use crate::payment::{accounts, card, methods, prepayments, tender};
 use crate::pricing::{limits, reprice, terms};
 use crate::reservations::gate;
 use crate::reservations::gate::moves_money;
@@ -21,7 +22,7 @@ use crate::returns::receipted::ReturnArgs;
 use crate::returns::{bottles, lookup, receipted, refunds, unreceipted, voids};
 use crate::session::employees::{Operator, approval_reason, authenticate, require_reason};
 use crate::session::training::{has_external_effects, wrap};
-use crate::session::{employees, training};
+use crate::session::{employees, lock, training};
 use crate::{Context, DecideError, Reservations};
 
 /// Decides a command. On success, returns a nonempty list of events to journal in order.
@@ -44,27 +45,40 @@ pub fn decide_without_fetching(
 
 fn authenticate_and_decide(register: &Register, command: &Command, ctx: &Context<'_>) -> Decision {
     if let Command::Session(SessionCommand::SignIn { employee, pin }) = command {
-        return sign_in(register, employee, pin, ctx);
+        return lock::sign_in(register, employee, pin, ctx);
+    }
+    if register.locked {
+        return Err(Refusal::Locked);
     }
     let cashier = match command {
         Command::Session(SessionCommand::SignOut) => register.cashier.as_ref(),
         _ => employees::active_cashier(register, ctx),
     };
     let cashier = cashier.ok_or(Refusal::NotSignedIn)?;
-    if let Command::Session(SessionCommand::Approved {
-        employee,
-        pin,
-        command,
-        reason,
-    }) = command
-    {
-        return decide_with_approval(register, cashier, (employee, pin), (command, reason), ctx);
+    match command {
+        Command::Session(SessionCommand::Approved {
+            employee,
+            pin,
+            command,
+            reason,
+            ..
+        }) => decide_with_approval(register, cashier, (employee, pin), (command, reason), ctx),
+        Command::Session(SessionCommand::Lock) => {
+            lock::lock_register(register, model::LockReason::Requested, ctx)
+        }
+        Command::Session(SessionCommand::BeginManagerAccess { employee, pin }) => {
+            lock::begin_manager_access(register, employee, pin, ctx)
+        }
+        Command::Session(SessionCommand::EndManagerAccess) => {
+            Ok(vec![Event::Session(SessionEvent::ManagerAccessEnded {
+                at: ctx.now,
+            })])
+        }
+        _ => {
+            let approver = lock::responsible_manager(register, command, ctx);
+            decide_as(register, &Operator { cashier, approver }, command, ctx)
+        }
     }
-    let operator = Operator {
-        cashier,
-        approver: None,
-    };
-    decide_as(register, &operator, command, ctx)
 }
 
 /// Decides a command on behalf of an operator who is already authenticated.
@@ -138,11 +152,18 @@ fn dispatch(
             | SessionCommand::Approved { .. }
             | SessionCommand::AtRisk { .. }
             | SessionCommand::ConfirmDate { .. }
+            | SessionCommand::Lock
+            | SessionCommand::BeginManagerAccess { .. }
+            | SessionCommand::EndManagerAccess
             | SessionCommand::BeginTraining
             | SessionCommand::EndTraining,
         ) => Err(Refusal::NotApprovable),
         Command::Cart(command) => decide_cart_command(register, operator, command, ctx),
-        Command::Item(command) => decide_item_command(register, operator, command, ctx),
+        Command::Item(command) => {
+            let mut events = decide_item_command(register, operator, command, ctx)?;
+            events.extend(refused_scans::clear_sold(register, command));
+            Ok(events)
+        }
         Command::Pricing(command) => decide_pricing_command(register, operator, command, ctx),
         Command::Tender(command) => decide_tender_command(register, operator, command, ctx),
         Command::Return(command) => decide_return_command(register, operator, command, ctx),
@@ -233,6 +254,26 @@ fn decide_item_command(
             };
             scan::scan(register, code, &details, ctx)
         }
+        ItemCommand::RecordRefusedScan { scan } => refused_scans::record(register, scan, ctx),
+        ItemCommand::DismissScan { code } => refused_scans::dismiss(register, code.as_deref()),
+        ItemCommand::CustomAmount {
+            price,
+            quantity,
+            code,
+            department,
+            tax,
+            age_min,
+        } => {
+            let args = CustomAmountArgs {
+                price,
+                quantity: quantity.as_deref(),
+                code: code.as_deref(),
+                department: department.as_ref(),
+                tax: tax.as_ref(),
+                age_min: *age_min,
+            };
+            custom_amounts::sell(register, operator, &args, ctx)
+        }
         ItemCommand::ConfirmAge { years } => confirm_age(register, operator.cashier, *years, ctx),
         ItemCommand::ConfirmBirthDate { born } => {
             let years = ctx.now.years_since(born.trim());
@@ -251,30 +292,41 @@ fn decide_tender_command(
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        TenderCommand::TenderCash { amount } => {
+        TenderCommand::TenderCash { amount, expect } => {
+            tender::check_sale(register, "cash", *expect, ctx)?;
             tender::tender_cash(register, operator, amount.as_deref(), ctx)
         }
-        TenderCommand::Tender { with, amount } => {
+        TenderCommand::Tender {
+            with,
+            amount,
+            expect,
+        } => {
+            tender::check_sale(register, with.rule_kind(), *expect, ctx)?;
             methods::pay_with(register, operator, with, amount.as_deref(), ctx)
         }
         TenderCommand::PayAccount { amount } => {
             accounts::add_payment(register, amount.as_deref(), ctx)
         }
         TenderCommand::VoidTender { number } => {
-            match card::void(register, operator, *number, ctx) {
-                Some(decision) => decision,
-                None => tender::void(register, *number, ctx),
-            }
+            prepayments::check_refund(register, operator, Some(*number), ctx)?;
+            card::void(register, operator, *number, ctx).unwrap_or_else(|| {
+                let refund = prepayments::refund_event(register, Some(*number), operator.id(), ctx);
+                let voided = tender::void(register, *number, ctx)?;
+                Ok(refund.into_iter().chain(voided).collect())
+            })
         }
         TenderCommand::CancelTender => {
             let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
             match cart.phase {
                 CartPhase::Paying { .. } => {
                     card::check_no_card_payments(cart)?;
-                    Ok(vec![match &cart.voids {
+                    prepayments::check_refund(register, operator, None, ctx)?;
+                    let refund = prepayments::refund_event(register, None, operator.id(), ctx);
+                    let canceled = match &cart.voids {
                         Some(void) => voids::abandon(void, cart.id, ctx),
                         None => Event::Cart(CartEvent::TendersCanceled { cart: cart.id }),
-                    }])
+                    };
+                    Ok(refund.into_iter().chain([canceled]).collect())
                 }
                 CartPhase::Selling => Err(Refusal::NotPaying),
             }
@@ -307,7 +359,24 @@ fn decide_return_command(
                 reason,
                 restock: *restock,
             };
-            receipted::add_return(register, operator, &request, ctx)
+            receipted::add_returns(register, operator, vec![request], &[], ctx)
+        }
+        ReturnCommand::ReturnLines {
+            receipt,
+            lines,
+            reason,
+            restock,
+            serials,
+        } => {
+            let requests = lines.iter().map(|line| ReturnArgs {
+                serial: None,
+                receipt,
+                line: line.line,
+                quantity: line.quantity.as_deref(),
+                reason,
+                restock: *restock,
+            });
+            receipted::add_returns(register, operator, requests.collect(), serials, ctx)
         }
         ReturnCommand::ReturnUnreceipted {
             code,
@@ -361,6 +430,7 @@ pub fn refusal_events(
             vec![Event::Session(SessionEvent::SignedOut { at: ctx.now })]
         }
         Command::Session(SessionCommand::SignIn { employee, .. })
+        | Command::Session(SessionCommand::BeginManagerAccess { employee, .. })
         | Command::Session(SessionCommand::Approved { employee, .. }) => {
             wrong_pin_events(employee, refusal, ctx)
         }
@@ -459,26 +529,6 @@ fn void_cart(
     Ok(vec![Event::Sale(SaleEvent::CartVoided {
         cart: cart.id,
         reason: employees::require_reason(reason)?,
-        at: ctx.now,
-    })])
-}
-
-fn sign_in(
-    register: &Register,
-    employee: &catalog::EmployeeId,
-    pin: &Pin,
-    ctx: &Context<'_>,
-) -> Decision {
-    if let Some(cashier) = &register.cashier {
-        return Err(Refusal::AlreadySignedIn {
-            name: cashier.name.clone(),
-        });
-    }
-    let found = employees::authenticate(register, employee, pin, ctx)?;
-    Ok(vec![Event::Session(SessionEvent::SignedIn {
-        employee: found.employee,
-        name: found.name,
-        role: found.role,
         at: ctx.now,
     })])
 }

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use catalog::ResourceKind;
+use catalog::{EmployeeId, ResourceKind, Role};
 use model::{
     CardEvent, CardOperation, Cart, CartEvent, CartId, CartPhase, Cashier, CustomerEvent,
     CustomerSnapshot, DayRisk, Demand, Drawer, DrawerEvent, Event, LimitedResource, Line,
-    PendingCardRequest, Register, Reservation, SaleEvent, SessionEvent, Tally, Tender, Terms,
-    Training, TrainingEvent, drawer_cash_change,
+    LocalTime, PendingCardRequest, Register, Reservation, SaleEvent, SessionEvent, Tally, Tender,
+    Terms, Training, TrainingEvent, drawer_cash_change,
 };
 use money::Money;
 
+use crate::cart::refused_scans;
 use crate::office::signing;
 
 /// Applies one event to the register. Events come from `decide` or from the journal, in order. An event that
@@ -19,6 +20,11 @@ use crate::office::signing;
 pub fn evolve(register: &mut Register, event: &Event) {
     update_totals(register, event);
     signing::evolve(register, event);
+    // The cashier is selling again, so the manager has left.
+    if let Event::Cart(CartEvent::LineAdded { .. } | CartEvent::Tendered { .. }) = event {
+        register.manager = None;
+    }
+    crate::payment::prepayments::evolve(register, event);
     match event {
         Event::Session(event) => evolve_session(register, event),
         Event::Sale(event) => evolve_sale(register, event),
@@ -30,6 +36,9 @@ pub fn evolve(register: &mut Register, event: &Event) {
             {
                 evolve_cart(open, event);
                 open.terms.ebt_by_line = ebt_by_line(&open.tenders);
+                if matches!(event, CartEvent::ScanDismissed { .. }) {
+                    register.cart.take_if(|open| refused_scans::is_blank(open));
+                }
             }
         }
         Event::Card(event) => evolve_cards(register, event),
@@ -60,6 +69,12 @@ pub fn skip_quarantined(register: &mut Register, event: Option<&Event>) {
 }
 
 fn evolve_session(register: &mut Register, event: &SessionEvent) {
+    let person = |employee: &EmployeeId, name: &String, role: &Role, at: &LocalTime| Cashier {
+        employee: employee.clone(),
+        name: name.clone(),
+        role: *role,
+        since: *at,
+    };
     match event {
         SessionEvent::SignedIn {
             employee,
@@ -68,22 +83,43 @@ fn evolve_session(register: &mut Register, event: &SessionEvent) {
             at,
         } => {
             register.wrong_pins.reset(employee);
-            register.cashier = Some(Cashier {
-                employee: employee.clone(),
-                name: name.clone(),
-                role: *role,
-                since: *at,
-            });
+            set_cashier(register, Some(person(employee, name, role, at)));
         }
         SessionEvent::SignInFailed { employee, at } => {
             register.wrong_pins.record_failure(employee, *at)
         }
-        SessionEvent::SignedOut { .. } => register.cashier = None,
-        SessionEvent::Approved { by, .. } | SessionEvent::ApprovedRemotely { by, .. } => {
-            register.wrong_pins.reset(by)
+        SessionEvent::SignedOut { .. } => set_cashier(register, None),
+        SessionEvent::Locked { .. } => (register.locked, register.manager) = (true, None),
+        SessionEvent::Unlocked { by, .. } => {
+            register.wrong_pins.reset(by);
+            register.locked = false;
         }
+        SessionEvent::ManagerAccessStarted {
+            employee,
+            name,
+            role,
+            at,
+        } => {
+            register.wrong_pins.reset(employee);
+            register.manager = Some(Box::new(person(employee, name, role, at)));
+        }
+        SessionEvent::ManagerAccessEnded { .. } => register.manager = None,
+        SessionEvent::PinRecovered { employee, .. } => {
+            register.wrong_pins.reset(employee);
+            register.wrong_pins.reset(&model::recovery_attempt_id());
+        }
+        SessionEvent::Approved { by, .. }
+        | SessionEvent::ApprovedRemotely { by, .. }
+        | SessionEvent::ApprovalDeclined { by, .. } => register.wrong_pins.reset(by),
         SessionEvent::DateConfirmed { .. } => {}
     }
+}
+
+fn set_cashier(register: &mut Register, cashier: Option<Cashier>) {
+    if let Some(training) = &mut register.training {
+        training.register.cashier.clone_from(&cashier);
+    }
+    (register.cashier, register.locked, register.manager) = (cashier, false, None);
 }
 
 /// Applies events that open or close a cart.
@@ -122,12 +158,14 @@ fn evolve_sale(register: &mut Register, event: &SaleEvent) {
                 offers: Vec::new(),
                 reservations: Vec::new(),
                 takeovers: 0,
+                refused_scans: Vec::new(),
             });
         }
         SaleEvent::CartVoided { cart, .. } => close_cart(register, *cart),
         SaleEvent::Completed { cart, receipt } => {
             close_cart(register, *cart);
             register.receipts += 1;
+            register.first_sale_day.get_or_insert(receipt.day);
             register.cards.record_uncharged(receipt);
             register.last_receipt = Some(receipt.clone());
         }
@@ -145,11 +183,12 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
         DrawerEvent::DayOpened { day, .. } => register.day = Some(*day),
         DrawerEvent::DayClosed { .. } => register.day = None,
         DrawerEvent::DrawerOpened { float, by, at } => {
+            let takings = std::mem::take(&mut register.uncounted);
             register.drawer = Some(Drawer {
                 assigned: by.clone(),
                 opened_at: *at,
-                cash_minor: float.minor(),
-                others: BTreeMap::new(),
+                cash_minor: float.minor().saturating_add(takings.cash_minor),
+                others: takings.others,
             });
         }
         DrawerEvent::DrawerAssigned { employee, .. } => {
@@ -161,10 +200,13 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
         DrawerEvent::ReportedZ { number, .. } => {
             register.reports_z = *number;
             register.period = Arc::default();
+            register.uncounted = model::UncountedTakings::default();
+            register.first_sale_day = None;
         }
         DrawerEvent::NoSale { .. }
         | DrawerEvent::StoreClosed { .. }
         | DrawerEvent::CashMoved { .. }
+        | DrawerEvent::PrepaymentRefunded { .. }
         | DrawerEvent::TenderDropped { .. } => {}
     }
 }
@@ -194,10 +236,13 @@ fn update_totals(register: &mut Register, event: &Event) {
     if Tally::counts(event) {
         Arc::make_mut(&mut register.period).add(event);
     }
-    if let Some(drawer) = &mut register.drawer {
-        drawer.cash_minor = drawer.cash_minor.saturating_add(drawer_cash_change(event));
-        update_other_tenders(&mut drawer.others, event);
-    }
+    let uncounted = &mut register.uncounted;
+    let (cash_minor, others) = match &mut register.drawer {
+        Some(drawer) => (&mut drawer.cash_minor, &mut drawer.others),
+        None => (&mut uncounted.cash_minor, &mut uncounted.others),
+    };
+    *cash_minor = cash_minor.saturating_add(drawer_cash_change(event));
+    update_other_tenders(others, event);
 }
 
 fn close_cart(register: &mut Register, cart: CartId) {
@@ -278,6 +323,10 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
         }
         CartEvent::ReservationsHeld { reservations, .. } => {
             cart.reservations.clone_from(reservations)
+        }
+        CartEvent::ScanRefused { scan, .. } => refused_scans::insert(cart, scan),
+        CartEvent::ScanDismissed { code, .. } => {
+            cart.refused_scans.retain(|scan| scan.code != *code)
         }
         CartEvent::CouponAdded { coupon, .. } => cart.terms.coupons.push(coupon.clone()),
         CartEvent::CouponRemoved { number, .. } => {

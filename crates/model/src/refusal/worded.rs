@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{CodeError, CustomerField, ItemId, Language, Role};
-use i18n::{TEXTS, amount, code, quantity, role, with};
+use catalog::{CodeError, CustomerField, ItemId, Locale, Role};
+use i18n::{FluentValue, TEXTS, amount, code, quantity, role, with};
 use money::{Money, MoneyError, Quantity, QuantityError, Unit};
 
 use super::Reason;
@@ -58,10 +58,11 @@ macro_rules! worded {
                 $crate::refusal::worded::id(self.parts().0)
             }
 
-            pub fn words(&self, language: ::catalog::Language) -> String {
+            pub fn words(&self, locale: impl Into<::catalog::Locale>) -> String {
+                let locale = locale.into();
                 let parts = self.parts().1.into_iter();
-                let with = parts.map(|(name, value)| (name, ::i18n::text(value.format_argument(name, language))));
-                ::i18n::TEXTS.format(language, &self.id(), with)
+                let with = parts.map(|(name, value)| (name, value.to_fluent(name, locale)));
+                ::i18n::TEXTS.format(locale, &self.id(), with)
             }
         }
 
@@ -92,18 +93,26 @@ pub(super) fn id(name: &str) -> String {
 /// A value that can be formatted as a message argument. Dates, quantities and tender types are plain strings,
 /// so the field name determines how they are formatted.
 pub(super) trait MessageArgument {
-    fn format_argument(&self, name: &str, language: Language) -> String;
+    fn format_argument(&self, name: &str, locale: Locale) -> String;
+
+    fn to_fluent(&self, name: &str, locale: Locale) -> FluentValue<'static> {
+        i18n::text(self.format_argument(name, locale))
+    }
 }
 
 impl MessageArgument for String {
-    fn format_argument(&self, name: &str, language: Language) -> String {
+    fn format_argument(&self, name: &str, locale: Locale) -> String {
         match name {
-            "left" => language.format_decimal(self),
-            "day" | "expires" | "best_before" => language.format_date(self),
-            "tender" => match TEXTS.find(language, &format!("with-{self}")) {
+            "left" => locale.format_decimal(self),
+            "day" | "expires" | "best_before" => locale.format_date(self),
+            "time" => locale.format_time(self),
+            "tender" => match TEXTS.find(locale, &format!("with-{self}")) {
                 Some(known) => known.to_owned(),
                 // A tender kind from a later release, or one defined by the store.
-                None => with::Other { tender: self }.localize(language),
+                None => with::Other {
+                    tender: crate::custom_tender_name(self).unwrap_or(self),
+                }
+                .localize(locale),
             },
             _ => self.clone(),
         }
@@ -111,8 +120,8 @@ impl MessageArgument for String {
 }
 
 impl MessageArgument for Money {
-    fn format_argument(&self, name: &str, language: Language) -> String {
-        let amount = language.format_decimal(&self.to_string());
+    fn format_argument(&self, name: &str, locale: Locale) -> String {
+        let amount = locale.format_amount(self);
         match name {
             // This amount is in a foreign currency.
             "given" => format!("{amount} {}", self.currency()),
@@ -122,86 +131,91 @@ impl MessageArgument for Money {
 }
 
 impl MessageArgument for Quantity {
-    fn format_argument(&self, _: &str, language: Language) -> String {
-        language.format_decimal(&self.to_string())
+    fn format_argument(&self, _: &str, locale: Locale) -> String {
+        locale.format_decimal(self)
     }
 }
 
 impl MessageArgument for BusinessDay {
-    fn format_argument(&self, _: &str, language: Language) -> String {
-        language.format_date(&self.to_string())
+    fn format_argument(&self, _: &str, locale: Locale) -> String {
+        locale.format_date(self)
     }
 }
 
 impl MessageArgument for Role {
-    fn format_argument(&self, _: &str, language: Language) -> String {
+    fn format_argument(&self, _: &str, locale: Locale) -> String {
         let role = match self {
             Role::Cashier => role::CASHIER,
             Role::Supervisor => role::SUPERVISOR,
             Role::Manager => role::MANAGER,
         };
-        role.localize(language).to_owned()
+        role.localize(locale).to_owned()
     }
 }
 
 impl MessageArgument for CustomerField {
     /// Returns the field's name. If the argument is named `form`, returns a description of the field's
     /// expected format instead.
-    fn format_argument(&self, name: &str, language: Language) -> String {
+    fn format_argument(&self, name: &str, locale: Locale) -> String {
         let field = self.name().replace('_', "-");
         let id = match name {
             "form" => format!("form-{field}"),
             _ => format!("field-{field}"),
         };
-        TEXTS.format(language, &id, [])
+        TEXTS.format(locale, &id, [])
     }
 }
 
 /// Formats kit choices as a comma-separated list.
 impl MessageArgument for BTreeMap<ItemId, String> {
-    fn format_argument(&self, _: &str, _: Language) -> String {
+    fn format_argument(&self, _: &str, _: Locale) -> String {
         let names: Vec<&str> = self.values().map(String::as_str).collect();
         names.join(", ")
     }
 }
 
 impl MessageArgument for Reason {
-    fn format_argument(&self, _: &str, language: Language) -> String {
-        self.words(language)
+    fn format_argument(&self, _: &str, locale: Locale) -> String {
+        self.words(locale)
     }
 }
 
 impl<T: MessageArgument> MessageArgument for Box<T> {
-    fn format_argument(&self, name: &str, language: Language) -> String {
-        self.as_ref().format_argument(name, language)
+    fn format_argument(&self, name: &str, locale: Locale) -> String {
+        self.as_ref().format_argument(name, locale)
     }
 }
 
-macro_rules! as_displayed {
+/// Passes integers as numbers, so that a message can select a plural form.
+macro_rules! as_number {
     ($($type:ty),*) => {
         $(impl MessageArgument for $type {
-            fn format_argument(&self, _: &str, _: Language) -> String {
+            fn format_argument(&self, _: &str, _: Locale) -> String {
                 self.to_string()
+            }
+
+            fn to_fluent(&self, _: &str, _: Locale) -> FluentValue<'static> {
+                i18n::number(*self)
             }
         })*
     };
 }
 
-as_displayed!(u8, u32, usize, i64);
+as_number!(u8, u32, usize, i64);
 
 impl MessageArgument for Unit {
-    fn format_argument(&self, _: &str, _: Language) -> String {
+    fn format_argument(&self, _: &str, _: Locale) -> String {
         self.symbol().to_owned()
     }
 }
 
 impl MessageArgument for MoneyError {
-    fn format_argument(&self, _: &str, language: Language) -> String {
+    fn format_argument(&self, _: &str, locale: Locale) -> String {
         match self {
-            MoneyError::NotACurrency(text) => amount::NotACurrency { text }.localize(language),
-            MoneyError::NotAnAmount(text) => amount::NotAnAmount { text }.localize(language),
-            MoneyError::OutOfRange(text) => amount::OutOfRange { text }.localize(language),
-            MoneyError::NotARate(text) => amount::NotARate { text }.localize(language),
+            MoneyError::NotACurrency(text) => amount::NotACurrency { text }.localize(locale),
+            MoneyError::NotAnAmount(text) => amount::NotAnAmount { text }.localize(locale),
+            MoneyError::OutOfRange(text) => amount::OutOfRange { text }.localize(locale),
+            MoneyError::NotARate(text) => amount::NotARate { text }.localize(locale),
             MoneyError::TooPrecise {
                 text,
                 digits,
@@ -212,34 +226,34 @@ impl MessageArgument for MoneyError {
                     digits,
                     currency,
                 };
-                too_precise.localize(language)
+                too_precise.localize(locale)
             }
         }
     }
 }
 
 impl MessageArgument for QuantityError {
-    fn format_argument(&self, _: &str, language: Language) -> String {
+    fn format_argument(&self, _: &str, locale: Locale) -> String {
         match self {
-            QuantityError::NotAQuantity(text) => quantity::NotAQuantity { text }.localize(language),
-            QuantityError::OutOfRange(text) => quantity::OutOfRange { text }.localize(language),
-            QuantityError::NotWhole(text) => quantity::NotWhole { text }.localize(language),
-            QuantityError::TooPrecise(text) => quantity::TooPrecise { text }.localize(language),
+            QuantityError::NotAQuantity(text) => quantity::NotAQuantity { text }.localize(locale),
+            QuantityError::OutOfRange(text) => quantity::OutOfRange { text }.localize(locale),
+            QuantityError::NotWhole(text) => quantity::NotWhole { text }.localize(locale),
+            QuantityError::TooPrecise(text) => quantity::TooPrecise { text }.localize(locale),
         }
     }
 }
 
 impl MessageArgument for CodeError {
-    fn format_argument(&self, _: &str, language: Language) -> String {
+    fn format_argument(&self, _: &str, locale: Locale) -> String {
         match self {
-            CodeError::Empty => code::EMPTY.localize(language).to_owned(),
-            CodeError::TooLong => code::TOO_LONG.localize(language).to_owned(),
-            CodeError::NotACode(text) => code::NotACode { text }.localize(language),
-            CodeError::NotAPlu(text) => code::NotAPlu { text }.localize(language),
-            CodeError::NothingEmbedded(text) => code::NothingEmbedded { text }.localize(language),
-            CodeError::InvalidElement { ai, .. } => code::WrongElement { ai }.localize(language),
+            CodeError::Empty => code::EMPTY.localize(locale).to_owned(),
+            CodeError::TooLong => code::TOO_LONG.localize(locale).to_owned(),
+            CodeError::NotACode(text) => code::NotACode { text }.localize(locale),
+            CodeError::NotAPlu(text) => code::NotAPlu { text }.localize(locale),
+            CodeError::NothingEmbedded(text) => code::NothingEmbedded { text }.localize(locale),
+            CodeError::InvalidElement { ai, .. } => code::WrongElement { ai }.localize(locale),
             CodeError::WrongCheckDigit { text, expected } => {
-                code::WrongCheckDigit { text, expected }.localize(language)
+                code::WrongCheckDigit { text, expected }.localize(locale)
             }
             CodeError::WrongValueDigit {
                 text,
@@ -251,7 +265,7 @@ impl MessageArgument for CodeError {
                     found,
                     expected,
                 };
-                wrong.localize(language)
+                wrong.localize(locale)
             }
         }
     }
@@ -260,6 +274,8 @@ impl MessageArgument for CodeError {
 #[cfg(test)]
 mod tests {
     use std::collections::{BTreeMap, BTreeSet};
+
+    use catalog::Language;
 
     use super::*;
     use crate::Refusal;

@@ -98,6 +98,7 @@ pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<
         offers: Vec::new(),
         reservations: Vec::new(),
         takeovers: 0,
+        refused_scans: Vec::new(),
         id: CartId {
             lane: ctx.lane,
             number: register.carts + 1,

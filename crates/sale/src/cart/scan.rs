@@ -9,6 +9,7 @@ use money::{Quantity, Unit};
 
 use crate::Context;
 use crate::cart::barcodes::{CodeMatch, Coupon, display_code, find_code};
+use crate::cart::custom_amounts::untaxed;
 use crate::cart::items::{FoundItem, ScanDetails, linked_quantity};
 use crate::cart::open::{refuse_if_paying, with_cart_events};
 use crate::cart::{items, kits};
@@ -115,10 +116,15 @@ fn add_coupon(register: &Register, coupon: Coupon, ctx: &Context<'_>) -> Decisio
     }
 }
 
-/// Refuses expired items and recalled lots. Items past their best-before date are sold if the store allows
-/// it.
+/// Refuses archived and expired items, and recalled lots. Items past their best-before date are sold if the
+/// store allows it.
 pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(), Refusal> {
     let description = || found.item.description.clone();
+    if found.item.archived {
+        return Err(Refusal::ItemArchived {
+            description: description(),
+        });
+    }
     // ISO dates can be compared as strings.
     let is_past = |day: &&String| **day < ctx.now.business_day().to_string();
     if let Some(expires) = found.marks.expires.as_ref().filter(is_past) {
@@ -220,6 +226,10 @@ fn line_tax(item: &Item, ctx: &Context<'_>) -> Result<LineTax, Refusal> {
     let tax = ctx
         .reference
         .tax(&item.tax)
+        .or_else(|| {
+            let none = untaxed(ctx.reference.settings().language);
+            (none.id == item.tax).then_some(none)
+        })
         .ok_or_else(|| Refusal::TaxMissing {
             tax: item.tax.to_string(),
         })?;

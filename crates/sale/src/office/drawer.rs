@@ -2,7 +2,8 @@
 
 use catalog::{EmployeeId, Permission, Settings};
 use model::{
-    BusinessDay, CashMovement, Drawer, DrawerEvent, Event, Reason, Refusal, Register, truncate_text,
+    BusinessDay, CashMovement, Drawer, DrawerEvent, Event, LocalTime, Reason, Refusal, Register,
+    truncate_text,
 };
 use money::{Currency, Money};
 
@@ -32,6 +33,27 @@ pub(crate) fn day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
         None => ctx
             .now
             .business_day_starting_at(ctx.reference.settings().day_starts_at_hour),
+    }
+}
+
+/// Until this hour, closing the day means the day before, if the lane has not closed that day yet.
+const NIGHT_ENDS_AT_HOUR: u8 = 5;
+
+/// Returns the business day that ends if the lane closes its day at `now`.
+///
+/// Unless a day was opened explicitly, it is one of the days on which the lane has sold since its last Z
+/// report. A store that closes after midnight, or only the next morning, therefore does not close a day that
+/// has barely begun.
+pub fn day_to_close(register: &Register, now: LocalTime, settings: &Settings) -> BusinessDay {
+    let hour = settings.day_starts_at_hour;
+    let last_sale_day = register.last_receipt.as_ref().map(|receipt| receipt.day);
+    match (register.day, register.first_sale_day.zip(last_sale_day)) {
+        (Some(open), _) => open,
+        (None, Some((first, last))) => {
+            let day = now.business_day_starting_at(hour.max(NIGHT_ENDS_AT_HOUR));
+            day.max(first).min(last)
+        }
+        (None, None) => now.business_day_starting_at(hour),
     }
 }
 
@@ -79,7 +101,7 @@ pub(crate) fn close_day(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::CloseDay, ctx)?;
-    let day = register.day.ok_or(Refusal::NoDayOpen)?;
+    let day = day_to_close(register, ctx.now, &ctx.reference.settings());
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }

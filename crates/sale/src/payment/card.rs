@@ -30,9 +30,9 @@ use crate::Context;
 use crate::cart::takeover;
 use crate::context::Decision;
 use crate::input::{min_amount, parse_amount};
-use crate::payment::offline;
 use crate::payment::offline::sanitize_reason;
 use crate::payment::tender::{PaymentState, apply_accepted_tenders, card_request};
+use crate::payment::{external, offline};
 use crate::pricing::terms;
 use crate::returns::voids;
 use crate::session::employees::{Operator, require_reason};
@@ -68,10 +68,13 @@ pub(crate) fn pay(
     amount: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
     if register.cart.as_ref().is_some_and(voids::can_continue) {
         return voids::next_step(register, operator, ctx);
     }
+    if external::needs_standalone(register, ctx) {
+        return external::refer_to_standalone(register, operator, amount, ctx);
+    }
+    let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
     let paying = PaymentState::begin(register, "card", ctx)?;
     let left = paying.remaining_due();
     let operation = if left.is_negative() {
@@ -186,6 +189,7 @@ pub(crate) fn void(
     let mut request = card_request(register, operator, cart.id, terminal, operation, ctx);
     request.terminal.clone_from(&card.terminal);
     request.route.clone_from(&card.route);
+    request.by = operator.id();
     Some(Ok(vec![Event::Card(CardEvent::CardRequested { request })]))
 }
 
@@ -426,10 +430,11 @@ fn on_approved(
             None => (-*amount, Some(source.clone())),
         },
         CardOperation::Reverse { tender, .. } => {
-            return Ok(vec![Event::Cart(CartEvent::TenderVoided {
-                cart: request.cart,
-                number: tender.unwrap_or(0),
-            })]);
+            let (cart, number) = (request.cart, tender.unwrap_or(0));
+            let voided = Event::Cart(CartEvent::TenderVoided { cart, number });
+            let refund =
+                super::prepayments::refund_event(register, Some(number), request.by.clone(), ctx);
+            return Ok(refund.into_iter().chain([voided]).collect());
         }
     };
     let tender = Tender::Card {

@@ -59,7 +59,7 @@ pub(crate) fn payable_minor(
     kind: &str,
 ) -> i64 {
     let settings = &*reference.settings();
-    let used: BTreeSet<&str> = cart.tenders.iter().map(Tender::kind).collect();
+    let used: BTreeSet<&str> = cart.tenders.iter().map(Tender::rule_kind).collect();
     let mut groups = vec![vec![kind]];
     for other in used {
         if other != kind && restriction(settings, other).is_some() {
@@ -79,7 +79,7 @@ pub(crate) fn payable_minor(
         let paid = cart
             .tenders
             .iter()
-            .filter(|tender| group.contains(&tender.kind()));
+            .filter(|tender| group.contains(&tender.rule_kind()));
         costs
             .chain(paid.map(|tender| -tender.amount()))
             .map(Money::minor)

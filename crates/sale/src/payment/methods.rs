@@ -1,7 +1,10 @@
 //! Dispatches a payment or refund to its payment method.
 
 use catalog::Permission;
-use model::{PaymentMethod, Reason, RefundMethod, RefundableTender, Refusal, Register, Tender};
+use model::{
+    PaymentMethod, Reason, RefundMethod, RefundableTender, Refusal, Register, Tender,
+    custom_tender_kind,
+};
 use money::Money;
 
 use crate::Context;
@@ -9,7 +12,7 @@ use crate::context::Decision;
 use crate::input::{parse_amount, parse_number};
 use crate::office::drawer;
 use crate::payment::tender::{PaymentState, foreign_cash_tender, receipt_id};
-use crate::payment::{accounts, card, gift_cards, points, vouchers};
+use crate::payment::{accounts, card, external, gift_cards, points, vouchers};
 use crate::returns::lookup::store_credit_number;
 use crate::session::employees::Operator;
 
@@ -23,12 +26,13 @@ pub(crate) fn pay_with(
 ) -> Decision {
     type Built = Result<Tender, Refusal>;
     let pay = |build: &dyn Fn(&mut PaymentState<'_>) -> Built| {
-        let mut paying = PaymentState::begin(register, with.kind(), ctx)?;
+        let mut paying = PaymentState::begin(register, with.rule_kind(), ctx)?;
         if paying.remaining_due().is_negative() {
             return refund(register, operator, paying, with, amount, ctx);
         }
+        external::check_accepted(with, &paying.settings)?;
         let tender = build(&mut paying)?;
-        paying.check_tender_rules(with.kind(), tender.amount())?;
+        paying.check_tender_rules(with.rule_kind(), tender.amount())?;
         paying.apply_tenders(register, operator, vec![tender], ctx)
     };
     // Like `pay`, but first parses and validates an amount in the store's currency.
@@ -45,7 +49,10 @@ pub(crate) fn pay_with(
             foreign_cash_tender(paying, currency, amount)
         }),
         PaymentMethod::Voucher { number } => spend(&|paying, due| {
-            vouchers::spend_voucher(&paying.cart, number, due.amount, due.max, ctx)
+            let voucher = vouchers::spend_voucher(&paying.cart, number, due.amount, due.max, ctx)?;
+            let left = paying.remaining_due();
+            super::unverified::check_voucher(&paying.cart, &voucher, left, operator, ctx)?;
+            Ok(voucher)
         }),
         PaymentMethod::Check { number } => spend(&|_, due| {
             operator.require(Permission::AcceptCheck, ctx)?;
@@ -59,6 +66,15 @@ pub(crate) fn pay_with(
         }),
         PaymentMethod::GiftCard { number } => spend(&|paying, due| {
             gift_cards::spend(&paying.cart, number, due.requested, due.left, ctx)
+        }),
+        PaymentMethod::StandaloneCard => {
+            spend(&|_, TenderAmounts { amount, .. }| Ok(Tender::StandaloneCard { amount }))
+        }
+        PaymentMethod::Custom { name } => spend(&|paying, TenderAmounts { amount, .. }| {
+            let (kind, left) = (custom_tender_kind(name), paying.remaining_due());
+            let tender = Tender::Custom { kind, amount };
+            super::unverified::check_custom_tender(&paying.cart, &tender, left, operator, ctx)?;
+            Ok(tender)
         }),
         PaymentMethod::Ebt => spend(&|paying, due| paying.ebt_tender(due.requested)),
         PaymentMethod::Points => {
@@ -90,12 +106,12 @@ fn tender_amounts(
     let requested = entered
         .map(|text| parse_amount(text, paying.remaining_due()))
         .transpose()?;
-    let left = paying.payable_amount(with.kind())?;
+    let left = paying.payable_amount(with.rule_kind())?;
     let amount = requested.unwrap_or(left);
     if amount.is_zero() {
         return Err(Refusal::bad_amount(Reason::ZeroTender));
     }
-    let max = paying.max_tender(with.kind());
+    let max = paying.max_tender(with.rule_kind());
     if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
         return Err(Refusal::OverTender { left: max });
     }
@@ -107,7 +123,7 @@ fn tender_amounts(
     })
 }
 
-/// Refunds to store credit, points, a gift card, EBT or the customer's account.
+/// Refunds to any tender other than cash and the integrated card terminal.
 fn refund(
     register: &Register,
     operator: &Operator<'_>,
@@ -122,6 +138,8 @@ fn refund(
         PaymentMethod::Points => RefundMethod::Points,
         PaymentMethod::Ebt => RefundMethod::Ebt,
         PaymentMethod::Account => RefundMethod::Account,
+        PaymentMethod::StandaloneCard => RefundMethod::StandaloneCard,
+        PaymentMethod::Custom { .. } => RefundMethod::Custom,
         PaymentMethod::ForeignCash { .. }
         | PaymentMethod::Voucher { .. }
         | PaymentMethod::Check { .. }
@@ -144,6 +162,7 @@ fn refund(
     let source = refunds.source_tender(method, amount);
     let tender = match with {
         PaymentMethod::GiftCard { number } => {
+            super::unverified::check_gift_card_refund(&paying.cart, amount, owed)?;
             gift_cards::refund(&paying.cart, number, -amount, ctx)?
         }
         PaymentMethod::Ebt if source.is_none() && !ctx.in_training => {
@@ -153,6 +172,9 @@ fn refund(
             amount: -amount,
             lines: Vec::new(),
         },
+        PaymentMethod::StandaloneCard | PaymentMethod::Custom { .. } => {
+            external::refund(with, amount, &refunds, &paying.settings)?
+        }
         PaymentMethod::Points => points::refund(&paying.cart, -amount, source, ctx)?,
         PaymentMethod::Account => match source.and_then(RefundableTender::customer) {
             Some(customer) => Tender::Account {

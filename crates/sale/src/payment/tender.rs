@@ -9,8 +9,8 @@ use std::sync::Arc;
 use catalog::Settings;
 use model::{
     CardOperation, CardRequest, Cart, CartEvent, CartId, CartPhase, EBT_TENDER_KIND, Event,
-    LocalTime, Reason, Receipt, ReceiptDetail, ReceiptId, RefundMethod, Refusal, Register,
-    SaleEvent, Tender, Totals,
+    ExpectedSale, LocalTime, Reason, Receipt, ReceiptDetail, ReceiptId, RefundMethod, Refusal,
+    Register, SaleEvent, Tender, Totals,
 };
 use money::{Money, Rounding};
 use promotions::CompiledBook;
@@ -82,6 +82,7 @@ impl<'a> PaymentState<'a> {
             CartPhase::Selling => {
                 let at = (ctx.now, cart.promotion_time(ctx.now));
                 let totals = price_cart_at(&cart, book, at, settings.currency);
+                super::unverified::check_bottles_buy_no_gift_cards(&cart, totals.total)?;
                 let as_of = reprice::pinned_promotion_time(&cart, book, ctx);
                 if as_of.is_some() {
                     cart.to_mut().terms.as_of = as_of;
@@ -218,7 +219,7 @@ impl<'a> PaymentState<'a> {
             let least = minor(rule.min_minor);
             return Err(Refusal::TenderTooSmall { tender, least });
         }
-        let same = self.cart.tenders.iter().filter(|t| t.kind() == tender);
+        let same = self.cart.tenders.iter().filter(|t| t.rule_kind() == tender);
         let before = same.fold(0_i64, |sum, t| sum.saturating_add(t.amount().minor()));
         let max = rule.max_minor.unwrap_or(i64::MAX).saturating_sub(before);
         if counts.minor() > max {
@@ -371,6 +372,31 @@ impl<'a> PaymentState<'a> {
             },
         }
     }
+}
+
+/// Runs the checks that precede every kind of tender: the sale is the one that the cashier saw, and it has no
+/// refused scans.
+pub(crate) fn check_sale(
+    register: &Register,
+    tender: &str,
+    expect: Option<ExpectedSale>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let cart = register.cart.as_ref();
+    if let Some(expect) = expect {
+        if cart.is_none_or(|cart| cart.id != expect.cart) {
+            return Err(Refusal::OtherSale);
+        }
+        // Starting the payment can reprice the sale, so compare with the balance after that.
+        let due = match PaymentState::in_progress(register, ctx) {
+            Some(paying) => paying.remaining_due(),
+            None => PaymentState::begin(register, tender, ctx)?.remaining_due(),
+        };
+        if due != expect.due {
+            return Err(Refusal::TotalChanged { due });
+        }
+    }
+    cart.map_or(Ok(()), crate::cart::refused_scans::check_none)
 }
 
 fn not_eligible(tender: &str, left: Money) -> Refusal {

@@ -109,6 +109,8 @@ fn tender_demand(tender: &Tender, ctx: &Context<'_>) -> Option<Demand> {
         | Tender::ForeignCash { .. }
         | Tender::Check { .. }
         | Tender::Ebt { .. }
+        | Tender::StandaloneCard { .. }
+        | Tender::Custom { .. }
         | Tender::Card { .. } => return None,
     };
     Some(Demand::new(resource, units, minor))

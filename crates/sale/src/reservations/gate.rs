@@ -162,7 +162,7 @@ impl Allocation {
             let settings = ctx.reference.settings();
             let what = demand.reservation.resource.display_name();
             return Err(Refusal::RiskLimit {
-                what: what.localize(settings.language),
+                what: what.localize(settings.locale()),
                 left: Money::from_minor(left, settings.currency),
             });
         }
@@ -197,7 +197,7 @@ impl Allocation {
     fn check_risk(&self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
         let (reservations, resource) = (&ctx.reservations, &demand.reservation.resource);
         let settings = ctx.reference.settings();
-        let resource_name = resource.display_name().localize(settings.language);
+        let resource_name = resource.display_name().localize(settings.locale());
         let shortage = (!reservations.is_offline)
             .then(|| ctx.request_reservation(&demand.reservation))
             .flatten();

@@ -46,7 +46,7 @@ pub fn void_duplicate(
         reason: i18n::printout::Duplicate {
             receipt: &duplicate.first,
         }
-        .localize(ctx.reference.settings().language),
+        .localize(ctx.reference.settings().locale()),
     };
     let mut voids = PostVoid {
         duplicate_of: Some(duplicate.first.clone()),

@@ -37,7 +37,40 @@ pub(crate) struct ReturnArgs<'a> {
     pub serial: Option<&'a str>,
 }
 
-pub(crate) fn add_return(
+/// Returns lines of one receipt. Each line that turns out to need a serial number takes the next of `serials`.
+pub(crate) fn add_returns(
+    register: &Register,
+    operator: &Operator<'_>,
+    requests: Vec<ReturnArgs<'_>>,
+    serials: &[String],
+    ctx: &Context<'_>,
+) -> Decision {
+    let receipt = requests
+        .first()
+        .ok_or(Refusal::NoSuchLine { line: 0 })?
+        .receipt;
+    let lines: Vec<u32> = requests.iter().map(|request| request.line).collect();
+    let (mut after, mut events, mut serials) = (register.clone(), Vec::new(), serials.iter());
+    for request in requests {
+        let added = match add_return(&after, operator, &request, ctx) {
+            Err(refusal @ Refusal::SerialNeeded { .. }) => {
+                let serial = Some(serials.next().ok_or(refusal)?.as_str());
+                add_return(&after, operator, &ReturnArgs { serial, ..request }, ctx)?
+            }
+            added => added?,
+        };
+        added
+            .iter()
+            .for_each(|event| crate::evolve(&mut after, event));
+        events.extend(added);
+    }
+    // Reserve only after all checks have passed. A reservation is released when its sale ends, so one made
+    // for a refused command would never be released.
+    ctx.request_return(register, receipt, lines);
+    Ok(events)
+}
+
+fn add_return(
     register: &Register,
     operator: &Operator<'_>,
     args: &ReturnArgs<'_>,
@@ -62,9 +95,6 @@ pub(crate) fn add_return(
         sum + one
     });
     operator.check_limit(refund, |limits| limits.return_minor, ctx)?;
-    // Reserve only after all checks have passed. A reservation is released when its sale ends, so one made
-    // for a refused command would never be released.
-    ctx.request_return(register, args.receipt, [args.line]);
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::LineAdded { cart, line })
     })

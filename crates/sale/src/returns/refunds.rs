@@ -17,15 +17,15 @@ use std::collections::BTreeSet;
 
 use catalog::Permission;
 use model::{
-    Cart, CartEvent, Event, Line, OverrideReason, ReceiptCode, Refund, RefundMethod,
-    RefundableTender, Refusal, Register, Tender,
+    Cart, CartEvent, CartPhase, Event, Line, OverrideReason, ReceiptCode, Refund, RefundMethod,
+    RefundOption, RefundableTender, Refusal, Register, Tender,
 };
 use money::{Currency, Money};
 
-use crate::Context;
 use crate::context::Decision;
 use crate::returns::unreceipted;
 use crate::session::employees::{Operator, require_reason};
+use crate::{Context, price_cart};
 
 /// The maximum number of earlier receipts to examine when tracing a sale's returned items back through
 /// exchanges.
@@ -95,6 +95,7 @@ impl RefundPlan {
         };
         let is_own = |source: &RefundableTender| match card {
             Some(of) => of.receipt == source.receipt && of.tender == source.number,
+            None if method == RefundMethod::Custom => source.tender.kind() == tender.kind(),
             None => source.method() == method,
         };
         let given = tender.amount().minor().saturating_neg().max(0);
@@ -224,13 +225,26 @@ impl RefundPlan {
         if let Some(receipt) = self.unknown.clone().filter(|_| next.is_none()) {
             return Err(Refusal::HeadOfficeUnreachable { receipt });
         }
-        let next_method = next.map_or(RefundMethod::StoreCredit, RefundableTender::method);
+        let store_credit = RefundMethod::StoreCredit.tender_kind();
         let unpaid = self.receipted + self.gifts;
         let left = next.map_or(unpaid, |next| next.refundable_minor.min(self.receipted));
         Err(Refusal::RefundFirst {
-            tender: next_method.tender_kind().to_owned(),
+            tender: next
+                .map_or(store_credit, RefundableTender::refund_kind)
+                .to_owned(),
             left: self.money(left),
         })
+    }
+
+    /// Returns whether the refund is not tied to the original tenders.
+    pub fn allows_any_method(&self) -> bool {
+        self.allows_any_method
+    }
+
+    /// Returns whether the next payment to refund was made with this method.
+    fn is_next(&self, method: RefundMethod) -> bool {
+        let next = self.refundable_sources().next();
+        next.is_some_and(|next| next.method() == method)
     }
 
     /// Returns the original tender for this method, if it can cover the whole amount.
@@ -338,6 +352,40 @@ impl PaymentTrail {
             }
         }
     }
+}
+
+/// Returns the tenders to offer for the open sale's refund: the next original tender, followed by cash and store
+/// credit if they are allowed. The list is empty unless the sale owes the customer money.
+pub fn refund_options(register: &Register, ctx: &Context<'_>) -> Vec<RefundOption> {
+    let register = register.active_register();
+    let Some(cart) = &register.cart else {
+        return Vec::new();
+    };
+    let due = match cart.phase {
+        CartPhase::Paying { due, .. } => due,
+        CartPhase::Selling => {
+            price_cart(cart, ctx.book, ctx.now, ctx.reference.settings().currency).total
+        }
+    };
+    if !due.is_negative() {
+        return Vec::new();
+    }
+    let mut plan = RefundPlan::for_cart(cart, &cart.tenders, -due, ctx);
+    plan.allows_any_method |= register.is_training;
+    let original = plan.refundable_sources().next();
+    let original = original.map(|source| (source.method(), source.refund_kind()));
+    let others = [RefundMethod::Cash, RefundMethod::StoreCredit]
+        .into_iter()
+        .filter(|method| !plan.is_next(*method))
+        .map(|method| (method, method.tender_kind()));
+    let methods = original.into_iter().chain(others);
+    methods
+        .filter(|(method, _)| plan.max_refund(*method) > 0)
+        .map(|(method, kind)| RefundOption {
+            kind: kind.to_owned(),
+            amount: plan.default_amount(method),
+        })
+        .collect()
 }
 
 /// Allows the open sale to be refunded with any method.

@@ -421,6 +421,11 @@ fn reversed_tender(
             amount: -amount,
             lines: Vec::new(),
         },
+        Tender::StandaloneCard { amount } => Tender::StandaloneCard { amount: -amount },
+        Tender::Custom { kind, amount } => Tender::Custom {
+            kind,
+            amount: -amount,
+        },
         Tender::Check { number, amount } => Tender::Check {
             number,
             amount: -amount,

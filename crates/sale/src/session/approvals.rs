@@ -3,20 +3,19 @@
 //! A command that needs approval is shown at the other lanes. The approver enters their employee number and
 //! PIN at their own lane, which records [`model::SessionEvent::ApprovedRemotely`]. The approval, but never
 //! the PIN, is sent to the requesting lane. That lane executes the command once. Any change to its register
-//! in the meantime cancels the request. Requests are lost when the lane restarts.
+//! in the meantime withdraws the request. An approver can also decline it. Requests are lost when the lane
+//! restarts.
 
-use catalog::{EmployeeId, Language, Role};
-use i18n::approval;
+use catalog::{EmployeeId, Role};
 use model::{
-    ApprovalRequest, Approver, Cashier, Command, CustomerCommand, DrawerCommand, Event,
-    LineCommand, Pin, PricingCommand, Refusal, Register, ReturnCommand, SessionCommand,
-    SessionEvent, StockCommand,
+    ApprovalRequest, Approver, Cashier, Command, Event, Pin, Refusal, Register, SessionCommand,
+    SessionEvent,
 };
 
 use crate::context::{Decision, finish_decision};
 use crate::decide::decide_as;
-use crate::session::employees;
 use crate::session::employees::Operator;
+use crate::session::{employees, summary};
 use crate::{Context, DecideError, decide};
 
 /// The requesting lane's state for an unanswered approval request.
@@ -38,13 +37,26 @@ impl OpenApprovalRequest {
         ctx: &Context<'_>,
     ) -> Result<OpenApprovalRequest, Refusal> {
         let cashier = employees::active_cashier(register, ctx).ok_or(Refusal::NotSignedIn)?;
-        if register.training.is_some() {
-            return Err(Refusal::InTraining);
+        if register.locked {
+            return Err(Refusal::Locked);
         }
         let reason = crate::input::reject_card_data(
             &(command, reason),
             employees::approval_reason(command, reason),
         )?;
+        let (required_role, events) = dry_run(register, cashier, command, ctx)?;
+        let summary = summary::summarize(register, command, &events, ctx);
+        let mut summary = summary.ok_or(Refusal::NotApprovable)?;
+        if let Command::Session(SessionCommand::AtRisk { command, .. }) = command {
+            // The risk is the reason that the command would otherwise be refused.
+            let operator = Operator {
+                cashier,
+                approver: None,
+            };
+            if let Err(refusal) = decide_as(register, &operator, command, ctx) {
+                summary.details = refusal.localize(ctx.reference.settings().locale()).0;
+            }
+        }
         let request = ApprovalRequest {
             id,
             lane_number: ctx.lane_number,
@@ -52,14 +64,9 @@ impl OpenApprovalRequest {
             cashier: cashier.employee.clone(),
             cashier_name: cashier.name.clone(),
             command: command.name().to_owned(),
-            summary: match command {
-                Command::Session(SessionCommand::AtRisk { command, .. }) => {
-                    describe_risk(register, cashier, command, ctx)
-                }
-                _ => summary(register, command, ctx.reference.settings().language),
-            },
+            summary,
             reason,
-            required_role: required_role(register, command, ctx)?,
+            required_role,
             at: ctx.now,
         };
         Ok(OpenApprovalRequest {
@@ -130,12 +137,7 @@ pub fn approve_remotely(
     pin: &Pin,
     ctx: &Context<'_>,
 ) -> Decision {
-    let approver = employees::authenticate(register, employee, pin, ctx)?;
-    if approver.role < request.required_role {
-        return Err(Refusal::NotAllowed {
-            needs: request.required_role,
-        });
-    }
+    let approver = authenticate_approver(register, request, employee, pin, ctx)?;
     Ok(vec![Event::Session(SessionEvent::ApprovedRemotely {
         by: approver.employee,
         name: approver.name,
@@ -148,13 +150,14 @@ pub fn approve_remotely(
     })])
 }
 
-/// Returns the lowest role that can approve a command that the cashier is not allowed to run.
-fn required_role(
+/// Returns the lowest role that can approve a command that the cashier is not allowed to run, and the events
+/// that the approved command would produce.
+fn dry_run(
     register: &Register,
+    cashier: &Cashier,
     command: &Command,
     ctx: &Context<'_>,
-) -> Result<Role, Refusal> {
-    let cashier = register.cashier.as_ref().ok_or(Refusal::NotSignedIn)?;
+) -> Result<(Role, Vec<Event>), Refusal> {
     let try_with = |role: Option<Role>| {
         let approver = role.map(|role| Approver {
             employee: cashier.employee.clone(),
@@ -166,85 +169,42 @@ fn required_role(
     if try_with(None).is_ok() {
         return Err(Refusal::NoApprovalNeeded);
     }
-    match try_with(Some(Role::Supervisor)) {
-        Ok(_) => Ok(Role::Supervisor),
-        Err(_) => try_with(Some(Role::Manager)).map(|_| Role::Manager),
-    }
+    let approved_by = |role| try_with(Some(role)).map(|events| (role, events));
+    approved_by(Role::Supervisor).or_else(|_| approved_by(Role::Manager))
 }
 
-/// Describes the risk that a manager is asked to accept. The description is based on why the command would
-/// otherwise be refused.
-fn describe_risk(
+/// Records that someone at this register declined a request from any lane.
+pub fn decline_request(
     register: &Register,
-    cashier: &Cashier,
-    command: &Command,
+    request: &ApprovalRequest,
+    employee: &EmployeeId,
+    pin: &Pin,
     ctx: &Context<'_>,
-) -> String {
-    let language = ctx.reference.settings().language;
-    let operator = Operator {
-        cashier,
-        approver: None,
-    };
-    let refusal = decide_as(register, &operator, command, ctx).err();
-    let refusal_text = refusal
-        .map(|refusal| refusal.localize(language).0)
-        .unwrap_or_default();
-    let text = format!("{} {refusal_text}", summary(register, command, language));
-    text.trim().trim_end_matches('.').to_owned()
+) -> Decision {
+    let approver = authenticate_approver(register, request, employee, pin, ctx)?;
+    Ok(vec![Event::Session(SessionEvent::ApprovalDeclined {
+        by: approver.employee,
+        name: approver.name,
+        role: approver.role,
+        lane: request.lane_number,
+        requested_by: request.cashier.clone(),
+        command: request.command.clone(),
+        at: ctx.now,
+    })])
 }
 
-/// Summarizes a command for the approver.
-fn summary(register: &Register, command: &Command, language: Language) -> String {
-    let line = |number: u32| register.cart.as_ref().and_then(|cart| cart.line(number));
-    let item = |number: u32| line(number).map_or("", |line| line.description.as_str());
-    match command {
-        Command::Line(LineCommand::OverridePrice {
-            line: number,
-            unit_price,
-            ..
-        }) => {
-            let price = line(*number).map(|line| line.unit_price.to_string());
-            approval::Price {
-                item: item(*number),
-                old: language.format_decimal(&price.unwrap_or_default()),
-                new: language.format_decimal(unit_price),
-            }
-            .localize(language)
-        }
-        Command::Line(LineCommand::SetQuantity { line, quantity, .. }) => {
-            format!("{} × {quantity}", item(*line))
-        }
-        Command::Line(LineCommand::OverrideTax { line, tax, .. }) => {
-            format!("{}: {tax}", item(*line))
-        }
-        Command::Line(LineCommand::VoidLine { line }) => item(*line).to_owned(),
-        Command::Pricing(PricingCommand::Discount {
-            line,
-            percent,
-            amount,
-            ..
-        }) => {
-            let off = percent.as_ref().map(|percent| format!("-{percent}%"));
-            let off = off.or_else(|| amount.as_ref().map(|amount| format!("-{amount}")));
-            let off = off.unwrap_or_default();
-            match line {
-                Some(line) => format!("{}: {off}", item(*line)),
-                None => off,
-            }
-        }
-        Command::Drawer(DrawerCommand::CashDrop { amount, .. })
-        | Command::Drawer(DrawerCommand::PayIn { amount, .. })
-        | Command::Drawer(DrawerCommand::PayOut { amount, .. }) => amount.clone(),
-        Command::Return(ReturnCommand::Return { receipt, line, .. }) => {
-            format!("{receipt}, {line}")
-        }
-        Command::Return(ReturnCommand::VoidReceipt { receipt, .. }) => receipt.clone(),
-        Command::Return(ReturnCommand::ReturnUnreceipted { code, .. })
-        | Command::Stock(StockCommand::Stock { code, .. }) => code.clone(),
-        Command::Customer(CustomerCommand::EditCustomer { customer, .. })
-        | Command::Customer(CustomerCommand::EraseCustomer { customer, .. }) => {
-            customer.to_string()
-        }
-        _ => String::new(),
+fn authenticate_approver(
+    register: &Register,
+    request: &ApprovalRequest,
+    employee: &EmployeeId,
+    pin: &Pin,
+    ctx: &Context<'_>,
+) -> Result<Approver, Refusal> {
+    let approver = employees::authenticate(register, employee, pin, ctx)?;
+    if approver.role < request.required_role {
+        return Err(Refusal::NotAllowed {
+            needs: request.required_role,
+        });
     }
+    Ok(approver)
 }

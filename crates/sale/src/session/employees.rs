@@ -2,8 +2,7 @@
 
 use catalog::{Employee, EmployeeId, Permission, Role, RoleLimits};
 use model::{
-    Approver, Cashier, Command, Pin, Refusal, Register, SessionCommand, placeholder_employee_id,
-    truncate_text,
+    Approver, Cashier, Command, Pin, Refusal, Register, placeholder_employee_id, truncate_text,
 };
 use money::Money;
 
@@ -138,11 +137,7 @@ pub(crate) fn attempt_counter_id(employee: &EmployeeId, ctx: &Context<'_>) -> Em
 
 /// Returns the reason for an approval: the command's own reason if it has one, and `reason` otherwise.
 pub(crate) fn approval_reason(command: &Command, reason: &str) -> Result<String, Refusal> {
-    if matches!(
-        command,
-        Command::Session(SessionCommand::Approved { .. })
-            | Command::Session(SessionCommand::SignIn { .. })
-    ) {
+    if !crate::session::summary::is_approvable(command) {
         return Err(Refusal::NotApprovable);
     }
     match command.reason().map(str::trim) {

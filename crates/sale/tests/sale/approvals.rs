@@ -8,7 +8,7 @@ use testkit::syntax::{command, format_event};
 use crate::commands::{check, refuse};
 use crate::fixture::Lane;
 
-const MILK: &str = "in 101 1111 / scan 4006381333931";
+const MILK: &str = "in 101 7391 / scan 4006381333931";
 
 fn try_request(lane: &Lane, text: &str, reason: &str) -> Result<OpenApprovalRequest, Refusal> {
     let id = "q1".to_owned();
@@ -51,7 +51,7 @@ fn request_includes_cashier_command_and_reason() {
         let sent = request(&lane, text).request;
         let got = (
             sent.command.as_str(),
-            sent.summary.as_str(),
+            sent.summary.details.as_str(),
             sent.required_role,
         );
         assert_eq!(got, (command, about, needs));
@@ -62,19 +62,19 @@ fn request_includes_cashier_command_and_reason() {
     check(
         "price 1 1.50",
         "override-price",
-        "milk: 1.50 instead of 1.99",
+        "$1.50 instead of $1.99",
         supervisor,
         "dented",
     );
-    check("off 6% why", "discount", "-6%", supervisor, "why");
+    check("off 6% why", "discount", "6% off", supervisor, "why");
     check(
         "tax 1 food medical",
         "override-tax",
-        "milk: food",
+        "food instead of standard",
         supervisor,
         "medical",
     );
-    let z = Lane::after("in 101 1111");
+    let z = Lane::after("in 101 7391");
     let z = request(&z, "z").request;
     assert_eq!(
         (z.required_role, z.reason.as_str()),
@@ -100,22 +100,27 @@ fn refuses_a_request_that_no_one_can_approve() {
         Refusal::NoSuchLine { line: 7 },
     );
     check(&lane, "102: price 1 1.50", "why", Refusal::NotApprovable);
-    check(&lane, "in 102 1111", "why", Refusal::NotApprovable);
+    check(&lane, "in 102 7391", "why", Refusal::NotApprovable);
     check(&lane, "train", " ", Refusal::ReasonNeeded);
     check(&Lane::new(), "price 1 1.50", "why", Refusal::NotSignedIn);
-    let training = Lane::after("in 102 1111 / train");
-    check(&training, "z", "why", Refusal::InTraining);
+}
+
+#[test]
+fn a_request_in_training_mode_says_so() {
+    let training = Lane::after("in 102 7391 / train");
+    let summary = request(&training, "z").request.summary;
+    assert_eq!(summary.action, "Training: Z report");
 }
 
 #[test]
 fn approver_authenticates_at_their_own_lane() {
     let price = request(&Lane::after(MILK), "price 1 1.50").request;
-    let done = approve_at_other_lane(&price, "102", "1111").unwrap();
+    let done = approve_at_other_lane(&price, "102", "7391").unwrap();
     let shown: Vec<String> = done.iter().map(format_event).collect();
     assert_eq!(shown, ["102 approved override-price for lane 3: dented"]);
     let needs = Role::Supervisor;
     assert_eq!(
-        approve_at_other_lane(&price, "101", "1111"),
+        approve_at_other_lane(&price, "101", "7391"),
         Err(Refusal::NotAllowed { needs })
     );
     assert_eq!(
@@ -123,7 +128,7 @@ fn approver_authenticates_at_their_own_lane() {
         Err(Refusal::WrongPin)
     );
     assert_eq!(
-        approve_at_other_lane(&price, "999", "1111"),
+        approve_at_other_lane(&price, "999", "7391"),
         Err(Refusal::WrongPin)
     );
     let lane = Lane::new();
@@ -183,7 +188,7 @@ fn any_other_change_withdraws_the_request() {
         &Refusal::WrongPin,
         &lane.context(),
     ));
-    let pin = Pin("1111".to_owned());
+    let pin = Pin("7391".to_owned());
     let context = lane.context();
     let done = price.approve(&lane.register, &"103".into(), &pin, &context);
     assert_eq!(
@@ -194,9 +199,9 @@ fn any_other_change_withdraws_the_request() {
 
 #[test]
 fn every_approval_records_a_reason() {
-    refuse("in 101 1111", "103?: z", "A reason is required");
+    refuse("in 101 7391", "103?: z", "A reason is required");
     check(
-        "in 101 1111",
+        "in 101 7391",
         "103: z",
         "103 approved report-z / Z 1: 0 receipts, 0",
     );
@@ -209,6 +214,6 @@ fn every_approval_records_a_reason() {
         reason_of(lane.submit("102?: price 1 1.50").unwrap()),
         "dented"
     );
-    let mut idle = Lane::after("in 101 1111");
+    let mut idle = Lane::after("in 101 7391");
     assert_eq!(reason_of(idle.submit("102: train").unwrap()), "asked for");
 }

@@ -64,11 +64,11 @@ fn the_wait_doubles_up_to_five_minutes() {
 #[test]
 fn refuses_even_the_correct_pin_during_the_wait() {
     let mut lane = check("101", &[(1, 0), (1, 0), (1, 0)]);
-    assert_eq!(wait(&mut lane, 1, "in 101 1111"), 4);
+    assert_eq!(wait(&mut lane, 1, "in 101 7391"), 4);
     // Other employees are not affected, and the correct PIN works once the wait is over.
-    assert_eq!(wait(&mut lane, 1, "in 102 1111"), 0);
+    assert_eq!(wait(&mut lane, 1, "in 102 7391"), 0);
     assert_eq!(wait(&mut lane, 1, "out"), 0);
-    assert_eq!(wait(&mut lane, 2, "in 101 1111"), 0);
+    assert_eq!(wait(&mut lane, 2, "in 101 7391"), 0);
     assert!(lane.register.wrong_pins.is_empty());
 }
 
@@ -85,7 +85,7 @@ fn a_restart_does_not_shorten_the_wait() {
     }
     assert_eq!(register, lane.register);
     lane.register = register;
-    assert_eq!(wait(&mut lane, 1, "in 101 1111"), 9);
+    assert_eq!(wait(&mut lane, 1, "in 101 7391"), 9);
 }
 
 #[test]

@@ -37,28 +37,28 @@ pub fn refuse(given: &str, when: &str, message: &str) -> Refusal {
     refusal
 }
 
-const ADA: &str = "in 101 1111";
-const MILK: &str = "in 101 1111 / scan 4006381333931";
+const ADA: &str = "in 101 7391";
+const MILK: &str = "in 101 7391 / scan 4006381333931";
 /// The total is 2.15: 1.99 plus 0.16 tax.
-const PAYING: &str = "in 101 1111 / scan 4006381333931 / cash 1";
+const PAYING: &str = "in 101 7391 / scan 4006381333931 / cash 1";
 
 #[test]
 fn signing_in_and_out() {
-    check("", "in 101 1111", "Ada in as Cashier");
-    check("", "in 103 1111", "Chien in as Manager");
+    check("", "in 101 7391", "Ada in as Cashier");
+    check("", "in 103 7391", "Chien in as Manager");
     check(ADA, "out", "out");
     check(
-        "in 101 1111 / out",
-        "in 102 1111",
+        "in 101 7391 / out",
+        "in 102 7391",
         "Barbara in as Supervisor",
     );
     let wrong = refuse("", "in 101 2222", "do not match");
     // An unknown employee gets the same refusal as a wrong PIN.
-    assert_eq!(refuse("", "in 999 1111", "do not match"), wrong);
-    refuse(ADA, "in 101 1111", "Ada is signed in");
-    refuse(ADA, "in 102 1111", "Ada is signed in");
+    assert_eq!(refuse("", "in 999 7391", "do not match"), wrong);
+    refuse(ADA, "in 101 7391", "Ada is signed in");
+    refuse(ADA, "in 102 7391", "Ada is signed in");
     refuse(MILK, "out", "A sale is open");
-    check("in 101 1111 / open / void sale", "out", "out");
+    check("in 101 7391 / open / void sale", "out", "out");
 }
 
 #[test]
@@ -94,17 +94,17 @@ fn former_employee_finishes_the_sale_and_is_signed_out() {
         Some(Event::Session(SessionEvent::SignedOut { .. }))
     ));
     assert_eq!(lane.register.cashier, None);
-    assert_eq!(lane.submit("in 101 1111"), Err(Refusal::WrongPin));
-    lane.run("in 102 1111 / scan yogurt");
+    assert_eq!(lane.submit("in 101 7391"), Err(Refusal::WrongPin));
+    lane.run("in 102 7391 / scan yogurt");
 
     let mut lane = Lane::after(ADA);
     lane.reference.former_employees.insert("101".into());
     assert_eq!(lane.submit("102: train"), Err(Refusal::NotSignedIn));
-    lane.run("in 102 1111 / out");
+    lane.run("in 102 7391 / out");
 
     let mut lane = Lane::after(ADA);
     lane.reference.former_employees.insert("101".into());
-    lane.run("out / in 102 1111");
+    lane.run("out / in 102 7391");
 }
 
 #[test]
@@ -112,11 +112,11 @@ fn opening_a_cart() {
     check(ADA, "open", "cart 1 opened, book 5, 2026-11-27, -");
     check(ADA, "open b-9", "cart 1 opened, book 5, 2026-11-27, b-9");
     check(
-        "in 101 1111 / open / void sale",
+        "in 101 7391 / open / void sale",
         "open",
         "cart 2 opened, book 5, 2026-11-27, -",
     );
-    refuse("in 101 1111 / open", "open", "A sale is open");
+    refuse("in 101 7391 / open", "open", "A sale is open");
     refuse(MILK, "open", "A sale is open");
 }
 
@@ -203,7 +203,7 @@ fn refuses_invalid_quantities() {
         ("line 1 x 0.5", "whole number"),
         ("line 2 x 3", "over the maximum amount for one line"),
     ] {
-        let given = "in 101 1111 / scan 4006381333931 / scan gold x 2";
+        let given = "in 101 7391 / scan 4006381333931 / scan gold x 2";
         let refusal = refuse(given, when, message);
         assert!(matches!(refusal, Refusal::BadQuantity { .. }), "{refusal}");
     }
@@ -229,14 +229,14 @@ fn restricted_items_need_an_age_check() {
         "cart 1 opened, book 5, 2026-11-27, - / age 18 seen by 101",
     );
     let wine = "line 1: 1 wine at 12.00";
-    check("in 101 1111 / age 21", "scan 96385074", wine);
-    check("in 101 1111 / age 30", "scan 96385074", wine);
+    check("in 101 7391 / age 21", "scan 96385074", wine);
+    check("in 101 7391 / age 30", "scan 96385074", wine);
     // Confirming a lower age later does not undo the earlier confirmation.
-    check("in 101 1111 / age 21 / age 16", "scan 96385074", wine);
-    refuse("in 101 1111 / age 18", "scan 96385074", "21 or older");
+    check("in 101 7391 / age 21 / age 16", "scan 96385074", wine);
+    refuse("in 101 7391 / age 18", "scan 96385074", "21 or older");
     // The confirmation applies to one sale only.
     refuse(
-        "in 101 1111 / age 21 / void sale",
+        "in 101 7391 / age 21 / void sale",
         "scan 96385074",
         "21 or older",
     );
@@ -246,11 +246,11 @@ fn restricted_items_need_an_age_check() {
 #[test]
 fn changing_a_line() {
     check(MILK, "line 1 x 3", "line 1 now 3");
-    let weighed = "in 101 1111 / scan 4011 x 1";
+    let weighed = "in 101 7391 / scan 4011 x 1";
     check(weighed, "line 1 x 0.5", "line 1 now 0.500 kg");
     check(MILK, "void 1", "line 1 void");
     // A voided line's number is not reused.
-    let voided = "in 101 1111 / scan 4006381333931 / void 1";
+    let voided = "in 101 7391 / scan 4006381333931 / void 1";
     check(voided, "scan yogurt", "line 2: 1 yogurt at 1.00");
     for when in ["line 2 x 3", "void 2", "price 2 1.00", "void 0"] {
         refuse(MILK, when, "There is no line");
@@ -264,8 +264,8 @@ fn changing_a_line() {
 
 #[test]
 fn overriding_a_price() {
-    let supervisor = "in 102 1111 / scan 4006381333931";
-    let manager = "in 103 1111 / scan 4006381333931";
+    let supervisor = "in 102 7391 / scan 4006381333931";
+    let manager = "in 103 7391 / scan 4006381333931";
     check(
         supervisor,
         "price 1 0.99",
@@ -284,7 +284,7 @@ fn overriding_a_price() {
         let refusal = refuse(supervisor, &format!("price 1 {price}"), message);
         assert!(matches!(refusal, Refusal::BadAmount { .. }), "{refusal}");
     }
-    refuse("in 102 1111", "price 1 1.00", "There is no open sale");
+    refuse("in 102 7391", "price 1 1.00", "There is no open sale");
     refuse(PAYING, "price 1 1.00", "Payment has started");
 }
 
@@ -334,17 +334,17 @@ fn paying_in_cash() {
     }
     refuse(ADA, "cash", "There is no open sale");
     refuse(
-        "in 101 1111 / open",
+        "in 101 7391 / open",
         "cash",
         "nothing to pay for in this sale",
     );
-    let all_void = "in 101 1111 / scan 4006381333931 / void 1";
+    let all_void = "in 101 7391 / scan 4006381333931 / void 1";
     refuse(all_void, "cash 5", "nothing to pay for in this sale");
 }
 
 #[test]
 fn completes_a_sale_with_a_zero_total() {
-    let free = "in 102 1111 / scan yogurt / price 1 0";
+    let free = "in 102 7391 / scan yogurt / price 1 0";
     let done = "due 0.00 / cash 0.00 / receipt 3-000001, total 0.00, change 0.00";
     check(free, "cash", done);
     check(free, "cash 0", done);
@@ -352,7 +352,7 @@ fn completes_a_sale_with_a_zero_total() {
 
 #[test]
 fn splits_a_total_above_the_cash_tender_limit() {
-    let expensive = "in 101 1111 / scan yogurt x 100000 / scan bread x 40000";
+    let expensive = "in 101 7391 / scan yogurt x 100000 / scan bread x 40000";
     refuse(expensive, "cash", "more cash than a drawer holds");
     let mut lane = Lane::after(expensive);
     lane.run("cash 100000 / cash 100000 / cash");
@@ -366,7 +366,7 @@ fn canceling_tenders() {
     check(PAYING, "take back", "tenders returned");
     refuse(MILK, "take back", "Payment has not started");
     refuse(ADA, "take back", "There is no open sale");
-    let back = "in 101 1111 / scan 4006381333931 / cash 1 / take back";
+    let back = "in 101 7391 / scan 4006381333931 / cash 1 / take back";
     check(back, "scan yogurt", "line 2: 1 yogurt at 1.00");
     check(
         back,
@@ -379,7 +379,7 @@ fn canceling_tenders() {
 fn voiding_the_sale() {
     check(MILK, "void sale", "cart void: left the shop");
     check(
-        "in 101 1111 / open",
+        "in 101 7391 / open",
         "void sale",
         "cart void: left the shop",
     );
@@ -399,7 +399,7 @@ fn nothing_is_added_while_paying() {
 
 #[test]
 fn limits_the_number_of_lines_in_a_cart() {
-    let mut lane = Lane::after("in 101 1111 / open");
+    let mut lane = Lane::after("in 101 7391 / open");
     for _ in 0..CART_LINES_MAX {
         lane.run("scan yogurt");
     }
@@ -415,7 +415,7 @@ fn limits_the_number_of_lines_in_a_cart() {
 fn a_cart_keeps_the_prices_of_its_first_scan() {
     let mut lane = Lane::new();
     lane.reference.version = BookVersion(4);
-    lane.run("in 101 1111 / open");
+    lane.run("in 101 7391 / open");
     // The price changes while the cart is open.
     lane.reference.version = BookVersion(5);
     let price_of_bread = |events: Vec<Event>| match events.last() {
@@ -433,7 +433,7 @@ fn a_cart_keeps_the_prices_of_its_first_scan() {
 
 #[test]
 fn numbers_receipts_and_carts_sequentially() {
-    let mut lane = Lane::after("in 101 1111");
+    let mut lane = Lane::after("in 101 7391");
     for number in 1..=3 {
         lane.run("scan yogurt / void sale / scan yogurt / cash");
         let receipt = lane.register.last_receipt.as_ref().unwrap();
@@ -446,7 +446,7 @@ fn numbers_receipts_and_carts_sequentially() {
 #[test]
 fn receipt_records_the_sale_details() {
     let mut lane =
-        Lane::after("in 102 1111 / open b-9 / customer 700 / scan yogurt / scan 4011 x 1");
+        Lane::after("in 102 7391 / open b-9 / customer 700 / scan yogurt / scan 4011 x 1");
     lane.run("void 1 / price 2 1.00 / cash 5");
     let receipt = lane.register.last_receipt.unwrap();
     assert_eq!(receipt.store_name, "Corner shop");
@@ -468,7 +468,7 @@ fn receipt_records_the_sale_details() {
 #[test]
 fn truncates_long_text() {
     let long = "é".repeat(150);
-    let mut lane = Lane::after("in 101 1111");
+    let mut lane = Lane::after("in 101 7391");
     let events = lane.submit(&format!("open {long}")).unwrap();
     let Event::Sale(SaleEvent::CartOpened { reference, .. }) = &events[0] else {
         panic!("{events:?}");
@@ -526,7 +526,7 @@ fn checks_expiry_dates_and_recalled_lots() {
 
 #[test]
 fn line_records_the_data_in_its_barcode() {
-    let mut lane = Lane::after("in 101 1111 / scan (01)04006381333931(10)L8(21)S1(15)261130");
+    let mut lane = Lane::after("in 101 7391 / scan (01)04006381333931(10)L8(21)S1(15)261130");
     let marks = &lane.register.cart.take().unwrap().lines[0].detail.marks;
     assert_eq!(marks.lot.as_deref(), Some("L8"));
     assert_eq!(marks.serial.as_deref(), Some("S1"));

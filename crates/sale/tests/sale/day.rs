@@ -8,9 +8,9 @@ use testkit::syntax::format_event;
 use crate::commands::{check, refuse};
 use crate::fixture::Lane;
 
-const ADA: &str = "in 101 1111";
-const MILK: &str = "in 101 1111 / scan 4006381333931";
-const DRAWER: &str = "in 103 1111 / drawer 100";
+const ADA: &str = "in 101 7391";
+const MILK: &str = "in 101 7391 / scan 4006381333931";
+const DRAWER: &str = "in 103 7391 / drawer 100";
 
 #[test]
 fn approval_allows_a_restricted_command() {
@@ -28,7 +28,7 @@ fn approval_allows_a_restricted_command() {
     refuse(MILK, "101: price 1 1.50", "That needs a supervisor");
     refuse(MILK, "999: price 1 1.50", "do not match");
     refuse(MILK, "102: 103: price 1 1.50", "cannot be approved");
-    refuse(MILK, "102: in 102 1111", "cannot be approved");
+    refuse(MILK, "102: in 102 7391", "cannot be approved");
     refuse("", "102: scan 4011", "No one is signed in");
     // If the approved command is refused, the approval is not journaled.
     refuse(MILK, "102: price 9 1.50", "no line 9");
@@ -66,7 +66,7 @@ fn tax_override_needs_a_reason() {
     refuse(MILK, "102: tax 1 food", "A reason is required");
     refuse(MILK, "102: tax 1 lost why", "lost is missing");
     refuse(MILK, "102: tax 2 food why", "no line 2");
-    let lane = Lane::after("in 101 1111 / scan 4006381333931 / 102: tax 1 food medical");
+    let lane = Lane::after("in 101 7391 / scan 4006381333931 / 102: tax 1 food medical");
     assert_eq!(lane.totals().total.minor(), 199);
     let line = &lane.register.cart.unwrap().lines[0];
     assert_eq!(line.detail.tax_override.as_ref().unwrap().reason, "medical");
@@ -80,7 +80,7 @@ fn stores_notes_but_refuses_card_numbers() {
     refuse(MILK, "note 7 lost", "no line 7");
     refuse(MILK, "note card 4111 1111 1111 1111", "card number");
     refuse(ADA, "note hello", "no open sale");
-    let lane = Lane::after("in 101 1111 / scan 4006381333931 / note collect at five / cash");
+    let lane = Lane::after("in 101 7391 / scan 4006381333931 / note collect at five / cash");
     let receipt = lane.register.last_receipt.unwrap();
     assert_eq!(receipt.detail.notes, ["collect at five"]);
 }
@@ -89,24 +89,24 @@ fn stores_notes_but_refuses_card_numbers() {
 fn suspends_and_resumes_a_sale() {
     check(MILK, "suspend", "S3-1 suspended, 1 lines");
     refuse(ADA, "suspend", "no open sale");
-    let suspended = "in 101 1111 / scan 4006381333931 / suspend";
+    let suspended = "in 101 7391 / scan 4006381333931 / suspend";
     check(suspended, "resume S3-1", "S3-1 goes on, 1 lines");
     check(suspended, "scan S3-1-00000000", "S3-1 goes on, 1 lines");
     refuse(suspended, "resume S3-2", "No sale on hold");
     refuse(suspended, "resume 3-000001", "No sale on hold");
     refuse(
-        "in 101 1111 / scan 4006381333931 / suspend / open",
+        "in 101 7391 / scan 4006381333931 / suspend / open",
         "resume S3-1",
         "A sale is open",
     );
     refuse(
-        "in 101 1111 / scan 4006381333931 / suspend / resume S3-1 / void sale",
+        "in 101 7391 / scan 4006381333931 / suspend / resume S3-1 / void sale",
         "resume S3-1",
         "No sale on hold",
     );
     // Tickets are numbered sequentially, regardless of sales in between.
     check(
-        "in 101 1111 / scan yogurt / suspend / scan yogurt / cash / scan book",
+        "in 101 7391 / scan yogurt / suspend / scan yogurt / cash / scan book",
         "suspend",
         "S3-2 suspended, 1 lines",
     );
@@ -114,7 +114,7 @@ fn suspends_and_resumes_a_sale() {
 
 #[test]
 fn resumes_a_partly_paid_sale() {
-    let suspended = "in 101 1111 / scan 4006381333931 / cash 1 / suspend / scan yogurt / cash";
+    let suspended = "in 101 7391 / scan 4006381333931 / cash 1 / suspend / scan yogurt / cash";
     let mut lane = Lane::after(suspended);
     lane.run("scan S3-1-00000000 / cash 1.15");
     let receipt = lane.register.last_receipt.as_ref().unwrap();
@@ -125,8 +125,8 @@ fn resumes_a_partly_paid_sale() {
 
 #[test]
 fn resumes_a_sale_on_another_lane() {
-    let first = Lane::after("in 101 1111 / scan 4006381333931 / cash 1 / suspend");
-    let mut second = Lane::after("in 102 1111");
+    let first = Lane::after("in 101 7391 / scan 4006381333931 / cash 1 / suspend");
+    let mut second = Lane::after("in 102 7391");
     second.shared = first.shared;
     second.run("resume S3-1 / cash");
     let receipt = second.register.last_receipt.unwrap();
@@ -137,9 +137,9 @@ fn resumes_a_sale_on_another_lane() {
 #[test]
 fn cash_on_a_suspended_sale_stays_in_its_original_drawer() {
     let check = |script: &str, first_minor: i64, second_minor: i64| {
-        let suspended = "in 101 1111 / drawer 100 / scan 4006381333931 / cash 1 / suspend";
+        let suspended = "in 101 7391 / drawer 100 / scan 4006381333931 / cash 1 / suspend";
         let first = Lane::after(suspended);
-        let mut second = Lane::after("in 102 1111 / drawer 50");
+        let mut second = Lane::after("in 102 7391 / drawer 50");
         let [in_first, in_second] =
             [&first, &second].map(|lane| lane.register.period.expected_cash_minor());
         assert_eq!((in_first, in_second), (10_100, 5_000), "{script}");
@@ -219,7 +219,7 @@ fn hides_the_expected_drawer_contents() {
 
 #[test]
 fn drawer_can_be_restricted_to_its_assigned_cashier() {
-    let mut lane = Lane::after("in 102 1111 / drawer 100 / assign 101 / scan 4006381333931");
+    let mut lane = Lane::after("in 102 7391 / drawer 100 / assign 101 / scan 4006381333931");
     lane.reference.settings.drawer_per_cashier = true;
     let refusal = lane.submit("cash").unwrap_err().to_string();
     assert_eq!(refusal, "The drawer is assigned to 101.");
@@ -229,28 +229,32 @@ fn drawer_can_be_restricted_to_its_assigned_cashier() {
 #[test]
 fn a_business_day_is_opened_and_closed() {
     refuse(ADA, "open day", "needs a supervisor");
-    check("in 103 1111", "open day", "day 2026-11-27 open");
-    check("in 103 1111", "open day 2026-11-28", "day 2026-11-28 open");
-    refuse("in 103 1111", "open day 2026-02-30", "is not a valid date");
-    refuse("in 103 1111 / open day", "open day", "2026-11-27 is open");
-    refuse("in 103 1111", "close day", "No business day is open");
+    check("in 103 7391", "open day", "day 2026-11-27 open");
+    check("in 103 7391", "open day 2026-11-28", "day 2026-11-28 open");
+    refuse("in 103 7391", "open day 2026-02-30", "is not a valid date");
+    refuse("in 103 7391 / open day", "open day", "2026-11-27 is open");
     check(
-        "in 103 1111 / open day",
+        "in 103 7391",
         "close day",
         "day 2026-11-27 closed, 0 unreplicated",
     );
     check(
-        "in 103 1111 / open day / scan yogurt / cash",
+        "in 103 7391 / open day",
+        "close day",
+        "day 2026-11-27 closed, 0 unreplicated",
+    );
+    check(
+        "in 103 7391 / open day / scan yogurt / cash",
         "close day",
         "day 2026-11-27 closed, 1 unreplicated",
     );
     refuse(
-        "in 103 1111 / open day / open",
+        "in 103 7391 / open day / open",
         "close day",
         "A sale is open",
     );
     refuse(
-        "in 103 1111 / open day / drawer 50",
+        "in 103 7391 / open day / drawer 50",
         "close day",
         "has not been counted",
     );
@@ -258,7 +262,7 @@ fn a_business_day_is_opened_and_closed() {
 
 #[test]
 fn closes_the_store_despite_missing_lanes() {
-    let mut lane = Lane::after("in 103 1111");
+    let mut lane = Lane::after("in 103 7391");
     let status = [
         LaneDayStatus::Closed,
         LaneDayStatus::Open,
@@ -279,12 +283,12 @@ fn closes_the_store_despite_missing_lanes() {
 
 #[test]
 fn sales_belong_to_the_day_that_is_open() {
-    let lane = Lane::after("in 103 1111 / open day 2026-11-26 / scan yogurt / cash");
+    let lane = Lane::after("in 103 7391 / open day 2026-11-26 / scan yogurt / cash");
     assert_eq!(
         lane.register.last_receipt.unwrap().day.to_string(),
         "2026-11-26"
     );
-    let mut lane = Lane::after("in 103 1111");
+    let mut lane = Lane::after("in 103 7391");
     lane.reference.settings.day_starts_at_hour = 6;
     lane.run("scan yogurt / cash");
     // It is 5 a.m. and the business day starts at 6 a.m., so the sale belongs to the previous day.
@@ -296,7 +300,7 @@ fn sales_belong_to_the_day_that_is_open() {
 
 #[test]
 fn a_z_report_ends_a_period() {
-    let mut lane = Lane::after("in 103 1111 / scan yogurt / cash / scan book / cash");
+    let mut lane = Lane::after("in 103 7391 / scan yogurt / cash / scan book / cash");
     let events = lane.submit("z").unwrap();
     assert_eq!(format_event(&events[0]), "Z 1: 2 receipts, 1170");
     assert_eq!(*lane.register.period, Tally::default());
@@ -310,7 +314,7 @@ fn a_z_report_ends_a_period() {
 /// report was not counted in any report.
 #[test]
 fn the_approval_of_a_report_is_in_that_report() {
-    let lane = Lane::after("in 101 1111 / scan yogurt / cash / 103: z");
+    let lane = Lane::after("in 101 7391 / scan yogurt / cash / 103: z");
     let report = lane.journal.iter().find_map(|event| match event {
         Event::Drawer(DrawerEvent::ReportedZ { report, .. }) => Some(report),
         _ => None,
@@ -321,7 +325,7 @@ fn the_approval_of_a_report_is_in_that_report() {
 
 #[test]
 fn report_includes_every_total() {
-    let mut lane = Lane::after("in 102 1111 / customer 700 / age 21 / scan 96385074");
+    let mut lane = Lane::after("in 102 7391 / customer 700 / age 21 / scan 96385074");
     lane.run("scan yogurt x 3 / scan 036000291452 x 2 / scan book / price 4 10.70 / cash 50");
     lane.run("scan yogurt / void 1 / void sale / no sale change");
     let sums = lane.register.period.as_ref();
@@ -352,7 +356,7 @@ fn report_includes_every_total() {
 /// For any partition of a journal, the tallies of the parts add up to the tally of the whole.
 #[test]
 fn partial_tallies_add_up_to_the_whole() {
-    let mut lane = Lane::after("in 103 1111 / drawer 100");
+    let mut lane = Lane::after("in 103 7391 / drawer 100");
     for round in 0..20 {
         lane.run("scan yogurt x 3 / scan 4011 x 0.455 / cash 20 / pay in 1 why / 102: no sale why");
         if round % 3 == 0 {
@@ -382,4 +386,68 @@ fn partial_tallies_add_up_to_the_whole() {
         lane.register.drawer.unwrap().cash_minor,
         whole.expected_cash_minor()
     );
+}
+
+#[test]
+fn handing_back_the_payments_of_a_sale_that_was_taken_over_is_a_refund() {
+    let mut lane = Lane::after(ADA);
+    lane.shared.open_sale = Some(model::OpenSale {
+        from: model::TakeoverSource {
+            lane: model::LaneId([2; 16]),
+            number: 2,
+            steps: 4,
+            has_card: false,
+        },
+        cart: Lane::after("in 101 7391 / scan book / cash 4")
+            .register
+            .cart
+            .unwrap(),
+        card: None,
+    });
+    lane.run("take over 2");
+    for command in ["take back", "untender 1", "void sale"] {
+        assert!(lane.submit(command).is_err(), "{command}");
+    }
+    let events = lane.submit("102: take back").unwrap();
+    assert_eq!(format_event(&events[1]), "refunded cash 4.00 by 102");
+    assert_eq!(lane.register.period.expected_cash_minor(), -400);
+}
+
+#[test]
+fn the_default_limits_suit_the_currency() {
+    let settings = catalog::Settings {
+        currency: "JPY".parse().unwrap(),
+        ..catalog::Settings::default()
+    };
+    assert_eq!(settings.bottle_return_limit().to_string(), "2500");
+    assert_eq!(settings.voucher_limit().to_string(), "5000");
+}
+
+#[test]
+fn closing_late_ends_the_day_on_which_the_lane_sold() {
+    // Times are in hours since the start of November 27.
+    let check = |sales: &[u64], close: u64, expected: &str| {
+        let mut lane = Lane::after("in 103 7391");
+        let hour = u64::try_from(lane.now.to_civil().hour()).unwrap();
+        let midnight_ms = lane.now.unix_ms - hour * 3_600_000;
+        for hour in sales {
+            lane.now.unix_ms = midnight_ms + hour * 3_600_000;
+            lane.run("scan bread / cash");
+        }
+        lane.now.unix_ms = midnight_ms + close * 3_600_000;
+        let closed = format_event(&lane.submit("close day").unwrap()[0]);
+        assert!(closed.contains(expected), "{sales:?}, {close}: {closed}");
+    };
+    check(&[12], 22, "2026-11-27");
+    check(&[12, 24], 25, "2026-11-27");
+    check(&[12], 24 + 8, "2026-11-27");
+    check(&[12, 24 + 12], 24 + 22, "2026-11-28");
+    check(&[24 + 2], 24 + 3, "2026-11-28");
+}
+
+#[test]
+fn uncounted_cash_is_hidden_from_the_cashier() {
+    let lane = Lane::after("in 101 7391 / scan bread / cash");
+    assert_eq!(lane.register.uncounted.cash_minor, 300);
+    assert_eq!(lane.register.redacted().uncounted.cash_minor, 0);
 }

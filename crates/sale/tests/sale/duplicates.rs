@@ -28,7 +28,7 @@ fn reverses_shared_tenders_and_credits_the_rest() {
         ),
     ];
     for (paid, posted_twice, credited) in cases {
-        let mut lane = Lane::after(&format!("in 103 1111 / drawer 100 / scan book / {paid}"));
+        let mut lane = Lane::after(&format!("in 103 7391 / drawer 100 / scan book / {paid}"));
         let drawer = lane.register.drawer.clone();
         let events =
             void_duplicate(&lane.register, &second(posted_twice), &lane.context()).unwrap();
@@ -66,7 +66,7 @@ fn reverses_shared_tenders_and_credits_the_rest() {
 #[test]
 fn refuses_during_a_sale_or_after_a_return() {
     let after = |more: &str| {
-        let lane = Lane::after(&format!("in 103 1111 / scan book / cash / {more}"));
+        let lane = Lane::after(&format!("in 103 7391 / scan book / cash / {more}"));
         void_duplicate(&lane.register, &second(&[]), &lane.context())
     };
     assert_eq!(after("scan book"), Err(Refusal::SaleOpen));

@@ -76,6 +76,7 @@ fn item(id: &str, code: &str, unit: Unit, minor: i64, tax: &str) -> Item {
         deposit: None,
         codes: vec![ItemCode::parse(code).unwrap()],
         selling: Default::default(),
+        archived: false,
     }
 }
 
@@ -257,8 +258,11 @@ impl Reference for TestCatalog {
         found.cloned()
     }
 
-    fn department(&self, _: &DepartmentId) -> Option<Department> {
-        None
+    fn department(&self, id: &DepartmentId) -> Option<Department> {
+        (id.0 == "wine").then(|| Department {
+            id: id.clone(),
+            name: "Wine".to_owned(),
+        })
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
@@ -291,7 +295,7 @@ impl Reference for TestCatalog {
             id: id.clone(),
             name: name.to_owned(),
             role,
-            pin_hash: "1111".to_owned(),
+            pin_hash: "7391".to_owned(),
             left: self.former_employees.contains(id),
         })
     }
@@ -340,6 +344,8 @@ impl Reference for TestCatalog {
 #[derive(Default)]
 pub struct FakeStoreState {
     pub is_date_uncertain: bool,
+    /// The sale that is open at another lane.
+    pub open_sale: Option<OpenSale>,
     pub suspended: BTreeMap<String, Cart>,
     pub unreplicated_receipts: u64,
     pub receipts: BTreeMap<String, SoldReceipt>,
@@ -623,8 +629,10 @@ impl StoreQueries for FakeStoreState {
         Vec::new()
     }
 
-    fn open_sale(&self, _lane: u32) -> Option<OpenSale> {
-        None
+    fn open_sale(&self, lane: u32) -> Option<OpenSale> {
+        self.open_sale
+            .clone()
+            .filter(|open| open.from.number == lane)
     }
 
     fn taken_over_by(&self, _cart: &Cart) -> Option<u32> {

@@ -10,7 +10,7 @@ use crate::fixture::Lane;
 /// Runs `commands`, then asserts that `last` produces the expected events.
 #[track_caller]
 fn check(commands: &str, last: &str, expected: &[&str]) {
-    let mut lane = Lane::after(&format!("in 102 1111 / open / {commands}"));
+    let mut lane = Lane::after(&format!("in 102 7391 / open / {commands}"));
     let events = lane.submit(last).unwrap();
     let shown: Vec<String> = events.iter().map(format_event).collect();
     assert_eq!(shown, expected, "{commands} / {last}");
@@ -18,12 +18,12 @@ fn check(commands: &str, last: &str, expected: &[&str]) {
 
 #[track_caller]
 fn refused(commands: &str, last: &str, expected: &str) {
-    refuse(&format!("in 102 1111 / open / {commands}"), last, expected);
+    refuse(&format!("in 102 7391 / open / {commands}"), last, expected);
 }
 
 #[test]
 fn prompts_for_an_open_price() {
-    let mut lane = Lane::after("in 101 1111");
+    let mut lane = Lane::after("in 101 7391");
     let refusal = lane.submit("scan gift").unwrap_err();
     let expected = Refusal::PriceNeeded {
         scanned: "gift".to_owned(),
@@ -83,7 +83,7 @@ fn prompts_for_and_records_a_serial_number() {
         "sell phone no 356938035643809",
         &["line 1: 1 phone at 299.00"],
     );
-    let mut lane = Lane::after("in 102 1111 / sell phone no SN-1 / cash");
+    let mut lane = Lane::after("in 102 7391 / sell phone no SN-1 / cash");
     let receipt = lane.register.last_receipt.clone().unwrap();
     let serial = receipt.lines[0].detail.marks.serial.as_deref();
     assert_eq!(serial, Some("SN-1"));
@@ -140,7 +140,7 @@ fn linked_items_are_added_and_voided_together() {
             "line 3: 1 wine at 12.00",
         ],
     );
-    let mut lane = Lane::after("in 102 1111 / scan water x 2 / cash");
+    let mut lane = Lane::after("in 102 7391 / scan water x 2 / cash");
     assert_receipt_balances(lane.register.last_receipt.as_ref().unwrap());
     // The bottle can be returned separately.
     lane.run("return 3-000001 2 x 1 / cash");
@@ -150,7 +150,7 @@ fn linked_items_are_added_and_voided_together() {
 
 #[test]
 fn linked_items_count_toward_the_line_limit() {
-    let mut lane = Lane::after("in 102 1111");
+    let mut lane = Lane::after("in 102 7391");
     for _ in 0..model::CART_LINES_MAX - 1 {
         lane.run("scan yogurt");
     }
@@ -161,7 +161,7 @@ fn linked_items_count_toward_the_line_limit() {
 
 #[test]
 fn kit_line_records_its_components() {
-    let mut lane = Lane::after("in 102 1111 / scan hamper x 2 / cash");
+    let mut lane = Lane::after("in 102 7391 / scan hamper x 2 / cash");
     let receipt = lane.register.last_receipt.clone().unwrap();
     assert_eq!(receipt.lines.len(), 1);
     let parts: Vec<(&str, i64)> = receipt.lines[0]
@@ -208,7 +208,7 @@ fn subtracts_tare_from_an_entered_weight() {
 #[test]
 fn refuses_to_return_a_non_returnable_item() {
     refuse(
-        "in 102 1111 / scan razor / cash",
+        "in 102 7391 / scan razor / cash",
         "return 3-000001 1",
         "razor cannot be returned",
     );

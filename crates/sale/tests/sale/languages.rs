@@ -59,7 +59,7 @@ fn localizes_text_numbers_and_dates() {
             "That needs a supervisor. Without approval, the most you can still discount is 0.54.",
             "Das muss die Kassenaufsicht freigeben. Ohne Freigabe sind noch 0,54 Rabatt möglich.",
             "Il faut un responsable de caisse pour cela. Sans autorisation, la remise est limitée à 0,54.",
-            "Para eso hace falta un supervisor. Sin autorización, ahí aún se pueden descontar 0,54.",
+            "Para eso hace falta un supervisor. Sin autorización, aún se pueden descontar 0,54.",
         ],
     );
     check(
@@ -70,7 +70,7 @@ fn localizes_text_numbers_and_dates() {
         [
             "The coupon C-1 is valid until 2026-11-29.",
             "Der Coupon C-1 gilt bis 29.11.2026.",
-            "Le bon C-1 est valable jusqu'au 29/11/2026.",
+            "Le coupon C-1 est valable jusqu'au 29/11/2026.",
             "El cupón C-1 vale hasta el 29/11/2026.",
         ],
     );
@@ -83,7 +83,7 @@ fn localizes_text_numbers_and_dates() {
             "This item is sold by the unit: '0.5' must be a whole number.",
             "Dieser Artikel wird stückweise verkauft: „0.5“ muss eine ganze Zahl sein.",
             "Cet article se vend à la pièce : « 0.5 » doit être un nombre entier.",
-            "Este artículo se vende por piezas: «0.5» debe ser un número entero.",
+            "Este artículo se vende por unidades: «0.5» debe ser un número entero.",
         ],
     );
 }

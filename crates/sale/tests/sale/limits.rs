@@ -48,7 +48,7 @@ limit = { customer_day = 2 }
 "#;
 
 fn lane() -> Lane {
-    let mut lane = Lane::after("in 102 1111");
+    let mut lane = Lane::after("in 102 7391");
     let file = PromotionFile::parse(LIMITED).unwrap();
     lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
     lane
@@ -239,7 +239,7 @@ limit = { customer_day = 5 }
 
 #[test]
 fn points_and_coupons_are_limited_as_well() {
-    let mut lane = Lane::after("in 102 1111");
+    let mut lane = Lane::after("in 102 7391");
     let file = PromotionFile::parse(GIFTS).unwrap();
     lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
     let mut gets = |commands: &str| {

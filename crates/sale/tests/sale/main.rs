@@ -1,17 +1,22 @@
 //! Black-box tests of the register: commands, the resulting events or refusals, and cart totals.
 
+mod approval_summaries;
 mod approvals;
 mod attempts;
+mod card_timestamps;
 mod commands;
+mod custom_amounts;
 mod day;
 mod duplicates;
 mod fixture;
 mod items;
 mod languages;
 mod limits;
+mod lock;
 mod needs;
 mod offers;
 mod other_stores;
+mod payment_checks;
 mod pricing;
 mod properties;
 mod real_world;

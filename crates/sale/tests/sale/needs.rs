@@ -8,7 +8,7 @@ use sale::Need;
 use crate::fixture::{HeadOffice, LANE, Lane};
 
 /// The third line is a book for 10.70.
-const SOLD: &str = "in 102 1111 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
+const SOLD: &str = "in 102 7391 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
 /// The code of another store's receipt. This store has a receipt with the same number.
 const OTHER_STORE_RECEIPT: &str = "3-000001-K7QG";
 

@@ -18,7 +18,7 @@ fn store(promotions: &[&str]) -> Lane {
             keys.replace("; ", "\n")
         );
     }
-    let mut lane = Lane::after("in 102 1111");
+    let mut lane = Lane::after("in 102 7391");
     lane.promotions =
         CompiledBook::compile(&PromotionFile::parse(&text).unwrap(), Currency::USD).unwrap();
     lane.reference.bread_before.clear();

@@ -7,7 +7,7 @@ use money::{Currency, Money};
 use crate::fixture::{Lane, usd};
 
 /// A sale of three yogurts for 2.50, two colas with deposit and tax, and a book for 10.70 including tax.
-const SOLD: &str = "in 102 1111 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
+const SOLD: &str = "in 102 7391 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
 /// The code of the other store's receipt. This store has a receipt with the same number.
 const OTHER_STORE_RECEIPT: &str = "3-000001-K7QG";
 

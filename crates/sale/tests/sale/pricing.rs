@@ -12,7 +12,7 @@ use crate::fixture::{Lane, usd};
 /// running `commands`.
 #[track_caller]
 fn check(commands: &str, expected: [i64; 6]) {
-    let lane = Lane::after(&format!("in 102 1111 / open / {commands}"));
+    let lane = Lane::after(&format!("in 102 7391 / open / {commands}"));
     let totals = lane.totals();
     assert_totals_add_up(&totals);
     let got = [
@@ -84,7 +84,7 @@ fn promotions_apply_before_tax() {
 
 #[test]
 fn taxes_are_summed_by_category() {
-    let lane = Lane::after("in 101 1111 / scan book / scan 4006381333931 / scan 036000291452");
+    let lane = Lane::after("in 101 7391 / scan book / scan 4006381333931 / scan 036000291452");
     let totals = lane.totals();
     let got: Vec<_> = totals
         .taxes
@@ -110,14 +110,14 @@ fn receipts_balance() {
         "scan 4011 x 0.001 / cash",
         "scan 4006381333931 / cash 1 / take back / void 1 / scan book / cash 50",
     ] {
-        let lane = Lane::after(&format!("in 101 1111 / {commands}"));
+        let lane = Lane::after(&format!("in 101 7391 / {commands}"));
         assert_receipt_balances(lane.register.last_receipt.as_ref().unwrap());
     }
 }
 
 #[test]
 fn prices_are_fixed_when_payment_begins() {
-    let mut lane = Lane::after("in 101 1111 / scan yogurt x 3 / cash 1");
+    let mut lane = Lane::after("in 101 7391 / scan yogurt x 3 / cash 1");
     lane.now.unix_ms += 86_400_000;
     lane.run("cash");
     let receipt = lane.register.last_receipt.unwrap();
@@ -129,7 +129,7 @@ fn prices_are_fixed_when_payment_begins() {
 #[test]
 fn price_can_be_recomputed_from_the_receipt() {
     let mut lane = Lane::after(
-        "in 102 1111 / customer 700 / age 21 / scan tea x 2 / scan bread x 7 / scan delivery / \
+        "in 102 7391 / customer 700 / age 21 / scan tea x 2 / scan bread x 7 / scan delivery / \
          scan 2112345006789 x 2 / scan 036000291452 x 3 / scan lamp / scan 96385074 / off 5% dented",
     );
     lane.run("cash");
@@ -139,6 +139,7 @@ fn price_can_be_recomputed_from_the_receipt() {
         offers: Vec::new(),
         reservations: Vec::new(),
         takeovers: 0,
+        refused_scans: Vec::new(),
         id: receipt.cart,
         book: receipt.book,
         day: receipt.day,

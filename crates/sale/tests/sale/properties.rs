@@ -13,9 +13,9 @@ use crate::fixture::Lane;
 
 /// A mix of valid and invalid commands.
 const COMMANDS: [&str; 90] = [
-    "in 101 1111",
-    "in 102 1111",
-    "in 102 1111",
+    "in 101 7391",
+    "in 102 7391",
+    "in 102 7391",
     "in 101 2222",
     "out",
     "open",
@@ -151,13 +151,21 @@ fn check_register(lane: &Lane) {
     }
 }
 
-/// Checks that the expected cash equals the sum of all cash events since the drawer was opened.
+/// Checks that the expected cash equals the sum of all cash events since the last count or Z report
+/// before the drawer was opened.
 fn check_cash(lane: &Lane) {
     let Some(drawer) = &lane.register.drawer else {
         return;
     };
     let opened = |event: &Event| matches!(event, Event::Drawer(DrawerEvent::DrawerOpened { .. }));
-    let since = lane.journal.iter().rposition(opened).unwrap();
+    let opened_at = lane.journal.iter().rposition(opened).unwrap();
+    let settled = lane.journal[..opened_at].iter().rposition(|event| {
+        matches!(
+            event,
+            Event::Drawer(DrawerEvent::DrawerCounted { .. } | DrawerEvent::ReportedZ { .. })
+        )
+    });
+    let since = settled.map_or(0, |position| position + 1);
     let mut facts = Tally::default();
     lane.journal[since..]
         .iter()
@@ -237,7 +245,7 @@ proptest! {
         commands in prop::collection::vec(prop::sample::select(&COMMANDS[..]), 0..80),
         cuts in prop::collection::vec(0_usize..1000, 0..4),
     ) {
-        let mut lane = Lane::after("in 102 1111");
+        let mut lane = Lane::after("in 102 7391");
         let mut receipts = 0;
         for command in commands {
             let before = lane.register.clone();
@@ -283,7 +291,7 @@ proptest! {
         let mut sorted = scans.clone();
         sorted.sort_unstable();
         let total = |scans: &[&str]| {
-            Lane::after(&format!("in 101 1111 / {}", scans.join(" / "))).totals().total
+            Lane::after(&format!("in 101 7391 / {}", scans.join(" / "))).totals().total
         };
         prop_assert_eq!(total(&scans), total(&sorted));
     }
@@ -292,7 +300,7 @@ proptest! {
     /// from starting.
     #[test]
     fn no_order_of_events_makes_folding_panic(picks in prop::collection::vec(any::<prop::sample::Index>(), 0..60)) {
-        let mut lane = Lane::after("in 102 1111 / scan yogurt x 3 / age 21 / scan 96385074 / line 1 x 2");
+        let mut lane = Lane::after("in 102 7391 / scan yogurt x 3 / age 21 / scan 96385074 / line 1 x 2");
         lane.run("price 2 1.00 / customer 700 / cash 1 / take back / void 1 / cash 50");
         lane.run("scan book / void sale / out");
         let mixed: Vec<Event> = picks.iter().map(|pick| pick.get(&lane.journal).clone()).collect();

@@ -8,7 +8,7 @@ use testkit::totals::assert_receipt_balances;
 use crate::fixture::{Lane, at, usd};
 
 fn lane_with(settings: &str) -> Lane {
-    let mut lane = Lane::after("in 102 1111");
+    let mut lane = Lane::after("in 102 7391");
     lane.reference.settings = toml::from_str(settings).unwrap();
     lane
 }
@@ -238,7 +238,7 @@ fn a_surcharge_is_not_a_tip() {
 
 #[test]
 fn no_sale_starts_while_the_date_is_uncertain() {
-    let mut lane = Lane::after("in 101 1111");
+    let mut lane = Lane::after("in 101 7391");
     refused(&mut lane, "date 2026-11-28 9:30", "NotAllowed");
     lane.shared.is_date_uncertain = true;
     refused(&mut lane, "scan 4006381333931", "DateUncertain");

@@ -13,7 +13,7 @@ use crate::fixture::{Lane, usd};
 /// Runs `commands` under price book 5, then publishes book 6 with the given price for bread and, optionally,
 /// new promotions.
 fn lane_with(commands: &str, bread: i64, promotions: Option<&str>) -> Lane {
-    let mut lane = Lane::after("in 102 1111 / open");
+    let mut lane = Lane::after("in 102 7391 / open");
     lane.run(commands);
     let items = lane.reference.items.iter_mut();
     for item in items.filter(|item| item.id.0 == "bread") {
@@ -135,7 +135,7 @@ fn partly_paid_sale_keeps_its_prices() {
 
 #[test]
 fn refunds_the_original_price_after_a_price_change() {
-    let mut lane = Lane::after("in 102 1111 / scan bread / cash");
+    let mut lane = Lane::after("in 102 7391 / scan bread / cash");
     let receipt = lane.register.last_receipt.clone().unwrap();
     lane.run(&format!("return {} 1", receipt.id));
     lane.reference.version = BookVersion(6);
@@ -148,7 +148,7 @@ fn refunds_the_original_price_after_a_price_change() {
 
 #[test]
 fn refuses_to_reprice_an_up_to_date_sale() {
-    let mut lane = Lane::after("in 101 1111 / scan bread");
+    let mut lane = Lane::after("in 101 7391 / scan bread");
     assert_eq!(lane.submit("requote"), Err(Refusal::NoNewerPrices));
 }
 
@@ -201,7 +201,7 @@ const MINUTE_MS: u64 = 60 * 1000;
 
 /// Creates a lane whose sale was opened ten minutes before the first time window ends and the second begins.
 fn lane_in_first_window(commands: &str) -> Lane {
-    let mut lane = Lane::after("in 102 1111");
+    let mut lane = Lane::after("in 102 7391");
     let clock = |minutes: u64| {
         let mut at = lane.now;
         at.unix_ms += minutes * MINUTE_MS;

@@ -9,7 +9,7 @@ use crate::commands::refuse;
 use crate::fixture::Lane;
 
 /// A sale of three yogurts for 2.50, two colas with deposit and tax, and a book whose price includes tax.
-const SOLD: &str = "in 102 1111 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
+const SOLD: &str = "in 102 7391 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
 
 fn total(commands: &str) -> i64 {
     let lane = Lane::after(&format!("{SOLD} / {commands}"));
@@ -45,7 +45,7 @@ fn supports_even_and_uneven_exchanges() {
 
 #[test]
 fn cash_refund_comes_out_of_the_drawer() {
-    let mut lane = Lane::after(&format!("in 102 1111 / drawer 50 / out / {SOLD}"));
+    let mut lane = Lane::after(&format!("in 102 7391 / drawer 50 / out / {SOLD}"));
     let before = lane.register.drawer.as_ref().unwrap().cash_minor;
     lane.run("return 3-000001 3 / cash");
     let receipt = lane.register.last_receipt.as_ref().unwrap();
@@ -97,7 +97,7 @@ fn voided_return_line_does_not_hide_another_lanes_return() {
 
 #[test]
 fn serialized_item_returned_without_a_receipt_is_not_refunded_again() {
-    let sold = "in 103 1111 / sell phone no S1 / cash";
+    let sold = "in 103 7391 / sell phone no S1 / cash";
     let mut lane = Lane::after(&format!("{sold} / return 3-000001 1 no s1"));
     assert!(matches!(
         lane.submit("back phone no S1 by passport why broken"),
@@ -155,7 +155,7 @@ fn invalid_returns_get_a_specific_message() {
     refuse(SOLD, "return 3-000001 1 x 0", "out of range");
     refuse(SOLD, "return 3-000001 1 x 1.5", "whole number");
     refuse(
-        &format!("{SOLD} / out / in 101 1111"),
+        &format!("{SOLD} / out / in 101 7391"),
         "return 3-000001 1",
         "needs a supervisor",
     );
@@ -178,7 +178,7 @@ fn return_uses_the_policy_from_the_time_of_sale() {
     let check = |sold: PartialReturns, back: PartialReturns, expected: i64| {
         let mut lane = Lane::new();
         lane.reference.settings.partial_returns = sold;
-        lane.run("in 102 1111 / scan yogurt x 4 / cash");
+        lane.run("in 102 7391 / scan yogurt x 4 / cash");
         lane.reference.settings.partial_returns = back;
         lane.run("return 3-000001 1 x 1");
         assert_eq!(lane.totals().total.minor(), expected, "{sold:?} {back:?}");
@@ -224,7 +224,7 @@ proptest! {
             // This makes the units of almost every line differ in price by a cent.
             sale.push_str(" / off 7% dented");
         }
-        lane.run(&format!("in 102 1111 / customer 700 / {sale} / cash"));
+        lane.run(&format!("in 102 7391 / customer 700 / {sale} / cash"));
         let sold = lane.register.last_receipt.clone().unwrap();
         let mut left: Vec<(u32, i64)> = sold
             .lines

@@ -27,7 +27,7 @@ fn lane() -> Lane {
     let mut lane = Lane::new();
     lane.reference.items = items;
     lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
-    lane.run("in 101 1111 / age 21");
+    lane.run("in 101 7391 / age 21");
     lane
 }
 

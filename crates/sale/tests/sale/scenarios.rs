@@ -81,7 +81,7 @@ fn runner_reports_failed_expectations() {
         let wrong = run_on_register(&file.scenario[0]).join("\n");
         assert!(wrong.contains(expected), "{text}: {wrong}");
     };
-    let when = "given = 'in 101 1111'\nwhen = 'scan yogurt'\n";
+    let when = "given = 'in 101 7391'\nwhen = 'scan yogurt'\n";
     check(when, "it expects nothing");
     check(&format!("{when}then = 'out'"), "expected out");
     check(&format!("{when}refused = 'no'"), "it was not refused");

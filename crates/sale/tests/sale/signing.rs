@@ -42,7 +42,7 @@ fn last(lane: &Lane) -> Option<Signature> {
 
 #[test]
 fn signs_receipts_in_order_and_only_once() {
-    let mut lane = Lane::after("in 103 1111");
+    let mut lane = Lane::after("in 103 7391");
     lane.run(SELL);
     assert_eq!(last(&lane), None, "without a device nothing is signed");
     assert!(apply(&mut lane, started("a")));
@@ -87,7 +87,7 @@ fn signs_receipts_in_order_and_only_once() {
 
 #[test]
 fn new_device_signs_entries_left_by_the_old_one() {
-    let mut lane = Lane::after("in 103 1111");
+    let mut lane = Lane::after("in 103 7391");
     assert!(!apply(&mut lane, SigningEvent::Ended));
     apply(&mut lane, started("a"));
     lane.run(SELL);
@@ -106,7 +106,7 @@ fn new_device_signs_entries_left_by_the_old_one() {
 
 #[test]
 fn training_receipts_are_signed_and_marked() {
-    let mut lane = Lane::after("in 103 1111");
+    let mut lane = Lane::after("in 103 7391");
     apply(&mut lane, started("a"));
     lane.run("train");
     lane.run(SELL);

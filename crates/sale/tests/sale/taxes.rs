@@ -30,7 +30,7 @@ fn lane(rounding: TaxRounding, deposits_taxed: bool) -> Lane {
     let mut lane = Lane::new();
     lane.reference.settings.tax_rounding = rounding;
     lane.reference.settings.deposits_taxed = deposits_taxed;
-    lane.run("in 102 1111 / open");
+    lane.run("in 102 7391 / open");
     lane
 }
 

@@ -9,7 +9,7 @@ use crate::commands::{check, refuse};
 use crate::fixture::Lane;
 
 /// The total is 2.15: 1.99 plus 0.16 tax.
-const MILK: &str = "in 102 1111 / scan 4006381333931";
+const MILK: &str = "in 102 7391 / scan 4006381333931";
 
 /// Creates a lane whose store rounds cash to 0.05 and accepts euros.
 fn swiss(commands: &str) -> Lane {
@@ -67,22 +67,22 @@ fn overpayment_rules_depend_on_the_tender() {
     refuse(MILK, "with voucher 4111111111111111 1", "cannot be stored");
     refuse(MILK, "with voucher", "cannot be stored");
     refuse(
-        "in 101 1111 / scan yogurt",
+        "in 101 7391 / scan yogurt",
         "with check 1001",
         "needs a supervisor",
     );
-    refuse("in 101 1111", "with voucher V-1 1", "no open sale");
+    refuse("in 101 7391", "with voucher V-1 1", "no open sale");
 }
 
 #[test]
 fn account_tender_requires_an_account_customer() {
     refuse(MILK, "with account", "no customer who may buy on account");
     refuse(
-        "in 102 1111 / customer 701 / scan yogurt",
+        "in 102 7391 / customer 701 / scan yogurt",
         "with account",
         "no customer",
     );
-    let mut lane = Lane::after("in 102 1111 / customer 700 / scan yogurt / with account");
+    let mut lane = Lane::after("in 102 7391 / customer 700 / scan yogurt / with account");
     paid(&lane, "account 1.00; change 0.00");
     lane.run("customer 700 / return 3-000001 1 / with account");
     paid(&lane, "account -1.00; change 0.00");
@@ -112,7 +112,7 @@ fn gives_change_for_foreign_cash_in_local_currency() {
 #[test]
 fn only_cash_is_rounded() {
     let check = |price: &str, commands: &str, expected: &str| {
-        let mut lane = swiss("in 102 1111 / scan book");
+        let mut lane = swiss("in 102 7391 / scan book");
         lane.run(&format!("price 1 {price} / {commands}"));
         paid(&lane, expected);
     };
@@ -163,7 +163,7 @@ fn voids_a_single_tender() {
 
 #[test]
 fn issues_and_spends_store_credit() {
-    let mut lane = Lane::after("in 102 1111 / scan yogurt x 3 / cash / return 3-000001 1");
+    let mut lane = Lane::after("in 102 7391 / scan yogurt x 3 / cash / return 3-000001 1");
     let events = lane.submit("with credit -").unwrap();
     let shown: Vec<String> = events.iter().map(format_event).collect();
     assert_eq!(
@@ -203,7 +203,7 @@ fn issues_and_spends_store_credit() {
 
 #[test]
 fn lane_without_a_terminal_refuses_only_cards() {
-    let mut lane = Lane::after("in 101 1111 / scan 4006381333931");
+    let mut lane = Lane::after("in 101 7391 / scan 4006381333931");
     lane.terminal = None;
     let before = lane.register.clone();
     assert_eq!(lane.submit("with card"), Err(Refusal::NoTerminal));
@@ -215,7 +215,7 @@ fn lane_without_a_terminal_refuses_only_cards() {
     assert_eq!(lane.register.receipts, 1);
     // A charge made before the terminal was removed stays on the sale.
     let mut lane =
-        Lane::after("in 101 1111 / scan 4006381333931 / with card 1 / terminal approves");
+        Lane::after("in 101 7391 / scan 4006381333931 / with card 1 / terminal approves");
     lane.terminal = None;
     assert_eq!(lane.submit("untender 1"), Err(Refusal::NoTerminal));
     lane.run("cash");
@@ -229,7 +229,7 @@ fn offline_lane_refuses_points() {
         step: 7,
         value_minor: 50,
     };
-    lane.run("in 101 1111 / scan book / customer 701 / cash / scan bread / customer 701");
+    lane.run("in 101 7391 / scan book / customer 701 / cash / scan bread / customer 701");
     lane.is_offline = true;
     assert!(matches!(
         lane.submit("with points"),
@@ -252,7 +252,7 @@ fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
         (true, true, Manager, "paid paid limit", 400),
         (true, true, Refuse, "offline offline offline", 0),
     ] {
-        let mut lane = Lane::after("in 101 1111 / sell card-25 no G-1 / cash");
+        let mut lane = Lane::after("in 101 7391 / sell card-25 no G-1 / cash");
         let policy = &mut lane.reference.settings.offline;
         policy.risk_max_minor = Some(500);
         policy.rules.insert(ResourceKind::StoredValue, rule);

@@ -28,7 +28,7 @@ fn check(before: &str, command: &str, expected: &str) {
 /// Asserts the promotions applied to the open cart after `commands`, with their discounts in cents.
 #[track_caller]
 fn check_discounts(commands: &str, expected: &[(&str, i64)]) -> Totals {
-    let totals = Lane::after(&format!("in 101 1111 / {commands}")).totals();
+    let totals = Lane::after(&format!("in 101 7391 / {commands}")).totals();
     assert_totals_add_up(&totals);
     let got: Vec<(&str, i64)> = totals
         .promotions
@@ -43,7 +43,7 @@ fn receipt(lane: &Lane) -> &Receipt {
     lane.register.last_receipt.as_ref().unwrap()
 }
 
-const BOOK: &str = "in 101 1111 / scan book";
+const BOOK: &str = "in 101 7391 / scan book";
 const MANUFACTURER_COUPON: &str = "(8110)10036000123456275110110";
 const GLOBAL: &str = "(255)9501101021501123";
 
@@ -52,7 +52,7 @@ fn coupons_are_scanned_or_typed() {
     check(BOOK, "scan SPRING", "coupon SPRING");
     check(BOOK, "coupon SPRING", "coupon SPRING");
     check(BOOK, "scan SPRING:1-000007", "coupon SPRING:1-000007");
-    check("in 101 1111", "scan SPRING", "coupon SPRING");
+    check("in 101 7391", "scan SPRING", "coupon SPRING");
     check(BOOK, "scan SPRINGS", "No item has the code");
     check(
         BOOK,
@@ -126,7 +126,7 @@ fn manufacturer_coupon_requires_its_qualifying_purchase() {
     check_discounts(&format!("scan 036000291452 / {two} / {milk}"), &[]);
     check_discounts(&format!("scan 036000291452 / {two} / {milk} x 2"), &off);
     // With two coupons but only one qualifying purchase, the customer keeps the second coupon.
-    let mut lane = Lane::after("in 101 1111 / scan 036000291452");
+    let mut lane = Lane::after("in 101 7391 / scan 036000291452");
     lane.run(&format!("{scan_coupon} / {scan_coupon} / cash"));
     assert_receipt_balances(receipt(&lane));
     assert_eq!(receipt(&lane).detail.coupons_used.len(), 1);
@@ -135,7 +135,7 @@ fn manufacturer_coupon_requires_its_qualifying_purchase() {
 
 #[test]
 fn single_use_coupon_is_redeemed_once_and_only_if_it_applies() {
-    let mut lane = Lane::after("in 101 1111 / scan book / scan SPRING:7 / cash");
+    let mut lane = Lane::after("in 101 7391 / scan book / scan SPRING:7 / cash");
     assert_eq!(receipt(&lane).detail.coupons_used.len(), 1);
     assert_receipt_balances(receipt(&lane));
     lane.run("scan book");
@@ -165,14 +165,14 @@ fn manual_discounts_are_limited_by_role() {
     check(BOOK, "off 5%", "A reason is required");
     check(BOOK, "off 0% why", "The discount cannot be zero");
     check(BOOK, "off 2 5% why", "There is no line 2");
-    check("in 101 1111", "off 5% why", "There is no open sale");
+    check("in 101 7391", "off 5% why", "There is no open sale");
     // The second discount applies to the price after the first.
     check_discounts(
         "scan book / off 3% dented / off 1 2% torn",
         &[("dented", 32), ("torn", 21)],
     );
     check_discounts("scan book / off 5% dented / on 1", &[]);
-    let lane = Lane::after("in 101 1111 / scan book / 102: off 20% damaged / cash");
+    let lane = Lane::after("in 101 7391 / scan book / 102: off 20% damaged / cash");
     assert_eq!(receipt(&lane).totals.discount, usd(214));
     assert_eq!(receipt(&lane).detail.terms.discounts[0].by.0, "102");
     assert_receipt_balances(receipt(&lane));
@@ -205,19 +205,19 @@ fn promotions_depend_on_customer_and_location() {
     check_discounts("scan bread / customer 700", &[("Bread at lane 3", 25)]);
     check_discounts("scan bread", &[]);
     // This promotion applies only once, after the customer has spent 5.00.
-    let mut lane = Lane::after("in 101 1111 / customer 701 / scan 4011 x 1");
+    let mut lane = Lane::after("in 101 7391 / customer 701 / scan 4011 x 1");
     assert_eq!(lane.totals().discount, usd(0));
     lane.run("scan book / cash / customer 701 / scan 4011 x 1");
     assert_eq!(lane.totals().discount, usd(99));
     lane.run("cash / customer 701 / scan 4011 x 1");
     assert_eq!(lane.totals().discount, usd(0));
-    let points = Lane::after("in 101 1111 / scan book / cash");
+    let points = Lane::after("in 101 7391 / scan book / cash");
     assert_eq!(receipt(&points).totals.points_total(), 7);
 }
 
 #[test]
 fn tender_discount_must_be_quoted_before_payment() {
-    let sale = "in 101 1111 / customer 700 / scan book";
+    let sale = "in 101 7391 / customer 700 / scan book";
     check(
         sale,
         "with account",
@@ -269,7 +269,7 @@ tender = "TENDER"
 "#;
     // A book costs 10.70, and the discount is 1.07.
     let check = |tender: &str, commands: &str, expected: &str| {
-        let mut lane = Lane::after("in 101 1111 / customer 700");
+        let mut lane = Lane::after("in 101 7391 / customer 700");
         let file = PromotionFile::parse(&OFF.replace("TENDER", tender)).unwrap();
         lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
         lane.run("scan book");
@@ -332,7 +332,7 @@ tender = "TENDER"
 #[test]
 fn a_suspended_sale_keeps_its_terms() {
     let mut lane = Lane::after(
-        "in 101 1111 / customer 700 / scan book / coupon SPRING / off 5% torn / quote account",
+        "in 101 7391 / customer 700 / scan book / coupon SPRING / off 5% torn / quote account",
     );
     let before = lane.totals();
     lane.run("suspend / resume S3-1");
@@ -343,7 +343,7 @@ fn a_suspended_sale_keeps_its_terms() {
 #[test]
 fn receipt_terms_reproduce_the_price() {
     let mut lane = Lane::after(
-        "in 101 1111 / customer 700 / scan book x 2 / coupon SPRING / off 1 5% torn / scan bread",
+        "in 101 7391 / customer 700 / scan book x 2 / coupon SPRING / off 1 5% torn / scan bread",
     );
     let cart = lane.register.cart.clone().unwrap();
     lane.run("cash");
@@ -372,7 +372,7 @@ who = { bought = { units = 3, items = ["yogurt", "cheese"] } }
 "#,
     )
     .unwrap();
-    let mut lane = Lane::after("in 102 1111");
+    let mut lane = Lane::after("in 102 7391");
     lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
     let mut buy = |commands: &str| {
         lane.run(commands);

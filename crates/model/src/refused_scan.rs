@@ -1,0 +1,21 @@
+//! Scans that did not add an item to the sale.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The maximum number of refused scans that a cart keeps.
+pub const REFUSED_SCANS_MAX: usize = 99;
+
+/// A scan that was refused, although the customer may still have the item. A sale cannot be paid until each
+/// of these is sold or dismissed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RefusedScan {
+    /// The code as it was scanned or typed.
+    pub code: String,
+    /// The explanation that the cashier was shown.
+    pub reason: String,
+    /// Whether the code is missing from the catalog.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unknown: bool,
+}

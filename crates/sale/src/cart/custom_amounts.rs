@@ -1,0 +1,187 @@
+//! Custom amounts: selling something that is not in the catalog, by department and price.
+//!
+//! A custom amount is sold like an open-price item that exists only for its line, so sales bans, age checks
+//! and expiration dates apply as usual. It never accepts the code of a known item, because that would bypass
+//! the item's price and restrictions.
+
+use catalog::{
+    CodeRules, CustomerId, DepartmentId, Item, ItemCode, Language, Permission, Reference,
+    ScannedCode, ScannedItem, SellingOptions, TaxCategory, TaxId,
+};
+use model::{
+    BearerCode, CUSTOM_AMOUNT_ID, Pin, Refusal, Register, gift_card_key, is_suspend_ticket,
+};
+use money::{Money, Quantity, Rate, Unit};
+
+use crate::Context;
+use crate::cart::barcodes::{CodeMatch, display_code, find_code, find_item};
+use crate::cart::items::{FoundItem, ScanDetails};
+use crate::cart::scan::add_item;
+use crate::context::Decision;
+use crate::input::{parse_amount, reject_card_data};
+use crate::session::employees::Operator;
+
+pub(crate) struct CustomAmountArgs<'a> {
+    pub price: &'a str,
+    pub quantity: Option<&'a str>,
+    pub code: Option<&'a str>,
+    pub department: Option<&'a DepartmentId>,
+    pub tax: Option<&'a TaxId>,
+    pub age_min: Option<u8>,
+}
+
+pub(crate) fn sell(
+    register: &Register,
+    operator: &Operator<'_>,
+    args: &CustomAmountArgs<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let settings = ctx.reference.settings();
+    let code = args.code.map(str::trim).filter(|code| !code.is_empty());
+    let scanned = code
+        .map(|code| parse_unused(code, false, ctx))
+        .transpose()?;
+    // Drop a gift card's number instead of refusing it. A refusal would let anyone test numbers without a trace.
+    let kept = code.zip(scanned);
+    let (code, scanned) = kept.filter(|(code, _)| !has_balance(code, ctx)).unzip();
+    let department = args.department.map(|id| {
+        let found = ctx.reference.department(id);
+        found.ok_or(Refusal::UnknownDepartment)
+    });
+    let (department, description) = match department.transpose()? {
+        Some(department) => (department.id, department.name),
+        None => {
+            let name = i18n::printout::CUSTOM_AMOUNT.localize(settings.locale());
+            (DepartmentId::OTHER.into(), name.to_owned())
+        }
+    };
+    let price = parse_amount(args.price, Money::zero(settings.currency))?;
+    let mut found = FoundItem::from_item(Item {
+        id: CUSTOM_AMOUNT_ID.into(),
+        description,
+        department,
+        brand: None,
+        sold_by: Unit::Each,
+        price,
+        tax: args
+            .tax
+            .cloned()
+            .unwrap_or_else(|| default_tax(ctx.reference)),
+        age_min: args.age_min,
+        deposit: None,
+        codes: Vec::new(),
+        selling: SellingOptions {
+            open_price: true,
+            ..SellingOptions::default()
+        },
+        archived: false,
+    });
+    if let Some(scanned) = scanned {
+        (found.marks, found.read_as) = (scanned.marks, Some(scanned.code.to_printed()));
+    }
+    let details = ScanDetails {
+        quantity: args.quantity,
+        price: Some(args.price),
+        ..ScanDetails::default()
+    };
+    // Ask for an approval last, so that it is not wasted on a command that is refused for another reason.
+    let events = add_item(register, found, code.unwrap_or_default(), &details, ctx)?;
+    operator.require(Permission::CustomAmount, ctx)?;
+    if price > settings.custom_amount_limit() {
+        operator.require(Permission::OverridePrice, ctx)?;
+    }
+    Ok(events)
+}
+
+/// Returns the tax category for new items and custom amounts that do not name one.
+pub fn default_tax(reference: &dyn Reference) -> TaxId {
+    let standard = reference.tax(&"standard".into());
+    standard.map_or_else(|| "none".into(), |tax| tax.id)
+}
+
+/// Returns the category for untaxed items. It is available even in a store that has no tax categories.
+pub fn untaxed(language: Language) -> TaxCategory {
+    TaxCategory {
+        id: "none".into(),
+        name: i18n::printout::UNTAXED.localize(language).to_owned(),
+        rate: Rate::ZERO,
+        included: false,
+        parts: Vec::new(),
+    }
+}
+
+/// Parses a code for an item that is being added or edited, and refuses it if scanning it already means
+/// something. For a weighed item, a scale label is reduced to the item number within it.
+pub fn unused_item_code(
+    code: &str,
+    is_weighed: bool,
+    ctx: &Context<'_>,
+) -> Result<ItemCode, Refusal> {
+    if has_balance(code.trim(), ctx) {
+        return Err(Refusal::NotAnItemCode);
+    }
+    let parsed = parse_unused(code.trim(), is_weighed, ctx);
+    reject_card_data(&code, parsed).map(|scanned| scanned.code)
+}
+
+fn parse_unused(code: &str, is_weighed: bool, ctx: &Context<'_>) -> Result<ScannedItem, Refusal> {
+    if is_card_or_ticket(code, ctx) || code == CUSTOM_AMOUNT_ID {
+        return Err(Refusal::NotAnItemCode);
+    }
+    match find_code(code, ctx) {
+        Err(Refusal::UnknownCode { .. }) => {}
+        Err(refusal) => return Err(refusal),
+        Ok(CodeMatch::Coupon(_)) => return Err(Refusal::NotAnItemCode),
+        Ok(CodeMatch::Item(found)) => {
+            return Err(Refusal::CodeInUse {
+                scanned: display_code(code),
+                description: found.item.description,
+            });
+        }
+    }
+    let settings = ctx.reference.settings();
+    let rules = CodeRules {
+        layouts: if is_weighed {
+            &settings.embedded_codes
+        } else {
+            &[]
+        },
+        currency: settings.currency,
+        this_year: ctx.now.year(),
+    };
+    match ScannedCode::parse(code, &rules) {
+        Ok(ScannedCode::Item(scanned)) => Ok(*scanned),
+        _ => Err(Refusal::NotAnItemCode),
+    }
+}
+
+/// Returns whether a code is the number of a gift card or store credit.
+fn has_balance(code: &str, ctx: &Context<'_>) -> bool {
+    let gift_card = gift_card_key(&BearerCode::from(code));
+    ctx.queries.credit_minor(&gift_card).is_some() || ctx.queries.credit_minor(code).is_some()
+}
+
+/// Returns whether a code identifies a person or a sale. Such codes must not end up in the
+/// catalog or on a receipt.
+fn is_card_or_ticket(code: &str, ctx: &Context<'_>) -> bool {
+    let queries = ctx.queries;
+    Pin(code.to_owned()).is_badge()
+        || is_suspend_ticket(code)
+        || queries.receipt(code).is_some()
+        || queries
+            .customer(ctx.reference, &CustomerId::from(code))
+            .is_some()
+}
+
+/// Looks up an item by any code that sells it, even if it cannot be sold now. Also returns the quantity and
+/// the lot that the code contains.
+pub fn look_up_item(
+    code: &str,
+    ctx: &Context<'_>,
+) -> Result<(Item, Option<Quantity>, Option<String>), Refusal> {
+    let found = reject_card_data(&code, find_item(code.trim(), ctx))?;
+    let quantity = found
+        .quantity
+        .and_then(|fixed| fixed.convert_to(found.item.sold_by));
+    Ok((found.item, quantity, found.marks.lot))
+}

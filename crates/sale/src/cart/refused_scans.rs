@@ -1,0 +1,97 @@
+//! Keeps refused scans with the cart, so that they survive a crash, a suspension and a takeover.
+//!
+//! A refusal alone records nothing: only the client knows whether it was final, or led to a prompt or a search.
+//! Once a client has recorded a scan, no tender is accepted until the scan is sold or dismissed.
+
+use model::{
+    Cart, CartEvent, Event, ItemCommand, REFUSED_SCANS_MAX, Refusal, RefusedScan, Register,
+    truncate_text,
+};
+
+use crate::Context;
+use crate::cart::barcodes::display_code;
+use crate::cart::open::with_cart;
+use crate::context::Decision;
+
+/// Records a refused scan, opening a cart if necessary. This also works during payment.
+pub(crate) fn record(register: &Register, scan: &RefusedScan, ctx: &Context<'_>) -> Decision {
+    let scan = RefusedScan {
+        code: display_code(scan.code.trim()),
+        reason: truncate_text(&scan.reason),
+        is_unknown: scan.is_unknown,
+    };
+    let event = |cart| Event::Cart(CartEvent::ScanRefused { cart, scan });
+    match &register.cart {
+        Some(cart) => Ok(vec![event(cart.id)]),
+        None => with_cart(register, ctx, event),
+    }
+}
+
+/// Dismisses the refused scan with this code, or all of them.
+pub(crate) fn dismiss(register: &Register, code: Option<&str>) -> Decision {
+    let events = dismissals(register, code);
+    if events.is_empty() {
+        return Err(Refusal::NoRefusedScan);
+    }
+    Ok(events)
+}
+
+fn dismissals(register: &Register, code: Option<&str>) -> Vec<Event> {
+    let Some(cart) = &register.cart else {
+        return Vec::new();
+    };
+    let code = code.map(|code| display_code(code.trim()));
+    let scans = cart.refused_scans.iter();
+    scans
+        .filter(|scan| code.as_ref().is_none_or(|code| *code == scan.code))
+        .map(|scan| {
+            Event::Cart(CartEvent::ScanDismissed {
+                cart: cart.id,
+                code: scan.code.clone(),
+            })
+        })
+        .collect()
+}
+
+/// Returns the events that clear the refused scan of a code that `command` has now sold.
+pub(crate) fn clear_sold(register: &Register, command: &ItemCommand) -> Vec<Event> {
+    match command {
+        ItemCommand::Scan { code, .. }
+        | ItemCommand::Sell { code, .. }
+        | ItemCommand::CustomAmount {
+            code: Some(code), ..
+        } => dismissals(register, Some(code)),
+        _ => Vec::new(),
+    }
+}
+
+pub(crate) fn check_none(cart: &Cart) -> Result<(), Refusal> {
+    match cart.refused_scans.len() {
+        0 => Ok(()),
+        count => Err(Refusal::RefusedScans { count }),
+    }
+}
+
+/// Adds a scan to the cart. If the list is full, an unknown code makes room, so that typos never push out a
+/// recalled or expired item.
+pub(crate) fn insert(cart: &mut Cart, scan: &RefusedScan) {
+    let scans = &mut cart.refused_scans;
+    scans.retain(|earlier| earlier.code != scan.code);
+    if scans.len() >= REFUSED_SCANS_MAX {
+        scans.remove(scans.iter().position(|old| old.is_unknown).unwrap_or(0));
+    }
+    scans.push(scan.clone());
+}
+
+/// Returns whether nothing was entered into the cart. A cart that only ever held refused scans is closed when
+/// the last is dismissed, and does not count as a voided sale.
+pub(crate) fn is_blank(cart: &Cart) -> bool {
+    cart.lines.is_empty()
+        && cart.refused_scans.is_empty()
+        && cart.customer.is_none()
+        && cart.reference.is_none()
+        && cart.notes.is_empty()
+        && cart.terms.coupons.is_empty()
+        && cart.ticket_secret.is_none()
+        && cart.takeovers == 0
+}

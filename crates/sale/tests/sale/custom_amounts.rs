@@ -1,0 +1,121 @@
+//! Tests of custom amounts and archived items.
+
+use catalog::Role;
+use model::Refusal;
+use testkit::totals::assert_receipt_balances;
+
+use crate::fixture::{Lane, usd};
+
+const NEEDS_SUPERVISOR: Refusal = Refusal::NotAllowed {
+    needs: Role::Supervisor,
+};
+
+fn archive(lane: &mut Lane, id: &str) {
+    let mut items = lane.reference.items.iter_mut();
+    items.find(|item| item.id.0 == id).unwrap().archived = true;
+}
+
+#[test]
+fn a_cashier_sells_a_custom_amount_without_a_catalog() {
+    let mut lane = Lane::after("in 101 7391");
+    lane.reference.items.clear();
+    lane.run("custom 4.50 x 2 code 5901234123457 in wine tax none / custom 1.00 tax none / cash");
+    let receipt = lane.register.last_receipt.clone().unwrap();
+    assert_receipt_balances(&receipt);
+    assert_eq!(receipt.totals.total, usd(1000));
+    let lines = receipt.lines.iter();
+    let lines = Vec::from_iter(lines.map(|line| (&*line.description, &*line.code)));
+    assert_eq!(lines, [("Wine", "5901234123457"), ("Custom amount", "")]);
+    assert_eq!(receipt.stock_moves().count(), 0);
+}
+
+#[test]
+fn a_custom_amount_is_returned_for_what_was_paid() {
+    let mut lane = Lane::after("in 102 7391 / custom 4.50 / cash");
+    let sold = lane.register.last_receipt.clone().unwrap();
+    assert!(sold.totals.tax_added.minor() > 0);
+    lane.run(&format!("return {} 1 / cash", sold.id));
+    let refund = lane.register.last_receipt.clone().unwrap();
+    assert_eq!(refund.totals.total, -sold.totals.total);
+    assert_eq!(refund.stock_moves().count(), 0);
+}
+
+#[test]
+fn a_price_above_the_limit_needs_a_supervisor() {
+    let mut lane = Lane::after("in 101 7391 / custom 100.00");
+    assert_eq!(lane.submit("custom 100.01"), Err(NEEDS_SUPERVISOR));
+    lane.run("102: custom 100.01");
+    lane.reference.settings.custom_amount_max_minor = Some(500);
+    assert_eq!(lane.submit("custom 5.01"), Err(NEEDS_SUPERVISOR));
+    for price in ["0", "-1", "1.005"] {
+        let refusal = lane.submit(&format!("custom {price}")).unwrap_err();
+        assert!(matches!(refusal, Refusal::BadAmount { .. }), "{price}");
+    }
+}
+
+#[test]
+fn a_custom_amount_never_takes_the_code_of_a_known_item() {
+    let mut lane = Lane::after("in 103 7391");
+    archive(&mut lane, "cola");
+    // A recalled item, an age-restricted one, an archived one in two forms, and a recalled lot.
+    for code in [
+        "soup",
+        "96385074",
+        "036000291452",
+        "0036000291452",
+        "(01)04006381333931(10)L7",
+    ] {
+        let refusal = lane
+            .submit(&format!("custom 1.00 code {code}"))
+            .unwrap_err();
+        assert!(
+            matches!(refusal, Refusal::CodeInUse { .. }),
+            "{code}: {refusal}"
+        );
+    }
+    let misread = lane.submit("custom 1.00 code 96385075").unwrap_err();
+    assert!(matches!(misread, Refusal::BadCode { .. }), "{misread}");
+}
+
+#[test]
+fn a_gift_card_number_is_not_kept_as_a_barcode() {
+    let mut lane = Lane::after("in 101 7391 / sell card-25 no G-77 / cash");
+    assert_eq!(
+        sale::unused_item_code("G-77", false, &lane.context()),
+        Err(Refusal::NotAnItemCode)
+    );
+    // A refusal does not reveal which numbers exist.
+    assert_eq!(
+        lane.submit("custom 900.00 code G-77"),
+        lane.submit("custom 900.00 code G-78")
+    );
+    lane.run("custom 1.00 code G-77");
+    let line = &lane.register.cart.as_ref().unwrap().lines[0];
+    assert!(!serde_json::to_string(line).unwrap().contains("G-77"));
+}
+
+#[test]
+fn a_custom_amount_obeys_age_limits_and_sales_bans() {
+    let mut lane = Lane::after("in 101 7391");
+    let refusal = lane.submit("custom 9.00 in wine age 21").unwrap_err();
+    assert!(matches!(refusal, Refusal::AgeCheck { years: 21, .. }));
+    lane.run("age 21 / custom 9.00 in wine age 21");
+    let ban = toml::from_str("goods = { departments = ['wine'] }").unwrap();
+    lane.reference.settings.not_sold.push(ban);
+    let refusal = lane.submit("custom 9.00 in wine").unwrap_err();
+    assert!(matches!(refusal, Refusal::NotSoldNow { .. }));
+    assert_eq!(
+        lane.submit("custom 9.00 in toys"),
+        Err(Refusal::UnknownDepartment)
+    );
+}
+
+#[test]
+fn an_archived_item_can_be_returned_but_not_sold() {
+    let mut lane = Lane::after("in 102 7391 / scan yogurt / cash");
+    let sold = lane.register.last_receipt.clone().unwrap();
+    archive(&mut lane, "yogurt");
+    let refusal = lane.submit("scan yogurt").unwrap_err();
+    assert!(matches!(refusal, Refusal::ItemArchived { .. }));
+    lane.run(&format!("return {} 1 / cash", sold.id));
+}

@@ -1,0 +1,294 @@
+//! Tests of the checks that precede every tender, and of the tenders that are settled outside the lane.
+
+use catalog::TenderRule;
+use model::{
+    Command, ExpectedSale, ItemCommand, MaskCodes, REFUSED_SCANS_MAX, Refusal, RefusedScan,
+    TenderCommand,
+};
+use sale::{decide_without_fetching, refund_options};
+
+use crate::fixture::{Lane, usd};
+
+/// The total is 2.15.
+const MILK: &str = "in 102 7391 / scan 4006381333931";
+
+fn execute(lane: &mut Lane, command: &Command) -> Result<(), Refusal> {
+    let events = decide_without_fetching(&lane.register, command, &lane.context())?;
+    lane.append(events);
+    Ok(())
+}
+
+fn record(lane: &mut Lane, code: &str, is_unknown: bool) {
+    let (code, reason) = (code.to_owned(), "Refused.".to_owned());
+    let scan = RefusedScan {
+        code,
+        reason,
+        is_unknown,
+    };
+    execute(
+        lane,
+        &Command::Item(ItemCommand::RecordRefusedScan { scan }),
+    )
+    .unwrap();
+}
+
+fn dismiss_all(lane: &mut Lane) {
+    execute(
+        lane,
+        &Command::Item(ItemCommand::DismissScan { code: None }),
+    )
+    .unwrap();
+}
+
+fn store_with_external_tenders() -> Lane {
+    let mut lane = Lane::new();
+    lane.terminal = None;
+    lane.reference.settings.standalone_terminal = true;
+    lane.reference.settings.custom_tenders = vec!["Venmo".to_owned(), "Zelle".to_owned()];
+    lane.run(MILK);
+    lane
+}
+
+fn last_tenders(lane: &Lane) -> String {
+    let tenders = lane
+        .register
+        .last_receipt
+        .iter()
+        .flat_map(|receipt| &receipt.tenders);
+    Vec::from_iter(tenders.map(|tender| format!("{} {}", tender.kind(), tender.amount())))
+        .join(", ")
+}
+
+fn refund_kinds(lane: &Lane) -> Vec<String> {
+    let options = refund_options(&lane.register, &lane.context());
+    Vec::from_iter(
+        options
+            .iter()
+            .map(|option| format!("{} {}", option.kind, option.amount)),
+    )
+}
+
+#[test]
+fn a_tender_is_refused_unless_the_sale_is_as_expected() {
+    let mut lane = Lane::after(MILK);
+    let cart = lane.register.cart.as_ref().unwrap().id;
+    let cash = |minor| {
+        let expect = Some(ExpectedSale {
+            cart,
+            due: usd(minor),
+        });
+        Command::Tender(TenderCommand::TenderCash {
+            amount: None,
+            expect,
+        })
+    };
+    assert_eq!(
+        execute(&mut lane, &cash(100)),
+        Err(Refusal::TotalChanged { due: usd(215) })
+    );
+    lane.run("cash 1");
+    assert_eq!(
+        execute(&mut lane, &cash(215)),
+        Err(Refusal::TotalChanged { due: usd(115) })
+    );
+    assert_eq!(execute(&mut lane, &cash(115)), Ok(()));
+    lane.run("scan 4006381333931");
+    assert_eq!(execute(&mut lane, &cash(215)), Err(Refusal::OtherSale));
+}
+
+#[test]
+fn a_refusal_alone_does_not_block_payment() {
+    let mut lane = Lane::after(MILK);
+    assert!(lane.submit("scan 777").is_err());
+    lane.run("cash");
+}
+
+#[test]
+fn a_recorded_scan_blocks_every_tender_and_follows_the_sale() {
+    let mut lane = store_with_external_tenders();
+    record(&mut lane, "777", true);
+    lane.run("suspend / resume S3-1");
+    for tender in [
+        "cash",
+        "with card",
+        "with standalone",
+        "with custom Venmo",
+        "with check 1",
+        "with voucher V-1",
+        "with gift-card G-1",
+        "with credit C-1",
+        "with points",
+        "with account",
+        "with ebt",
+        "with eur 5",
+    ] {
+        assert_eq!(
+            lane.submit(tender),
+            Err(Refusal::RefusedScans { count: 1 }),
+            "{tender}"
+        );
+    }
+    dismiss_all(&mut lane);
+    lane.run("cash");
+}
+
+#[test]
+fn typos_do_not_push_out_a_recalled_item() {
+    let mut lane = Lane::after(MILK);
+    record(&mut lane, "recalled", false);
+    (0..=REFUSED_SCANS_MAX).for_each(|code| record(&mut lane, &code.to_string(), true));
+    let scans = &lane.register.cart.as_ref().unwrap().refused_scans;
+    assert_eq!(
+        (scans.len(), scans[0].code.as_str()),
+        (REFUSED_SCANS_MAX, "recalled")
+    );
+}
+
+#[test]
+fn a_refused_scan_is_masked_unless_it_is_a_barcode() {
+    for (code, shown) in [
+        ("G-20260042", "0042"),
+        ("5901234123450", "3450"),
+        ("5901234123457", "5901234123457"),
+    ] {
+        let mut lane = Lane::after(MILK);
+        record(&mut lane, code, true);
+        let cart = lane.register.cart.clone().unwrap().masked();
+        assert_eq!(cart.refused_scans[0].code, shown);
+    }
+}
+
+#[test]
+fn a_cart_that_held_only_refused_scans_closes() {
+    let mut lane = Lane::after("in 102 7391");
+    record(&mut lane, "777", true);
+    assert!(lane.register.cart.is_some());
+    dismiss_all(&mut lane);
+    assert_eq!(lane.register.cart, None);
+}
+
+#[test]
+fn a_standalone_card_obeys_the_rules_for_cards() {
+    let mut lane = store_with_external_tenders();
+    let rule = TenderRule {
+        max_minor: Some(150),
+        ..TenderRule::default()
+    };
+    lane.reference
+        .settings
+        .tenders
+        .insert("card".to_owned(), rule);
+    let amount = usd(100);
+    assert_eq!(
+        lane.submit("with card 1"),
+        Err(Refusal::UseStandaloneTerminal { amount })
+    );
+    lane.run("with standalone 1");
+    assert!(matches!(
+        lane.submit("with card 1"),
+        Err(Refusal::TenderTooLarge { .. })
+    ));
+    assert!(matches!(
+        lane.submit("with custom Venmo 2"),
+        Err(Refusal::OverTender { .. })
+    ));
+}
+
+#[test]
+fn a_tender_that_is_off_or_undefined_is_refused() {
+    let mut lane = Lane::after(MILK);
+    lane.reference
+        .settings
+        .disabled_tenders
+        .insert("check".to_owned());
+    for tender in ["with check 1", "with standalone", "with custom Venmo"] {
+        assert!(
+            matches!(lane.submit(tender), Err(Refusal::TenderNotAccepted { .. })),
+            "{tender}"
+        );
+    }
+}
+
+#[test]
+fn a_refund_goes_back_to_the_external_tender_that_paid() {
+    let mut lane = store_with_external_tenders();
+    lane.run("with standalone 1 / with custom Venmo / return 3-000001 1");
+    lane.reference.settings.custom_tenders.remove(0);
+    lane.terminal = Some("T1");
+    assert_eq!(refund_kinds(&lane), ["standalone-card 1.00"]);
+    assert!(matches!(
+        lane.submit("cash"),
+        Err(Refusal::RefundFirst { .. })
+    ));
+    let amount = usd(-100);
+    assert_eq!(
+        lane.submit("with card"),
+        Err(Refusal::UseStandaloneTerminal { amount })
+    );
+    lane.run("with standalone");
+    assert_eq!(refund_kinds(&lane), ["custom:Venmo 1.15"]);
+    for other in ["cash", "with standalone", "with custom Zelle"] {
+        assert!(
+            matches!(lane.submit(other), Err(Refusal::RefundFirst { .. })),
+            "{other}"
+        );
+    }
+    lane.run("with custom Venmo");
+    assert_eq!(
+        last_tenders(&lane),
+        "standalone-card -1.00, custom:Venmo -1.15"
+    );
+}
+
+#[test]
+fn a_custom_tender_pays_for_a_gift_card_only_with_approval() {
+    let mut lane = Lane::after("in 101 7391 / scan book / sell card-25 no G-1");
+    lane.reference.settings.custom_tenders = vec!["Venmo".to_owned()];
+    lane.run("with custom Venmo 10.70");
+    assert_eq!(
+        lane.submit("with voucher V1 5"),
+        Err(Refusal::NotForGiftCards)
+    );
+    assert!(matches!(
+        lane.submit("with custom Venmo"),
+        Err(Refusal::NotAllowed { .. })
+    ));
+    lane.run("102: with custom Venmo");
+    assert_eq!(lane.register.cart, None);
+}
+
+#[test]
+fn dismissing_a_scan_does_not_reveal_a_bearer_code() {
+    const CODE: &str = "GIFT-ABCD-EFGH-JKMN";
+    let mut lane = Lane::after(MILK);
+    record(&mut lane, CODE, true);
+    let dismiss = Command::Item(ItemCommand::DismissScan { code: None });
+    let events = decide_without_fetching(&lane.register, &dismiss, &lane.context()).unwrap();
+    assert!(format!("{events:?}").contains(CODE));
+    assert!(!format!("{:?}", model::MaskCodes::masked(events)).contains(CODE));
+}
+
+#[test]
+fn a_cash_sale_is_not_refunded_to_an_external_tender() {
+    let mut lane = store_with_external_tenders();
+    lane.run("cash / return 3-000001 1");
+    assert_eq!(refund_kinds(&lane), ["cash 2.15", "store-credit 2.15"]);
+    assert_eq!(lane.submit("with card"), Err(Refusal::NoCardToRefund));
+    assert_eq!(
+        lane.submit("with custom Venmo"),
+        Err(Refusal::NotForRefunds)
+    );
+}
+
+#[test]
+fn external_tenders_are_reported_and_voided_by_name() {
+    let mut lane = store_with_external_tenders();
+    lane.run("with standalone 1 / with custom Venmo");
+    let reported = Vec::from_iter(lane.register.period.tenders.keys());
+    assert_eq!(reported, ["custom:Venmo", "standalone-card"]);
+    lane.run("void receipt 3-000001 wrong");
+    assert_eq!(
+        last_tenders(&lane),
+        "standalone-card -1.00, custom:Venmo -1.15"
+    );
+}
