@@ -33,11 +33,13 @@ pub enum TokenScope {
     Invite,
 }
 
-/// The holder of a credential, either an employee or a program. Each holder has at most one badge or token.
+/// The holder of a credential. Each holder has at most one badge, token or recovery code.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum CredentialHolder {
     Employee(EmployeeId),
     Program(String),
+    /// The store itself, whose recovery code replaces a manager's forgotten PIN.
+    Recovery,
 }
 
 /// A badge or a token. The secret is long and random, so a fast hash is enough to protect it.
@@ -89,6 +91,19 @@ impl Rules<'_, '_> {
             }
         }
         Ok(())
+    }
+
+    pub(crate) fn record_pin_recovery(
+        &mut self,
+        entry: &Entry,
+        name: &str,
+        at: LocalTime,
+    ) -> Result<(), TableError> {
+        let lane = StoreView::new(self.tables).lane(entry.lane)?;
+        let lane = lane.map_or_else(|| entry.lane.short(), |lane| lane.name);
+        let day = at.business_day();
+        let note = exception::PinRecovered { name, day, lane }.note();
+        self.raise_for_entry(ExceptionKind::PinRecovered, Some(entry), note)
     }
 
     pub(crate) fn record_wrong_pin(

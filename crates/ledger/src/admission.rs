@@ -104,7 +104,7 @@ impl Rules<'_, '_> {
         let record = LaneRecord {
             lane,
             number,
-            name: name.to_owned(),
+            name: LaneRecord::admitted_name(name, number),
             peer: peer.to_owned(),
             node,
             head: Head::default(),

@@ -312,6 +312,7 @@ impl Rules<'_, '_> {
                 self.apply_receipt(entry, global, receipt)?;
                 self.check_offers(entry, receipt)?;
                 self.track_serials(entry, receipt)?;
+                self.record_unknown_codes(receipt)?;
             }
             Event::Stock(StockEvent::StockMoved { item, .. }) => {
                 self.clear_last_unit(item)?;
@@ -319,6 +320,9 @@ impl Rules<'_, '_> {
             }
             Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) => {
                 self.record_signature(global, signing)?
+            }
+            Event::Session(SessionEvent::PinRecovered { name, at, .. }) => {
+                self.record_pin_recovery(entry, name, *at)?
             }
             Event::Session(SessionEvent::SignInFailed { employee, at }) => {
                 self.record_wrong_pin(entry, employee, *at)?

@@ -144,6 +144,9 @@ pub struct Edit {
     pub records: Vec<Record>,
     /// The fields that the author set explicitly, such as the columns of a file.
     pub stated: BTreeSet<String>,
+    /// Whether only the `stated` fields of existing records are written. This keeps the changes that others
+    /// made after the author read the records.
+    pub only_stated: bool,
     /// Badges and tokens to issue, or to revoke if the value is `None`.
     pub credentials: Vec<(CredentialHolder, Option<Credential>)>,
     /// The wall-clock time at which the edit takes effect, or `None` for immediately.
@@ -440,7 +443,8 @@ impl StoreView<'_> {
             None => revisions.0 = revise(Record::PRICE, seen.latest(), true),
             Some(old) => {
                 for (field, differs) in old.compare_fields(&record) {
-                    if differs || field == Record::WHOLE || edit.stated.contains(&*field) {
+                    let is_changed = differs && !edit.only_stated;
+                    if is_changed || field == Record::WHOLE || edit.stated.contains(&*field) {
                         revisions.raise(&field, revise(&field, seen.of(&field), differs));
                     }
                 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::Reference;
+use catalog::{EmployeeId, Reference};
 use i18n::exception;
 use model::{
     BusinessDay, CardEvent, Cart, CartEvent, CustomerEvent, DrawerEvent, Event, LaneDayStatus,
@@ -23,7 +23,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         event: &Event,
     ) -> Result<(), TableError> {
-        let day = self.track_business_day(entry.lane, event)?;
+        let (day, cashier) = self.track_business_day(entry.lane, event)?;
         if Tally::counts(event)
             && let Some(day) = day
         {
@@ -31,6 +31,7 @@ impl Rules<'_, '_> {
             let mut tally: Tally = row(self.tables, Table::Tally, &key)?.unwrap_or_default();
             tally.add(event);
             self.put_row(Table::Tally, &key, &tally)?;
+            self.add_to_day_reports(&day, cashier.as_ref(), event)?;
         }
         match event {
             Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
@@ -97,8 +98,8 @@ impl Rules<'_, '_> {
         self.put_row(Table::StoreDay, receipt.day.to_string().as_bytes(), &record)
     }
 
-    /// Updates the lane's day state and returns the business day of `event`. The day is the first of these
-    /// that exists:
+    /// Updates the lane's day state and returns the business day and the cashier of `event`. The day is the
+    /// first of these that exists:
     ///
     ///  1. The day named in the event.
     ///  2. The lane's open day.
@@ -108,18 +109,21 @@ impl Rules<'_, '_> {
         &mut self,
         lane: LaneId,
         event: &Event,
-    ) -> Result<Option<BusinessDay>, TableError> {
+    ) -> Result<(Option<BusinessDay>, Option<EmployeeId>), TableError> {
         let before: LaneDayRecord = row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default();
         let mut after = before.clone();
         let day = match event {
             Event::Sale(SaleEvent::CartOpened { day, .. }) => Some(*day),
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.day),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                after.unclosed.get_or_insert(receipt.day);
+                Some(receipt.day)
+            }
             Event::Drawer(DrawerEvent::DayOpened { day, .. }) => {
                 after.open = Some(*day);
                 Some(*day)
             }
             Event::Drawer(DrawerEvent::DayClosed { day, .. }) => {
-                after.open = None;
+                (after.open, after.unclosed) = (None, None);
                 after.closed = Some(*day);
                 Some(*day)
             }
@@ -135,10 +139,13 @@ impl Rules<'_, '_> {
         if day.is_some() {
             after.last = day;
         }
+        if let Event::Session(SessionEvent::SignedIn { employee, .. }) = event {
+            after.cashier = Some(employee.clone());
+        }
         if after != before {
             self.put_row(Table::LaneDay, &lane.0, &after)?;
         }
-        Ok(day)
+        Ok((day, after.cashier))
     }
 
     fn suspend_sale(&mut self, ticket: &str, open: &Cart) -> Result<(), TableError> {
@@ -206,6 +213,7 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
         | Event::Session(SessionEvent::DateConfirmed { at, .. })
         | Event::Drawer(DrawerEvent::CashMoved { at, .. })
         | Event::Drawer(DrawerEvent::TenderDropped { at, .. })
+        | Event::Drawer(DrawerEvent::PrepaymentRefunded { at, .. })
         | Event::Drawer(DrawerEvent::DrawerCounted { at, .. })
         | Event::Drawer(DrawerEvent::ReportedZ { at, .. })
         | Event::Stock(StockEvent::StockMoved { at, .. })

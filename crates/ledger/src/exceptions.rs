@@ -60,6 +60,7 @@ impl ExceptionKind {
             Self::CardResolved => headline::CARD_FOUND,
             Self::CardUnpaid => headline::CARD_UNPAID,
             Self::CustomerConflict => headline::CUSTOMER_CONFLICT,
+            Self::PinRecovered => headline::PIN_RECOVERED,
             Self::WrongPins => headline::WRONG_PINS,
             Self::OfferOverLimit => headline::OFFER_OVER_LIMIT,
             Self::SerialSoldTwice => headline::SERIAL_SOLD_TWICE,

@@ -166,6 +166,26 @@ impl StoreView<'_> {
         }))
     }
 
+    /// Returns whether `event` dismisses the last scan of a blank cart, which closes the cart.
+    fn closes_cart(
+        &self,
+        open: Option<&OpenSaleRecord>,
+        event: &Event,
+    ) -> Result<bool, TableError> {
+        if !matches!(event, Event::Cart(CartEvent::ScanDismissed { .. })) {
+            return Ok(false);
+        }
+        let mut register = Register::default();
+        for global in open.iter().flat_map(|open| &open.entries) {
+            let Some(earlier) = self.event(*global)? else {
+                return Ok(false);
+            };
+            evolve(&mut register, &earlier);
+        }
+        evolve(&mut register, event);
+        Ok(register.cart.is_none())
+    }
+
     /// Returns a lane's open sale, unless it was taken over.
     pub fn open_sale_of(&self, lane: &LaneRecord) -> Result<Option<OpenSale>, TableError> {
         let Some(record) = self
@@ -264,6 +284,7 @@ impl Rules<'_, '_> {
                 }
             }
             Event::Sale(SaleEvent::Suspended { .. }) => open = None,
+            _ if StoreView::new(self.tables).closes_cart(open.as_ref(), event)? => open = None,
             _ => {}
         }
         self.put_open_sale(entry.lane, before, open, global)

@@ -99,7 +99,8 @@ impl StoreView<'_> {
     ) -> Result<Vec<LaneAtClose>, TableError> {
         let lanes = self.lanes()?.into_iter().filter(LaneRecord::is_member);
         let statuses = lanes.map(|lane| {
-            let open = self.lane_day(lane.lane)?.open;
+            let record = self.lane_day(lane.lane)?;
+            let open = record.open.or(record.unclosed);
             let status = match (is_known(&lane), open) {
                 (false, _) => LaneDayStatus::Missing,
                 (true, Some(open)) if open <= *day => LaneDayStatus::Open,

@@ -63,6 +63,15 @@ pub struct LaneRecord {
 }
 
 impl LaneRecord {
+    /// Stands for the lane's number in the name that a joining lane asks for, because the number is not known
+    /// until the lane is admitted.
+    pub const NUMBER_PLACEHOLDER: &str = "{number}";
+
+    /// Returns the name of the lane that asked for `requested` and was admitted with `number`.
+    pub fn admitted_name(requested: &str, number: u32) -> String {
+        requested.replace(LaneRecord::NUMBER_PLACEHOLDER, &number.to_string())
+    }
+
     pub fn is_member(&self) -> bool {
         self.departure.is_none()
     }
@@ -261,6 +270,10 @@ pub struct LaneDayRecord {
     pub last: Option<BusinessDay>,
     /// The most recently closed business day.
     pub closed: Option<BusinessDay>,
+    /// The business day of the first receipt since the lane last closed a day.
+    pub unclosed: Option<BusinessDay>,
+    /// The employee who signed in last.
+    pub cashier: Option<EmployeeId>,
 }
 
 /// Records that a business day was closed for the whole store.
@@ -349,6 +362,8 @@ pub enum ExceptionKind {
     /// Several sign-ins failed on the same day. They used either wrong PINs for one employee or unknown
     /// employee numbers.
     WrongPins,
+    /// The store's recovery code was used to replace a manager's PIN.
+    PinRecovered,
     /// A promotion was redeemed more often than its limit allows.
     OfferOverLimit,
     /// A serial number was sold again without having been returned.

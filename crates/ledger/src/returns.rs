@@ -41,6 +41,7 @@ impl Rules<'_, '_> {
         self.add_to_history(receipt)?;
         self.reverse_history(receipt, &ReceiptRecord::default(), &record)?;
         self.index_purchase(receipt, global)?;
+        self.list_receipt(receipt, global)?;
         self.count_redemptions(receipt, &record)?;
         // Returns against this receipt may have been applied before it.
         for line in over {

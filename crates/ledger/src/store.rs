@@ -110,6 +110,8 @@ pub struct StoreView<'a> {
 
 /// The number of rows read per scan.
 const PAGE_SIZE: usize = 1000;
+/// The maximum number of lanes whose tallies are read for one business day.
+const LANES_PER_DAY_MAX: usize = 256;
 /// The maximum number of rows in one listing.
 pub(crate) const LISTING_ROWS_MAX: usize = 100_000;
 
@@ -178,7 +180,9 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn departments(&self) -> Result<Vec<Department>, TableError> {
-        self.list_rows(Table::Department)
+        let mut departments: Vec<Department> = self.list_rows(Table::Department)?;
+        departments.retain(|department| !department.is_removed());
+        Ok(departments)
     }
 
     pub fn taxes(&self) -> Result<Vec<TaxCategory>, TableError> {
@@ -340,7 +344,7 @@ impl<'a> StoreView<'a> {
     /// Returns each lane's report tally for a business day.
     pub fn tallies(&self, day: &BusinessDay) -> Result<Vec<(LaneId, Tally)>, TableError> {
         let prefix = format!("{day}/").into_bytes();
-        let rows = self.tables.scan(Table::Tally, &prefix, LISTING_ROWS_MAX)?;
+        let rows = self.tables.scan(Table::Tally, &prefix, LANES_PER_DAY_MAX)?;
         rows.iter()
             .filter_map(|(key, value)| {
                 let lane = LaneId(key.strip_prefix(prefix.as_slice())?.try_into().ok()?);
@@ -445,6 +449,7 @@ impl Reference for StoreView<'_> {
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {
         self.look_up(Table::Department, id.0.as_bytes())
+            .filter(|department: &Department| !department.is_removed())
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
@@ -472,7 +477,7 @@ impl Reference for StoreView<'_> {
     fn badge_holder(&self, code: &str) -> Option<Employee> {
         match self.credential_holder(code).ok()?? {
             crate::CredentialHolder::Employee(id) => self.employee(&id),
-            crate::CredentialHolder::Program(_) => None,
+            crate::CredentialHolder::Program(_) | crate::CredentialHolder::Recovery => None,
         }
     }
 

@@ -97,6 +97,8 @@ pub enum Table {
     StockImported = 38,
     /// Balances transferred to and from other stores.
     Transfer = 39,
+    /// Barcodes that were sold as custom amounts, by code.
+    UnknownCode = 45,
     /// Single values about reference data, such as the price book version and the credentials.
     Book = 50,
     /// The revisions of each record's fields and the earlier prices of items, by table and key.
@@ -105,6 +107,12 @@ pub enum Table {
     SharedHistory = 52,
     /// The parts of change sets that have not taken effect yet, by lane and sequence number.
     ChangePart = 53,
+    /// Sales by business day and item.
+    ItemSales = 60,
+    /// Sales, refunds, voids and drawer openings by business day and cashier.
+    CashierDay = 61,
+    /// An index of all receipts, newest first.
+    ReceiptList = 70,
 }
 
 impl Table {

@@ -77,6 +77,11 @@ pub enum LaneRequest {
         id: String,
         by: Approver,
     },
+    /// Declines the request with this id. The sending lane has verified the approver's PIN.
+    Decline {
+        id: String,
+        by: Approver,
+    },
     /// Asks the peer to print a document.
     Print(ForwardedPrintJob),
     /// Requests the entries that the peer holds from `lane`'s journal, starting at `from`.

@@ -100,6 +100,10 @@ fn requests() -> Vec<LaneRequest> {
         LaneRequest::RequestApproval(None),
         LaneRequest::Approve {
             id: approval().id,
+            by: approver.clone(),
+        },
+        LaneRequest::Decline {
+            id: approval().id,
             by: approver,
         },
         LaneRequest::Print(job),
@@ -148,7 +152,12 @@ fn approval() -> ApprovalRequest {
         cashier: "101".into(),
         cashier_name: "Ada".to_owned(),
         command: "override-price".to_owned(),
-        summary: "Milk: 1.99 → 1.50".to_owned(),
+        summary: model::ApprovalSummary {
+            action: "Price override".to_owned(),
+            details: "$1.50 instead of $1.99".to_owned(),
+            items: Vec::new(),
+            amount: None,
+        },
         reason: "the shelf label says so".to_owned(),
         required_role: Role::Supervisor,
         at: LocalTime {

@@ -637,6 +637,7 @@ impl<W: Write> PosLog<W> {
         }
         let own = format!("{EXTENSION_PREFIX}:StoreCredit");
         let points = format!("{EXTENSION_PREFIX}:Points");
+        let custom = format!("{EXTENSION_PREFIX}:Custom");
         let kind = match tender {
             Tender::Cash { .. } | Tender::Rounding { .. } | Tender::ForeignCash { .. } => "Cash",
             Tender::Voucher { .. } => "Voucher",
@@ -646,7 +647,8 @@ impl<W: Write> PosLog<W> {
             Tender::GiftCard { .. } => "GiftCard",
             Tender::Points { .. } => &points,
             Tender::Account { .. } => "CustomerAccount",
-            Tender::Card { .. } => "CreditDebit",
+            Tender::Card { .. } | Tender::StandaloneCard { .. } => "CreditDebit",
+            Tender::Custom { .. } => &custom,
         };
         let code = if amount.is_negative() {
             "Refund"
@@ -707,8 +709,13 @@ impl<W: Write> PosLog<W> {
                 self.text("AccountID", &[], &customer.to_string())?;
                 self.close("StoreAccount")?;
             }
+            Tender::Custom { kind, .. } => {
+                let name = model::custom_tender_name(kind).unwrap_or(kind);
+                self.text("TenderName", &[("xmlns", "urn:lanemesh:poslog")], name)?;
+            }
             Tender::Cash { .. }
             | Tender::Rounding { .. }
+            | Tender::StandaloneCard { .. }
             | Tender::Check { .. }
             | Tender::Ebt { .. } => {}
         }

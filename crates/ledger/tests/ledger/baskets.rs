@@ -258,7 +258,10 @@ fn tender(kind: &str, number: String, amount: Option<Money>) -> Command {
     let with = match kind {
         "cash" => {
             let amount = amount.map(|amount| amount.to_string());
-            return Command::Tender(TenderCommand::TenderCash { amount });
+            return Command::Tender(TenderCommand::TenderCash {
+                amount,
+                expect: None,
+            });
         }
         "card" => PaymentMethod::Card { tip: None },
         "account" => PaymentMethod::Account,
@@ -269,6 +272,7 @@ fn tender(kind: &str, number: String, amount: Option<Money>) -> Command {
     Command::Tender(TenderCommand::Tender {
         with,
         amount: amount.map(|amount| amount.to_string()),
+        expect: None,
     })
 }
 
@@ -319,14 +323,14 @@ fn refund(store: &mut Store, lane: &mut Lane) {
 }
 
 /// Sums a receipt's tenders by refund method. Change is deducted from cash.
-fn totals_by_refund_method(receipt: &Receipt) -> BTreeMap<&'static str, i64> {
-    let mut sums = BTreeMap::from([("cash", -receipt.change.minor())]);
+fn totals_by_refund_method(receipt: &Receipt) -> BTreeMap<String, i64> {
+    let mut sums = BTreeMap::from([("cash".to_owned(), -receipt.change.minor())]);
     for tender in &receipt.tenders {
         let method = match tender.kind() {
             "voucher" => "store-credit",
             kind => kind,
         };
-        *sums.entry(method).or_default() += tender.amount().minor();
+        *sums.entry(method.to_owned()).or_default() += tender.amount().minor();
     }
     sums.retain(|_, minor| *minor != 0);
     sums
@@ -349,7 +353,7 @@ fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut Spli
             serial: None,
         })
     };
-    let mut given: BTreeMap<&str, i64> = BTreeMap::new();
+    let mut given: BTreeMap<String, i64> = BTreeMap::new();
     while !left.is_empty() {
         for _ in 0..=rng.next_below(RETURN_LINES_MAX) {
             let Some(place) = (!left.is_empty()).then(|| rng.next_below(left.len())) else {

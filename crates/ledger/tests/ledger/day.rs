@@ -24,6 +24,7 @@ fn cart(lane: LaneId) -> Cart {
         offers: Vec::new(),
         reservations: Vec::new(),
         takeovers: 0,
+        refused_scans: Vec::new(),
         id: CartId { lane, number: 1 },
         book: catalog::BookVersion(1),
         day: DAY.parse().unwrap(),
@@ -197,4 +198,62 @@ fn receipts_after_the_store_close_are_counted_and_marked_late() {
     let late: Vec<_> = late.map(|(on, sum)| (*on, sum.count, sum.amount)).collect();
     assert_eq!(late, [(lane('b'), 1, 398)]);
     assert_eq!(receipts(&store), [1, 1]);
+}
+
+#[test]
+fn a_lane_is_open_from_its_first_sale_until_it_closes_the_day() {
+    let (mut store, mut a) = (TestStore::with_lanes("ab"), Journal::for_lane('a'));
+    let day = DAY.parse::<BusinessDay>().unwrap();
+    let statuses = |store: &TestStore| {
+        let lanes = store.view().lanes_at_close(&day, |_| true).unwrap();
+        Vec::from_iter(lanes.iter().map(|lane| lane.status))
+    };
+    ingest(&mut store, vec![a.sell(DAY, &[("milk", 1000, 199)])]);
+    assert_eq!(
+        statuses(&store),
+        [LaneDayStatus::Open, LaneDayStatus::Closed]
+    );
+    let closed = a.write(fact(Event::Drawer(DrawerEvent::DayClosed {
+        day,
+        unreplicated_receipts: 0,
+        by: "103".into(),
+        at: fixed_time(),
+    })));
+    ingest(&mut store, vec![closed]);
+    assert_eq!(statuses(&store), [LaneDayStatus::Closed; 2]);
+}
+
+#[test]
+fn sales_are_totaled_by_item_and_by_cashier_for_each_day() {
+    let mut store = TestStore::with_lanes("ab");
+    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let sold = a.sell(DAY, &[("milk", 1000, 199), ("tea", 2000, 500)]);
+    let next_day = a.sell("2026-11-28", &[("milk", 7000, 1393)]);
+    ingest(&mut store, vec![sold, next_day]);
+    let signed_in = b.write(fact(Event::Session(model::SessionEvent::SignedIn {
+        employee: "102".into(),
+        name: "Ben".to_owned(),
+        role: catalog::Role::Cashier,
+        at: fixed_time(),
+    })));
+    let no_sale = b.write(fact(Event::Drawer(DrawerEvent::NoSale {
+        reason: "change".to_owned(),
+        by: "103".into(),
+        at: fixed_time(),
+    })));
+    let sold = b.sell(DAY, &[("milk", 2000, 398)]);
+    ingest(&mut store, vec![signed_in, no_sale, sold]);
+
+    let day = DAY.parse::<BusinessDay>().unwrap();
+    let page = |after, limit| {
+        let items = store.view().item_sales(&day, after, limit).unwrap();
+        Vec::from_iter(items.iter().map(|(id, of)| format!("{id} {}", of.milli)))
+    };
+    assert_eq!(page(None, 1), ["milk 3000"]);
+    assert_eq!(page(Some("milk"), 10), ["tea 2000"]);
+    let cashiers = store.view().cashier_activity(&day).unwrap();
+    let cashiers = cashiers
+        .iter()
+        .map(|(id, of)| (id.as_str(), of.sales.amount, of.drawer_openings));
+    assert_eq!(Vec::from_iter(cashiers), [("101", 1097, 0), ("102", 0, 1)]);
 }

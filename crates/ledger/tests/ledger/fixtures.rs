@@ -323,6 +323,7 @@ pub fn item(id: &str, minor: i64, codes: &[&str]) -> Item {
             .map(|code| catalog::ItemCode::parse(code).unwrap())
             .collect(),
         selling: Default::default(),
+        archived: false,
     }
 }
 

@@ -105,7 +105,7 @@ fn the_state_hash_of_a_fixed_log_is_stable() {
     for command in history() {
         store.apply(&command);
     }
-    expect!["5a51a64f3a404b48f8ab5247170c43e5d2afb892ad8c58d3945b56154fde4b3d"]
+    expect!["f03a79c79abdb703c145dbca9c615c63da7e1914b86b64116543794130bdc403"]
         .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
 }
 

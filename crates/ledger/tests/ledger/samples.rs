@@ -334,6 +334,11 @@ pub fn tenders() -> Vec<Tender> {
             amount,
             balance: 40,
         },
+        Tender::StandaloneCard { amount },
+        Tender::Custom {
+            kind: model::custom_tender_kind("Venmo"),
+            amount,
+        },
         Tender::Ebt {
             amount,
             lines: vec![(1, amount)],
@@ -486,6 +491,7 @@ pub fn full_cart(phase: CartPhase) -> Cart {
         offers: demands(),
         reservations: vec![shares().remove(0).reservation],
         takeovers: 1,
+        refused_scans: vec![refused_scan()],
         id: cart(),
         book: BookVersion(7),
         day: day(),
@@ -671,6 +677,14 @@ fn sale_events() -> Vec<Event> {
     events.extend([
         Event::Cart(CartEvent::TenderVoided { cart, number: 2 }),
         Event::Cart(CartEvent::TendersCanceled { cart }),
+        Event::Cart(CartEvent::ScanRefused {
+            cart,
+            scan: refused_scan(),
+        }),
+        Event::Cart(CartEvent::ScanDismissed {
+            cart,
+            code: "777".to_owned(),
+        }),
         completed(receipt(
             cart,
             DAY,
@@ -724,6 +738,14 @@ fn price_events() -> Vec<Event> {
         }),
     ];
     taken.chain(given).chain(others).collect()
+}
+
+fn refused_scan() -> model::RefusedScan {
+    model::RefusedScan {
+        code: "777".to_owned(),
+        reason: "No item has the code 777.".to_owned(),
+        is_unknown: true,
+    }
 }
 
 /// Returns the events for sign-ins, approvals and suspended sales.
@@ -836,6 +858,13 @@ fn day_events() -> Vec<Event> {
         }),
         Event::Drawer(DrawerEvent::NoSale {
             reason: "change".to_owned(),
+            by: by(),
+            at,
+        }),
+        Event::Drawer(DrawerEvent::PrepaymentRefunded {
+            cart: cart(),
+            tenders: vec![("cash".to_owned(), eur(30_000))],
+            cashier: by(),
             by: by(),
             at,
         }),
@@ -971,6 +1000,7 @@ pub fn events() -> Vec<Event> {
     events.extend(card_events());
     events.extend(day_events());
     events.extend(other_events());
+    events.extend(access_events());
     events
 }
 
@@ -1098,4 +1128,38 @@ pub fn body(seq: u64, fact: Fact) -> EntryBody {
         },
         fact,
     }
+}
+
+/// Returns the events for locking, manager access, PIN recovery and declined approvals.
+fn access_events() -> Vec<Event> {
+    let (by, name, at) = (|| "201".into(), || "Barbara".to_owned(), fixed_time());
+    let events = [
+        SessionEvent::Locked {
+            reason: model::LockReason::Idle,
+            at,
+        },
+        SessionEvent::Unlocked { by: by(), at },
+        SessionEvent::ManagerAccessStarted {
+            employee: by(),
+            name: name(),
+            role: Role::Manager,
+            at,
+        },
+        SessionEvent::ManagerAccessEnded { at },
+        SessionEvent::PinRecovered {
+            employee: by(),
+            name: name(),
+            at,
+        },
+        SessionEvent::ApprovalDeclined {
+            by: by(),
+            name: name(),
+            role: Role::Supervisor,
+            lane: 1,
+            requested_by: "101".into(),
+            command: "pay-out".to_owned(),
+            at,
+        },
+    ];
+    events.into_iter().map(Event::Session).collect()
 }

@@ -38,6 +38,7 @@ fn tenders(letters: &str) -> Vec<Tender> {
 fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
     Box::new(Cart {
         takeovers,
+        refused_scans: Vec::new(),
         tenders: tenders(paid),
         reservations: Vec::new(),
         ..full_cart(CartPhase::Selling)

@@ -149,10 +149,23 @@
     <SequenceNumber>10</SequenceNumber>
    </LineItem>
    <LineItem>
-    <Tender TenderType="FoodStamps" TypeCode="Sale">
+    <Tender TenderType="CreditDebit" TypeCode="Sale">
      <Amount Currency="USD">5.00</Amount>
     </Tender>
     <SequenceNumber>11</SequenceNumber>
+   </LineItem>
+   <LineItem>
+    <Tender TenderType="Lanemesh:Custom" TypeCode="Sale">
+     <Amount Currency="USD">5.00</Amount>
+     <TenderName xmlns="urn:lanemesh:poslog">Venmo</TenderName>
+    </Tender>
+    <SequenceNumber>12</SequenceNumber>
+   </LineItem>
+   <LineItem>
+    <Tender TenderType="FoodStamps" TypeCode="Sale">
+     <Amount Currency="USD">5.00</Amount>
+    </Tender>
+    <SequenceNumber>13</SequenceNumber>
    </LineItem>
    <LineItem>
     <Tender TenderType="CreditDebit" TypeCode="Sale">
@@ -163,7 +176,7 @@
      </Authorization>
      <Tip Currency="USD">0.30</Tip>
     </Tender>
-    <SequenceNumber>12</SequenceNumber>
+    <SequenceNumber>14</SequenceNumber>
    </LineItem>
    <Total TotalType="TransactionGrossAmount" CurrencyCode="USD">1.98</Total>
    <Total TotalType="DiscountAmount" CurrencyCode="USD">0.00</Total>
@@ -184,7 +197,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>55</SequenceNumber>
+  <SequenceNumber>59</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -286,7 +299,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>56</SequenceNumber>
+  <SequenceNumber>60</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -649,10 +662,23 @@
     <SequenceNumber>18</SequenceNumber>
    </LineItem>
    <LineItem>
-    <Tender TenderType="FoodStamps" TypeCode="Sale">
+    <Tender TenderType="CreditDebit" TypeCode="Sale">
      <Amount Currency="USD">5.00</Amount>
     </Tender>
     <SequenceNumber>19</SequenceNumber>
+   </LineItem>
+   <LineItem>
+    <Tender TenderType="Lanemesh:Custom" TypeCode="Sale">
+     <Amount Currency="USD">5.00</Amount>
+     <TenderName xmlns="urn:lanemesh:poslog">Venmo</TenderName>
+    </Tender>
+    <SequenceNumber>20</SequenceNumber>
+   </LineItem>
+   <LineItem>
+    <Tender TenderType="FoodStamps" TypeCode="Sale">
+     <Amount Currency="USD">5.00</Amount>
+    </Tender>
+    <SequenceNumber>21</SequenceNumber>
    </LineItem>
    <LineItem>
     <Tender TenderType="CreditDebit" TypeCode="Sale">
@@ -663,13 +689,13 @@
      </Authorization>
      <Tip Currency="USD">0.30</Tip>
     </Tender>
-    <SequenceNumber>20</SequenceNumber>
+    <SequenceNumber>22</SequenceNumber>
    </LineItem>
    <LineItem>
     <TenderChange TenderType="Cash">
      <Amount Currency="USD">1.00</Amount>
     </TenderChange>
-    <SequenceNumber>21</SequenceNumber>
+    <SequenceNumber>23</SequenceNumber>
    </LineItem>
    <Total TotalType="TransactionGrossAmount" CurrencyCode="USD">1.98</Total>
    <Total TotalType="DiscountAmount" CurrencyCode="USD">0.00</Total>
@@ -694,7 +720,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>68</SequenceNumber>
+  <SequenceNumber>72</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -711,7 +737,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>70</SequenceNumber>
+  <SequenceNumber>74</SequenceNumber>
   <OperatorID>102</OperatorID>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
   <ControlTransaction>
@@ -724,7 +750,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>71</SequenceNumber>
+  <SequenceNumber>76</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>EUR</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -741,7 +767,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>72</SequenceNumber>
+  <SequenceNumber>77</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -783,7 +809,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>76</SequenceNumber>
+  <SequenceNumber>81</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -801,7 +827,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>77</SequenceNumber>
+  <SequenceNumber>82</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -817,7 +843,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>78</SequenceNumber>
+  <SequenceNumber>83</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -833,7 +859,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>94</SequenceNumber>
+  <SequenceNumber>105</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -849,7 +875,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>95</SequenceNumber>
+  <SequenceNumber>106</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -865,7 +891,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>98</SequenceNumber>
+  <SequenceNumber>109</SequenceNumber>
   <CurrencyCode>USD</CurrencyCode>
   <RetailTransaction TransactionStatus="Canceled">
    <LineItem>
@@ -902,7 +928,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>99</SequenceNumber>
+  <SequenceNumber>110</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>

@@ -1,0 +1,107 @@
+//! Sales by item and activity by cashier for each business day.
+//!
+//! The rows are updated as entries are applied, so a report never has to read receipts.
+
+use catalog::EmployeeId;
+use model::{BusinessDay, CashierActivity, Event, ItemSales, Line, Receipt, SaleEvent};
+use serde::de::DeserializeOwned;
+
+use crate::apply::Rules;
+use crate::store::{decode, row};
+use crate::{StoreView, Table, TableError};
+
+/// The maximum number of cashiers listed for one day.
+const CASHIERS_MAX: usize = 500;
+
+fn key(day: &BusinessDay, id: &str) -> Vec<u8> {
+    format!("{day}/{id}").into_bytes()
+}
+
+/// Whether a line belongs in a list of best sellers.
+fn is_ranked(line: &Line) -> bool {
+    !line.is_non_merchandise() && !line.is_bottle_return() && !line.detail.fee
+}
+
+impl Rules<'_, '_> {
+    /// Adds an event to the day's rows. `signed_in` is the cashier at the event's lane.
+    pub(crate) fn add_to_day_reports(
+        &mut self,
+        day: &BusinessDay,
+        signed_in: Option<&EmployeeId>,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        let mut cashier = signed_in;
+        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+            self.add_item_sales(receipt)?;
+            cashier = Some(&receipt.cashier);
+        }
+        let Some(key) = cashier.map(|cashier| key(day, &cashier.0)) else {
+            return Ok(());
+        };
+        let before: CashierActivity =
+            row(self.tables, Table::CashierDay, &key)?.unwrap_or_default();
+        let mut after = before;
+        after.add(event);
+        if after != before {
+            self.put_row(Table::CashierDay, &key, &after)?;
+        }
+        Ok(())
+    }
+
+    fn add_item_sales(&mut self, receipt: &Receipt) -> Result<(), TableError> {
+        for line in receipt.lines.iter().filter(|line| is_ranked(line)) {
+            let key = key(&receipt.day, &line.item.0);
+            let before: Option<ItemSales> = row(self.tables, Table::ItemSales, &key)?;
+            let (milli, net_minor) = before.map_or((0, 0), |sales| (sales.milli, sales.net_minor));
+            let total = receipt.totals.lines.iter().find(|t| t.line == line.number);
+            let sales = ItemSales {
+                description: line.description.clone(),
+                unit: line.quantity.unit(),
+                milli: match line.detail.returned {
+                    Some(_) => milli.saturating_sub(line.quantity.milli()),
+                    None => milli.saturating_add(line.quantity.milli()),
+                },
+                net_minor: net_minor.saturating_add(total.map_or(0, |total| total.net().minor())),
+            };
+            self.put_row(Table::ItemSales, &key, &sales)?;
+        }
+        Ok(())
+    }
+}
+
+impl StoreView<'_> {
+    /// Returns the day's sales of up to `limit` items in order of their ids, starting after the id `after`.
+    pub fn item_sales(
+        &self,
+        day: &BusinessDay,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<(String, ItemSales)>, TableError> {
+        let from = after.map_or(String::new(), |id| format!("{id}\0"));
+        self.day_rows(Table::ItemSales, day, &from, limit)
+    }
+
+    /// Returns each cashier's activity on a day, by employee number.
+    pub fn cashier_activity(
+        &self,
+        day: &BusinessDay,
+    ) -> Result<Vec<(String, CashierActivity)>, TableError> {
+        self.day_rows(Table::CashierDay, day, "", CASHIERS_MAX)
+    }
+
+    fn day_rows<T: DeserializeOwned>(
+        &self,
+        table: Table,
+        day: &BusinessDay,
+        from: &str,
+        limit: usize,
+    ) -> Result<Vec<(String, T)>, TableError> {
+        let prefix = key(day, "");
+        let rows = self.tables.scan(table, &key(day, from), limit)?;
+        let rows = rows.iter().map_while(|(key, value)| {
+            let id = String::from_utf8_lossy(key.strip_prefix(prefix.as_slice())?);
+            Some(decode(value).map(|value| (id.into_owned(), value)))
+        });
+        rows.collect()
+    }
+}
