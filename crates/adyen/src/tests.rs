@@ -86,7 +86,7 @@ fn m22_a_wrong_name_root_or_key_is_explained() {
             .unwrap_err()
             .to_string();
         assert!(
-            error.contains(expected) && error.contains("--terminal-key"),
+            error.contains(expected) && error.contains("check its type, name and key"),
             "{error}"
         );
     };

@@ -75,7 +75,7 @@ fn issued_credits(receipt: &Receipt) -> impl Iterator<Item = (&str, Money)> {
 
 fn gift_receipt(receipt: &Receipt, style: &ReceiptStyle) -> Document {
     let mut doc = start_document(receipt, style, printout::GIFT_RECEIPT);
-    let localizer = Localizer(style.language);
+    let localizer = Localizer(style.locale);
     doc.push(Block::Rule);
     for line in sold_lines(receipt) {
         let quantity = localizer.format_quantity(line.quantity);
@@ -93,7 +93,7 @@ fn gift_receipt(receipt: &Receipt, style: &ReceiptStyle) -> Document {
 
 fn card_slip(receipt: &Receipt, style: &ReceiptStyle) -> Document {
     let mut doc = start_document(receipt, style, printout::CARD_SLIP);
-    let localizer = Localizer(style.language);
+    let localizer = Localizer(style.locale);
     for (amount, card) in card_payments(receipt) {
         let approval = &card.approval;
         doc.push(Block::Rule);
@@ -144,7 +144,7 @@ const BARCODE_CHARS_MAX: usize = 20;
 
 /// Renders an employee badge as a printable PDF file.
 pub fn render_badge_pdf(holder: &str, code: &str) -> Vec<u8> {
-    let mut doc = Document::new(catalog::Language::default());
+    let mut doc = Document::new(catalog::Locale::default());
     doc.push_text(crate::Align::Center, Emphasis::Bold, holder);
     doc.push(Block::Barcode(code.to_owned()));
     doc.push(Block::Qr(code.to_owned()));
@@ -155,7 +155,7 @@ fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Docum
     let (number, worth) =
         issued_credits(receipt).reduce(|(number, sum), (_, more)| (number, sum + more))?;
     let mut doc = start_document(receipt, style, printout::STORE_CREDIT_TITLE);
-    let localizer = Localizer(style.language);
+    let localizer = Localizer(style.locale);
     doc.push(Block::Rule);
     // Add a suffix that identifies this store, because another store may have issued credit with the same
     // number.
@@ -180,8 +180,8 @@ fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Docum
 
 /// Starts an attachment with its header: the store, the title and the receipt number.
 fn start_document(receipt: &Receipt, style: &ReceiptStyle, title: Text) -> Document {
-    let localizer = Localizer(style.language);
-    let mut doc = Document::new(style.language);
+    let localizer = Localizer(style.locale);
+    let mut doc = Document::new(style.locale);
     write_store_header(&mut doc, receipt, style);
     doc.push_text(Align::Center, Emphasis::Bold, localizer.text(title));
     doc.push(Block::Blank);

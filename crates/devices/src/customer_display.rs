@@ -1,6 +1,6 @@
 //! The text that the card terminal shows to the customer during a sale.
 
-use catalog::Language;
+use catalog::Locale;
 use model::Totals;
 
 use crate::localizer::Localizer;
@@ -8,8 +8,8 @@ use i18n::printout;
 
 /// Returns one row each for the subtotal, discounts, deposits, tax and total. The discount, deposit and tax
 /// rows are omitted if their amount is zero.
-pub fn customer_display_rows(totals: &Totals, language: Language) -> Vec<String> {
-    let localizer = Localizer(language);
+pub fn customer_display_rows(totals: &Totals, locale: Locale) -> Vec<String> {
+    let localizer = Localizer(locale);
     let row = |phrase, amount| {
         format!(
             "{} {}",

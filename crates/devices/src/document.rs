@@ -3,7 +3,7 @@
 //! A document has no fixed width, so each format lays out the rows for its own page. Text that is too long
 //! for a row is wrapped, never truncated.
 
-use catalog::Language;
+use catalog::{CountryCode, Language, Locale};
 use serde::{Deserialize, Serialize};
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
@@ -72,6 +72,8 @@ pub enum Block {
 #[serde(try_from = "UnvalidatedDocument")]
 pub struct Document {
     language: Language,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    country: Option<CountryCode>,
     blocks: Vec<Block>,
 }
 
@@ -79,6 +81,8 @@ pub struct Document {
 #[derive(Deserialize)]
 struct UnvalidatedDocument {
     language: Language,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    country: Option<CountryCode>,
     blocks: Vec<Block>,
 }
 
@@ -106,7 +110,11 @@ impl TryFrom<UnvalidatedDocument> for Document {
     type Error = DocumentError;
 
     fn try_from(read: UnvalidatedDocument) -> Result<Document, DocumentError> {
-        let UnvalidatedDocument { language, blocks } = read;
+        let UnvalidatedDocument {
+            language,
+            country,
+            blocks,
+        } = read;
         if blocks.len() > BLOCKS_MAX {
             return Err(DocumentError::TooLong);
         }
@@ -132,16 +140,26 @@ impl TryFrom<UnvalidatedDocument> for Document {
                 _ => {}
             }
         }
-        Ok(Document { language, blocks })
+        Ok(Document {
+            language,
+            country,
+            blocks,
+        })
     }
 }
 
 impl Document {
-    pub(crate) fn new(language: Language) -> Document {
+    pub(crate) fn new(locale: impl Into<Locale>) -> Document {
+        let Locale { language, country } = locale.into();
         Document {
             language,
+            country,
             blocks: Vec::new(),
         }
+    }
+
+    pub(crate) fn locale(&self) -> Locale {
+        Locale::new(self.language, self.country)
     }
 
     pub fn language(&self) -> Language {
@@ -155,8 +173,8 @@ impl Document {
     /// Returns a copy that is marked as a reprint, so that it cannot be mistaken for the original.
     #[must_use]
     pub fn to_reprint(&self) -> Document {
-        let mut copy = Document::new(self.language);
-        let reprint = Localizer(self.language).text(printout::REPRINT);
+        let mut copy = Document::new(self.locale());
+        let reprint = Localizer(self.locale()).text(printout::REPRINT);
         copy.push_text(Align::Center, Emphasis::Bold, reprint);
         copy.push(Block::Blank);
         copy.blocks.extend(self.blocks.iter().cloned());
@@ -175,7 +193,7 @@ impl Document {
     /// Returns a copy with an image added at the top.
     #[must_use]
     pub fn with_logo(&self, logo: Bitmap) -> Document {
-        let mut document = Document::new(self.language);
+        let mut document = Document::new(self.locale());
         document.push(Block::Image(logo));
         document.blocks.extend(self.blocks.iter().cloned());
         document

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use catalog::Language;
+use catalog::Locale;
 use i18n::{Text, printout};
 use model::BusinessDay;
 use strum::VariantArray;
@@ -29,28 +29,25 @@ pub enum DocumentTitle<'a> {
 }
 
 impl DocumentTitle<'_> {
-    pub fn localize(self, language: Language) -> String {
+    pub fn localize(self, locale: impl Into<Locale>) -> String {
+        let locale = locale.into();
         let of_day = |title: Text, day: &BusinessDay| {
-            format!(
-                "{} {}",
-                title.localize(language),
-                language.format_date(&day.to_string())
-            )
+            format!("{} {}", title.localize(locale), locale.format_date(day))
         };
         match self {
-            DocumentTitle::Receipt(number) => printout::Receipt { number }.localize(language),
+            DocumentTitle::Receipt(number) => printout::Receipt { number }.localize(locale),
             DocumentTitle::Attachment(ReceiptAttachment::GiftReceipt, receipt) => {
-                printout::GiftReceiptOf { receipt }.localize(language)
+                printout::GiftReceiptOf { receipt }.localize(locale)
             }
             DocumentTitle::Attachment(ReceiptAttachment::CardSlip, receipt) => {
-                printout::CardSlipOf { receipt }.localize(language)
+                printout::CardSlipOf { receipt }.localize(locale)
             }
             DocumentTitle::Attachment(ReceiptAttachment::StoreCredit, receipt) => {
-                printout::StoreCreditOf { receipt }.localize(language)
+                printout::StoreCreditOf { receipt }.localize(locale)
             }
-            DocumentTitle::SuspendTicket(number) => printout::Ticket { number }.localize(language),
-            DocumentTitle::ReportX => printout::REPORT_X.localize(language).to_owned(),
-            DocumentTitle::ReportZ(number) => printout::ReportZ { number }.localize(language),
+            DocumentTitle::SuspendTicket(number) => printout::Ticket { number }.localize(locale),
+            DocumentTitle::ReportX => printout::REPORT_X.localize(locale).to_owned(),
+            DocumentTitle::ReportZ(number) => printout::ReportZ { number }.localize(locale),
             DocumentTitle::StoreReportX(day) => of_day(printout::STORE_REPORT_X, day),
             DocumentTitle::StoreReportZ(day) => of_day(printout::STORE_REPORT_Z, day),
         }

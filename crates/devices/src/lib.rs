@@ -26,11 +26,14 @@ mod pdf;
 pub mod printer;
 mod raster;
 mod receipt;
+mod recovery_code;
+mod refund_slip;
 mod report;
 pub mod scale;
 mod signer;
 mod store_report;
 mod suspend_ticket;
+mod test_page;
 mod text;
 mod typeset;
 mod wire;
@@ -41,10 +44,13 @@ pub use customer_display::customer_display_rows;
 pub use document::{Align, Block, Document, DocumentError, Emphasis, RECEIPT_COLUMNS};
 pub use formats::{DocumentFormat, DocumentTitle};
 pub use receipt::{PrintKind, ReceiptStyle, receipt_document};
+pub use recovery_code::recovery_code_document;
+pub use refund_slip::RefundSlip;
 pub use report::{ReportHeader, ReportKind, ReportNames, report_document};
 pub use signer::{SoftwareSigner, is_valid_signature};
 pub use store_report::{StoreReportHeader, StoreReportLane, store_report_document};
 pub use suspend_ticket::suspend_ticket_document;
+pub use test_page::test_page_document;
 
 pub use typeset::missing_characters;
 

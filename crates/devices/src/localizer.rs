@@ -1,13 +1,13 @@
 //! Localized formatting of numbers, dates and tender names for documents.
 
-use catalog::Language;
+use catalog::Locale;
 use i18n::Text;
 use model::{LocalTime, Tender, localize_tender_kind};
 use money::{Money, Quantity, Rate};
 
-/// Formats values for a document in one language.
+/// Formats values for a document in one locale.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Localizer(pub Language);
+pub(crate) struct Localizer(pub Locale);
 
 impl Localizer {
     /// Returns the translation of a message that has no arguments.
@@ -16,11 +16,11 @@ impl Localizer {
     }
 
     pub fn format_money(self, amount: Money) -> String {
-        self.format_decimal(&amount.to_string())
+        self.0.format_amount(amount)
     }
 
     pub fn format_quantity(self, quantity: Quantity) -> String {
-        self.format_decimal(&quantity.to_string())
+        self.0.format_decimal(quantity)
     }
 
     /// Localizes a number that is written with a decimal point.
@@ -29,21 +29,12 @@ impl Localizer {
     }
 
     pub fn format_rate(self, rate: Rate) -> String {
-        match self.0 {
-            Language::English => rate.to_string(),
-            Language::German | Language::French | Language::Spanish => {
-                self.format_decimal(&rate.to_string()).replace('%', " %")
-            }
-        }
+        self.0.format_percent(rate)
     }
 
     /// Formats a date and time, to the minute.
     pub fn format_date_time(self, at: LocalTime) -> String {
-        let iso = at.to_string();
-        match iso.split_once(' ') {
-            Some((day, time)) => format!("{} {time}", self.format_date(day)),
-            None => iso,
-        }
+        self.0.format_date_time(at)
     }
 
     /// Formats an ISO 8601 date.
@@ -51,7 +42,7 @@ impl Localizer {
         self.0.format_date(iso)
     }
 
-    pub fn tender_name(self, tender: &Tender) -> &'static str {
+    pub fn tender_name(self, tender: &Tender) -> &str {
         let kind = tender.kind();
         localize_tender_kind(kind, self.0).unwrap_or(kind)
     }
@@ -67,6 +58,7 @@ impl Localizer {
 
 #[cfg(test)]
 mod tests {
+    use catalog::Language;
     use money::Currency;
 
     use super::*;
@@ -89,7 +81,7 @@ mod tests {
             offset_minutes: -300,
         };
         let written = Language::ALL.map(|language| {
-            let localizer = Localizer(language);
+            let localizer = Localizer(language.into());
             [
                 localizer.format_money(Money::from_minor(-123_456, Currency::USD)),
                 localizer.format_quantity(Quantity::from_grams(455)),

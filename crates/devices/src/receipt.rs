@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Language, TaxId};
+use catalog::{Locale, TaxId};
 use model::{
     CardApproval, CardPayment, Line, Receipt, ReturnBasis, Returner, Signature, TaxTotal, Tender,
     Totals,
@@ -34,7 +34,7 @@ pub struct ReceiptStyle {
     /// The text to print as a QR code below the footer. If empty, no QR code is printed. `{receipt}` is
     /// replaced with the receipt's barcode text.
     pub qr: String,
-    pub language: Language,
+    pub locale: Locale,
     pub kind: PrintKind,
 }
 
@@ -43,7 +43,7 @@ type TaxLetters = BTreeMap<(TaxId, Rate, bool, bool), char>;
 
 /// Lays out a receipt. The same receipt and style always give the same document.
 pub fn receipt_document(receipt: &Receipt, style: &ReceiptStyle) -> Document {
-    let mut writer = ReceiptWriter::new(Document::new(style.language), &receipt.totals);
+    let mut writer = ReceiptWriter::new(Document::new(style.locale), &receipt.totals);
     writer.write_header(receipt, style);
     writer.write_items(receipt.lines.iter(), &receipt.totals);
     writer.write_tenders(receipt);
@@ -64,7 +64,7 @@ impl ReceiptWriter {
     /// Creates a writer that appends to `doc`, for a document without a tax table.
     pub(crate) fn without_taxes(doc: Document) -> ReceiptWriter {
         ReceiptWriter {
-            localizer: Localizer(doc.language()),
+            localizer: Localizer(doc.locale()),
             tax_letters: TaxLetters::new(),
             doc,
         }
@@ -521,7 +521,7 @@ pub(crate) fn write_terminal_text(doc: &mut Document, lines: &[String]) {
 }
 
 pub(crate) fn write_signature_line(doc: &mut Document) {
-    let label = Localizer(doc.language()).text(printout::SIGN_HERE);
+    let label = Localizer(doc.locale()).text(printout::SIGN_HERE);
     doc.push(Block::Blank);
     doc.push(Block::Blank);
     doc.push(Block::SignHere);
@@ -549,12 +549,12 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
         }
         Tender::Voucher { number, face, .. } => Some(
             printout::FaceValue {
-                number: number.expose(),
+                number,
                 amount: localizer.format_money(*face),
             }
             .localize(localizer.0),
         ),
-        Tender::Ebt { .. } => None,
+        Tender::Ebt { .. } | Tender::StandaloneCard { .. } | Tender::Custom { .. } => None,
         Tender::Check { number, .. } => Some(number.clone()),
         Tender::StoreCredit { number, .. } => {
             let number = number.store_credit_label();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::Language;
+use catalog::Locale;
 use model::{DrawerCountTotals, LocalTime, Sum, Sums, Tally};
 use money::{Currency, Money};
 
@@ -35,14 +35,14 @@ pub struct ReportHeader {
     pub at: LocalTime,
     /// Whether this is a reprint.
     pub reprint: bool,
-    pub language: Language,
+    pub locale: Locale,
     pub names: ReportNames,
 }
 
 /// Lays out an X or Z report.
 pub fn report_document(header: &ReportHeader, tally: &Tally, currency: Currency) -> Document {
-    let localizer = Localizer(header.language);
-    let mut doc = Document::new(header.language);
+    let localizer = Localizer(header.locale);
+    let mut doc = Document::new(header.locale);
     let title = match header.kind {
         ReportKind::X => localizer.text(printout::REPORT_X).to_owned(),
         ReportKind::TrainingX => {
@@ -100,25 +100,12 @@ impl ReportWriter<'_> {
         if tally.surcharges.count != 0 {
             self.write_sum(printout::SURCHARGES, &tally.surcharges);
         }
-        self.write_section_title(printout::DRAWER);
-        self.write_sum(printout::FLOATS, &tally.floats);
-        self.write_sum(printout::PAID_IN, &tally.paid_in);
-        self.write_sum(printout::PAID_OUT, &tally.paid_out);
-        self.write_sum(printout::DROPS, &tally.drops);
-        self.write_sum(printout::OVER_SHORT, &tally.over_short);
-        if tally.suspended_cash != 0 {
-            self.write_amount(printout::PAID_ON_SUSPENDED, tally.suspended_cash);
+        let mut refunded = tally.refunded_prepayments.clone();
+        for sum in refunded.values_mut() {
+            sum.amount = sum.amount.saturating_neg();
         }
-        self.write_row(
-            &localizer.tender_type_name("cash"),
-            tally.expected_cash_minor(),
-        );
-        if !tally.counts.is_empty() {
-            self.write_section_title(printout::COUNTED);
-            for (of, sum) in &tally.counts {
-                self.write_drawer_count(of, sum);
-            }
-        }
+        self.write_breakdown(printout::REFUNDED_PREPAYMENTS, &refunded, &kind);
+        self.write_drawer(tally);
         let names = self.names;
         let departments = tally.sales_by_department();
         self.write_breakdown(printout::DEPARTMENTS, &departments, &|id| {
@@ -135,7 +122,15 @@ impl ReportWriter<'_> {
         self.write_breakdown(printout::PROMOTIONS, &tally.promotions, &|id| {
             display_name(&names.promotions, id)
         });
-        self.write_breakdown(printout::HOURS, &tally.hours, &str::to_owned);
+        let locale = self.localizer.0;
+        self.write_breakdown(
+            printout::HOURS,
+            &tally.hours,
+            &|hour| match locale.country {
+                Some(_) => locale.format_time(format!("{hour}:00")),
+                None => hour.to_owned(),
+            },
+        );
         // Include the id, because two cashiers may have the same name.
         self.write_breakdown(
             printout::CASHIERS,
@@ -148,6 +143,28 @@ impl ReportWriter<'_> {
         self.write_activity_counts(tally);
     }
 
+    fn write_drawer(&mut self, tally: &Tally) {
+        self.write_section_title(printout::DRAWER);
+        self.write_sum(printout::FLOATS, &tally.floats);
+        self.write_sum(printout::PAID_IN, &tally.paid_in);
+        self.write_sum(printout::PAID_OUT, &tally.paid_out);
+        self.write_sum(printout::DROPS, &tally.drops);
+        self.write_sum(printout::OVER_SHORT, &tally.over_short);
+        if tally.suspended_cash != 0 {
+            self.write_amount(printout::PAID_ON_SUSPENDED, tally.suspended_cash);
+        }
+        self.write_row(
+            &self.localizer.tender_type_name("cash"),
+            tally.expected_cash_minor(),
+        );
+        if !tally.counts.is_empty() {
+            self.write_section_title(printout::COUNTED);
+            for (of, sum) in &tally.counts {
+                self.write_drawer_count(of, sum);
+            }
+        }
+    }
+
     fn write_activity_counts(&mut self, tally: &Tally) {
         self.write_section_title(printout::COUNTS);
         for (label, count) in [
@@ -158,7 +175,9 @@ impl ReportWriter<'_> {
             (printout::SALES_SUSPENDED, tally.suspended),
             (printout::SALES_RESUMED, tally.resumed),
             (printout::APPROVALS, tally.approvals),
+            (printout::CANCELED_PAYMENTS, tally.canceled_payments),
             (printout::NO_SALES, tally.no_sales),
+            (printout::DRAWER_OPENINGS, tally.drawer_openings),
         ] {
             let label = self.localizer.text(label);
             self.doc
@@ -192,6 +211,9 @@ impl ReportWriter<'_> {
         }
         self.write_sum(printout::RECEIPTS, &tally.receipts);
         self.write_amount(printout::TAX_INCLUDED, tally.tax_included);
+        if tally.bottle_returns.count != 0 {
+            self.write_sum(printout::BOTTLE_RETURNS, &less(tally.bottle_returns));
+        }
     }
 
     pub fn write_section_title(&mut self, title: Text) {
@@ -231,24 +253,21 @@ impl ReportWriter<'_> {
     fn write_drawer_count(&mut self, tender_or_currency: &str, sum: &DrawerCountTotals) {
         let currency = tender_or_currency.parse().unwrap_or(self.currency);
         let name = self.localizer.tender_type_name(tender_or_currency);
-        let (tender, language) = (name.as_str(), self.localizer.0);
+        let (tender, locale) = (name.as_str(), self.localizer.0);
         let mut rows = vec![
+            (printout::Expected { tender }.localize(locale), sum.expected),
             (
-                printout::Expected { tender }.localize(language),
-                sum.expected,
-            ),
-            (
-                printout::TenderCounted { tender }.localize(language),
+                printout::TenderCounted { tender }.localize(locale),
                 sum.counted,
             ),
             (
-                printout::TenderOverShort { tender }.localize(language),
+                printout::TenderOverShort { tender }.localize(locale),
                 sum.over_short(),
             ),
         ];
         if sum.dropped != 0 {
             rows.push((
-                printout::EarlierDrops { tender }.localize(language),
+                printout::EarlierDrops { tender }.localize(locale),
                 sum.dropped,
             ));
         }

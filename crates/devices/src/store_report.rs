@@ -1,6 +1,6 @@
 //! The layout of the store-wide report for a business day.
 
-use catalog::{EmployeeId, Language};
+use catalog::{EmployeeId, Locale};
 use model::{BusinessDay, LaneDayStatus, LocalTime, Sum, Tally};
 use money::Currency;
 
@@ -18,7 +18,7 @@ pub struct StoreReportHeader<'a> {
     pub at: LocalTime,
     /// Whether this is a reprint.
     pub reprint: bool,
-    pub language: Language,
+    pub locale: Locale,
     /// The number of receipts from this day that have not been replicated to the rest of the store yet.
     pub unreplicated_receipts: u64,
     pub names: &'a ReportNames,
@@ -41,8 +41,8 @@ pub fn store_report_document(
     sum: &Tally,
     currency: Currency,
 ) -> Document {
-    let localizer = Localizer(header.language);
-    let mut doc = Document::new(header.language);
+    let localizer = Localizer(header.locale);
+    let mut doc = Document::new(header.locale);
     let title = match header.closed {
         Some(_) => printout::STORE_REPORT_Z,
         None => printout::STORE_REPORT_X,
@@ -92,8 +92,8 @@ pub fn store_report_document(
         let name = lane.name;
         let status = match lane.status {
             LaneDayStatus::Closed => continue,
-            LaneDayStatus::Open => printout::NotClosed { lane: name }.localize(header.language),
-            LaneDayStatus::Missing => printout::Missing { lane: name }.localize(header.language),
+            LaneDayStatus::Open => printout::NotClosed { lane: name }.localize(header.locale),
+            LaneDayStatus::Missing => printout::Missing { lane: name }.localize(header.locale),
         };
         writer.doc.push_text(Align::Left, Emphasis::Bold, &status);
     }

@@ -1,7 +1,7 @@
 //! The ticket for a suspended sale, quote or order. It lists the items and has the barcode that resumes the
 //! sale. Quotes and orders also show prices.
 
-use catalog::Language;
+use catalog::Locale;
 use model::{Cart, DocumentKind, LocalTime, SavedDocument};
 use money::Money;
 
@@ -16,10 +16,10 @@ pub fn suspend_ticket_document(
     cart: &Cart,
     store_name: &str,
     at: LocalTime,
-    language: Language,
+    locale: Locale,
 ) -> Document {
-    let localizer = Localizer(language);
-    let mut doc = Document::new(language);
+    let localizer = Localizer(locale);
+    let mut doc = Document::new(locale);
     doc.push_text(Align::Center, Emphasis::Tall, store_name);
     doc.push(Block::Blank);
     let saved = cart.document.as_deref();
@@ -33,8 +33,8 @@ pub fn suspend_ticket_document(
     if let Some((kind, until)) = kind.zip(saved.and_then(|saved| saved.until.as_ref())) {
         let day = localizer.format_date(&until.to_string());
         let text = match kind {
-            DocumentKind::Quote => printout::ValidUntil { day }.localize(language),
-            DocumentKind::Order => printout::PickupOn { day }.localize(language),
+            DocumentKind::Quote => printout::ValidUntil { day }.localize(locale),
+            DocumentKind::Order => printout::PickupOn { day }.localize(locale),
         };
         doc.push_text(Align::Center, Emphasis::Bold, &text);
     }
@@ -62,7 +62,7 @@ pub fn suspend_ticket_document(
 
 /// Lists the items of a suspended sale without prices, because the sale is priced only when it is resumed.
 fn unpriced_items(mut doc: Document, cart: &Cart) -> Document {
-    let localizer = Localizer(doc.language());
+    let localizer = Localizer(doc.locale());
     doc.push(Block::Rule);
     for line in cart.live_lines() {
         let quantity = localizer.format_quantity(line.quantity);
@@ -82,7 +82,7 @@ fn unpriced_items(mut doc: Document, cart: &Cart) -> Document {
 
 /// Lists the items of a quote or order with their prices, as on a receipt.
 fn priced_items(doc: Document, cart: &Cart, saved: &SavedDocument) -> Document {
-    let localizer = Localizer(doc.language());
+    let localizer = Localizer(doc.locale());
     let mut writer = ReceiptWriter::new(doc, &saved.totals);
     writer.write_items(cart.live_lines(), &saved.totals);
     if let Some(paid) = cart.amount_paid().filter(|paid: &Money| !paid.is_zero()) {

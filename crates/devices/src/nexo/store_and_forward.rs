@@ -174,7 +174,7 @@ impl Terminal {
     }
 
     /// Checks that the terminal responds and reports that it can reach an acquirer.
-    fn check_ready(&self, time: &str, release: &str) -> Result<(), String> {
+    pub fn check_ready(&self, time: &str, release: &str) -> Result<(), String> {
         let text = |error: TerminalError| error.localize(self.language());
         self.login(&PaymentNumber::new(0), time, release)
             .map_err(text)?;

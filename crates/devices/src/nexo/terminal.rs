@@ -148,22 +148,26 @@ impl TerminalError {
             TerminalError::Connection(reason)
                 if reason.kind() == io::ErrorKind::PermissionDenied =>
             {
-                terminal::Untrusted { reason }.localize(language)
+                terminal::UNTRUSTED.localize(language).to_owned()
             }
-            TerminalError::Connection(reason) => {
-                terminal::Unreachable { reason }.localize(language)
-            }
-            TerminalError::InvalidResponse(lacks) => {
-                terminal::UnexpectedResponse { lacks }.localize(language)
+            TerminalError::Connection(_) => terminal::UNREACHABLE.localize(language).to_owned(),
+            TerminalError::InvalidResponse(_) => {
+                terminal::UNEXPECTED_RESPONSE.localize(language).to_owned()
             }
             TerminalError::Refused(reason) => terminal::Refused { reason }.localize(language),
         }
     }
 }
 
+/// Formats the error for a log. Unlike [`TerminalError::localize`], this includes the technical cause.
 impl fmt::Display for TerminalError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.localize(Language::English))
+        f.write_str(&self.localize(Language::English))?;
+        match self {
+            TerminalError::Connection(reason) => write!(f, " ({reason})"),
+            TerminalError::InvalidResponse(missing) => write!(f, " ({missing})"),
+            TerminalError::Refused(_) => Ok(()),
+        }
     }
 }
 

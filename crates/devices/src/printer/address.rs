@@ -117,6 +117,15 @@ impl fmt::Display for PrinterAddress {
 }
 
 impl PrinterAddress {
+    /// Returns the device or file that jobs are written to, or `None` for a network printer.
+    pub fn local_path(&self) -> Option<&Path> {
+        match &self.endpoint {
+            Endpoint::Network { .. } => None,
+            Endpoint::Serial { path, .. } => Some(Path::new(path)),
+            Endpoint::File(path) => Some(path),
+        }
+    }
+
     /// Returns whether jobs are written to a text file.
     pub(super) fn is_text_file(&self) -> bool {
         matches!(&self.endpoint, Endpoint::File(path) if is_text(path))

@@ -76,15 +76,9 @@ impl PrintError {
     /// Returns a message that describes the fault and how to fix it.
     pub fn localize(&self, language: Language) -> String {
         let text = match self {
-            PrintError::Unreachable { at, reason } => {
-                return printer::Unreachable { at, reason }.localize(language);
-            }
-            PrintError::NotResponding { reason } => {
-                return printer::ConnectionFailing { reason }.localize(language);
-            }
-            PrintError::ConnectionLost { reason } => {
-                return printer::Lost { reason }.localize(language);
-            }
+            PrintError::Unreachable { .. } => printer::UNREACHABLE,
+            PrintError::NotResponding { .. } => printer::CONNECTION_FAILING,
+            PrintError::ConnectionLost { .. } => printer::LOST,
             PrintError::PaperOut => printer::PAPER_OUT,
             PrintError::CoverOpen => printer::COVER_OPEN,
             PrintError::Cutter => printer::CUTTER,
@@ -95,9 +89,17 @@ impl PrintError {
     }
 }
 
+/// Formats the error for a log. Unlike [`PrintError::localize`], this includes the technical cause.
 impl fmt::Display for PrintError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.localize(Language::English))
+        f.write_str(&self.localize(Language::English))?;
+        match self {
+            PrintError::Unreachable { at, reason } => write!(f, " ({at}: {reason})"),
+            PrintError::NotResponding { reason } | PrintError::ConnectionLost { reason } => {
+                write!(f, " ({reason})")
+            }
+            _ => Ok(()),
+        }
     }
 }
 

@@ -76,6 +76,7 @@ impl Reference for TestReference {
             deposit: None,
             codes: Vec::new(),
             selling: Default::default(),
+            archived: false,
         })
     }
 
@@ -245,6 +246,7 @@ impl TestLane {
                     pin: Pin("1111".to_owned()),
                     command: Box::new(left),
                     reason: "asked for".to_owned(),
+                    request: None,
                 }));
                 return;
             }
@@ -318,7 +320,10 @@ impl TestLane {
                 continue;
             }
             if tried == CARDS_TRIED_MAX {
-                self.submit_ok(&Command::Tender(TenderCommand::TenderCash { amount: None }));
+                self.submit_ok(&Command::Tender(TenderCommand::TenderCash {
+                    amount: None,
+                    expect: None,
+                }));
                 continue;
             }
             tried += 1;
@@ -327,6 +332,7 @@ impl TestLane {
             self.submit_ok(&Command::Tender(TenderCommand::Tender {
                 with: PaymentMethod::Card { tip: None },
                 amount: part.then(|| "1.37".to_owned()),
+                expect: None,
             }));
         }
     }

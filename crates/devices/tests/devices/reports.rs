@@ -46,13 +46,13 @@ fn a_report_shows_the_count_for_each_currency_and_tender() {
         .into(),
         ..Tally::default()
     };
-    let header = |language| ReportHeader {
+    let header = |language: Language| ReportHeader {
         store_name: "Corner shop".to_owned(),
         kind: ReportKind::Z(7),
         lane_name: "Lane 1".to_owned(),
         at: AT,
         reprint: false,
-        language,
+        locale: language.into(),
         names: ReportNames::default(),
     };
     let document = report_document(&header(Language::English), &tally, Currency::USD);
@@ -114,7 +114,7 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
         lane_name: "Lane 1".to_owned(),
         at: AT,
         reprint: false,
-        language: Language::English,
+        locale: Language::English.into(),
         names: ReportNames {
             cashiers: named("101", "Ada"),
             departments: named("dairy", "Dairy & eggs"),
@@ -167,7 +167,7 @@ fn a_store_report_shows_lane_status_and_late_receipts() {
         closed: Some((&by, AT)),
         at: AT,
         reprint: false,
-        language: Language::English,
+        locale: Language::English.into(),
         unreplicated_receipts: 2,
         names: &ReportNames::default(),
     };

@@ -198,7 +198,7 @@ fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Rec
 
 fn style() -> ReceiptStyle {
     ReceiptStyle {
-        language: Language::English,
+        locale: Language::English.into(),
         address: vec!["12 Harbour Street".to_owned(), "Tel. 555 0100".to_owned()],
         footer: "Thank you. Please come again.".to_owned(),
         kind: PrintKind::Original,
@@ -298,7 +298,7 @@ fn a_receipt_is_written_in_the_language_of_the_store() {
     {
         let style = ReceiptStyle {
             footer: String::new(),
-            language,
+            locale: language.into(),
             ..style()
         };
         let name = format!("everything-{}", language.code());
@@ -417,7 +417,7 @@ fn a_receipt_shows_its_signature_or_a_signing_failure() {
     receipt.detail.signature = Some(Signature::Pending);
     let failed = Language::ALL.map(|language| {
         let style = ReceiptStyle {
-            language,
+            locale: language.into(),
             ..style()
         };
         let text = render_text(&receipt_document(&receipt, &style));
@@ -439,6 +439,7 @@ fn saved_cart(sold: Receipt, kind: DocumentKind) -> Cart {
         offers: Vec::new(),
         reservations: Vec::new(),
         takeovers: 0,
+        refused_scans: Vec::new(),
         id: sold.cart,
         book: sold.book,
         day: sold.day,
@@ -465,10 +466,15 @@ fn saved_cart(sold: Receipt, kind: DocumentKind) -> Cart {
 
 #[test]
 fn quote_and_order_tickets_itemize_their_price() {
-    let check = |name: &str, open: &Cart, language| {
+    let check = |name: &str, open: &Cart, language: Language| {
         let at = open.opened_at;
-        let printed =
-            devices::suspend_ticket_document("S1-7", open, "Harbour Street Market", at, language);
+        let printed = devices::suspend_ticket_document(
+            "S1-7",
+            open,
+            "Harbour Street Market",
+            at,
+            language.into(),
+        );
         check_document(name, &everything(), &printed);
     };
     let sold = everything();

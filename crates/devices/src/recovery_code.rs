@@ -1,0 +1,26 @@
+//! The printout of a store's recovery code.
+
+use catalog::Language;
+use i18n::recovery;
+
+use crate::{Align, Block, Document, Emphasis};
+
+/// Lays out a recovery code together with the instructions for keeping and using it.
+pub fn recovery_code_document(code: &str, store_name: &str, language: Language) -> Document {
+    let mut doc = Document::new(language);
+    doc.push_text(Align::Center, Emphasis::Tall, store_name);
+    doc.push_text(
+        Align::Center,
+        Emphasis::Bold,
+        recovery::TITLE.localize(language),
+    );
+    doc.push(Block::Blank);
+    doc.push_text(Align::Center, Emphasis::Tall, code);
+    doc.push(Block::Blank);
+    doc.push_text(
+        Align::Left,
+        Emphasis::Plain,
+        recovery::INSTRUCTIONS.localize(language),
+    );
+    doc
+}
