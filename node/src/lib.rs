@@ -1,6 +1,7 @@
 //! The `lanemesh` program: its subcommands, and the wiring that runs a lane on a real machine.
 //!
-//! The binary only calls [`run`]. Everything else is exported for the benchmarks in `crates/bench`.
+//! The binary only calls [`run`]. Everything else is exported for the benchmarks in `crates/bench` and
+//! the tests in `tests/register`.
 
 mod cli;
 mod commands;
@@ -15,7 +16,7 @@ pub use commands::lane::{LaneArgs, WindowServer};
 pub use commands::promotions::{items as read_items, read as read_file};
 pub use commands::runtime;
 pub use commands::store::create as create_store;
-pub use commands::window::{WindowArgs, show as show_window};
+pub use commands::window::{WindowArgs, connect as connect_window, show as show_window};
 pub use production::{LaneOptions, NetworkOptions, start_lane, wait_until_released};
 pub use report::Report;
 

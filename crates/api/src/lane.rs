@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog::Language;
+use catalog::Locale;
 use model::{Command, Event, Refusal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -51,13 +51,19 @@ pub enum LaneProblem {
 
 impl LaneProblem {
     /// Wraps a refusal with its localized message and hint.
-    pub fn from_refusal(refusal: Refusal, language: Language) -> LaneProblem {
-        let (message, hint) = refusal.localize(language);
+    pub fn from_refusal(refusal: Refusal, locale: impl Into<Locale>) -> LaneProblem {
+        let (message, hint) = refusal.localize(locale);
         LaneProblem::Refused {
             message,
             hint: hint.to_owned(),
             refusal,
         }
+    }
+
+    /// Reports that a request cannot be handled, with a localized message for the cashier.
+    pub fn unavailable(message: impl Into<String>) -> LaneProblem {
+        let message = message.into();
+        LaneProblem::Unavailable { message }
     }
 
     pub fn message(&self) -> &str {
@@ -82,12 +88,12 @@ pub enum Update {
     },
     /// An event caused by the card terminal rather than by a command from the window.
     TerminalEvent(Box<Event>),
+    /// The connection to the lane's process was lost. The next [`Update::View`] means that it is back.
+    Disconnected,
     /// Setup is required before the lane can sell.
     FirstRun(FirstRun),
     /// Setup was completed elsewhere, for example by importing employees.
     FirstRunFinished,
-    /// The printed text of a Z report that was just created.
-    ReportZ(String),
     /// The response to a query.
     Reply {
         request_id: RequestId,

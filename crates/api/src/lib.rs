@@ -3,21 +3,38 @@
 //! The window exchanges these types over channels, and the HTTP API as JSON. This crate does no I/O.
 
 mod address;
+mod devices;
+mod items;
 mod lane;
 mod outages;
 mod query;
+mod receipts;
+mod reports;
+mod setup;
+mod staff;
 mod status;
+mod tenders;
 mod view;
 
 pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
+pub use devices::{
+    AdyenSetup, DeviceCandidate, DeviceChange, DeviceKind, DeviceReply, DeviceRequest,
+    DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterSetup, ScaleSetup, TerminalSetup,
+};
+pub use items::{DepartmentTiles, ItemChanges, ItemDetails, NewItem, TileCatalog, UnknownBarcode};
 pub use lane::{
     CommandOutput, CommandRequest, CommandResult, LanePort, LaneProblem, RequestId, Update,
 };
 pub use outages::{OutageHistory, OutageRecord};
 pub use query::{
-    CustomerMatch, CustomerProfile, FirstRun, InitialCatalog, ItemImport, ItemMatch, OpenException,
+    CustomerMatch, CustomerProfile, FirstRun, ItemImport, ItemMatch, OpenException,
     OpenSaleLocation, PurchaseSummary, Query, QueryReply, ReceiptLookup, ReceiptVariant,
     ReturnableLine, SuspendedSaleSummary, TenderBalance, format_unit_price,
 };
+pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
+pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, ReportFigures, StoreSales};
+pub use setup::{NewStore, SetupFault, StoreDetails, StoreTax, is_name};
+pub use staff::{EmployeeEdit, EmployeeSummary, RecoveryCode};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};
+pub use tenders::{CardTerminalKind, PaymentTypes, TenderOptions};
 pub use view::LaneView;

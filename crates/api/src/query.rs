@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId, EmployeeId, Language};
 use model::{
-    ApprovalRequest, BusinessDay, CartId, Command, DocumentKind, LocalTime, Pin, PriceCheck,
-    PromotionVerdict, Receipt,
+    ApprovalRequest, BusinessDay, CartId, Command, DocumentKind, LocalTime, MaskCodes, Pin,
+    PriceCheck, PromotionVerdict, Receipt,
 };
 use money::{Money, Unit};
 use schemars::JsonSchema;
@@ -23,8 +23,22 @@ pub enum Query {
     Items {
         text: String,
     },
-    /// Lists items for the window's quick keys. Each department contributes a few items that have no barcode.
+    /// Searches like `Items`, but also finds archived items.
+    CatalogItems {
+        text: String,
+    },
+    /// Looks up an item by any of its codes, even if it cannot be sold.
+    Item {
+        code: String,
+    },
+    /// Lists the departments and their tiles.
     Tiles,
+    /// Stores the tiles of a department or of the favorites, as item codes. `None` restores the default, which
+    /// is the department's items that have no barcode.
+    SetTiles {
+        page: catalog::DepartmentId,
+        codes: Option<Vec<String>>,
+    },
     /// Searches for customers by number, phone number, email address or name.
     Customers {
         text: String,
@@ -40,6 +54,8 @@ pub enum Query {
     Receipt {
         receipt: String,
     },
+    /// Lists or searches the receipts of all lanes, newest first.
+    Receipts(crate::ReceiptSearch),
     /// Lists suspended sales, as well as sales that are open at unreachable lanes.
     SuspendedSales,
     /// Lists the open sales of all other lanes.
@@ -54,8 +70,23 @@ pub enum Query {
     },
     /// Explains which promotions apply to the open sale and why.
     ExplainPrice,
+    /// Lists the tenders that the open sale can be refunded to.
+    RefundOptions,
+    /// Changes which tenders the store accepts. This needs a manager.
+    SetPaymentTypes {
+        types: crate::PaymentTypes,
+    },
     /// Returns this lane's X report, which covers the period since the last Z report.
     ReportX,
+    /// Returns the whole store's sales on a business day, which defaults to this lane's current one.
+    StoreSales {
+        day: Option<BusinessDay>,
+    },
+    /// Returns how far this lane has come with its end of day.
+    EndOfDay,
+    PrintReport {
+        report: crate::PrintableReport,
+    },
     /// Lists the exceptions that need manual review.
     Exceptions,
     /// Records the signed-in manager's decision on an exception.
@@ -77,6 +108,10 @@ pub enum Query {
     },
     /// Redirects this lane's queued print jobs to another lane.
     RedirectPrintJobs,
+    /// Shows, changes, discovers or tests this register's devices.
+    Devices {
+        request: crate::DeviceRequest,
+    },
     /// Requests approval for a command. `reason` is used if the command has no reason of its own.
     AskApproval {
         command: Box<Command>,
@@ -88,16 +123,43 @@ pub enum Query {
         employee: EmployeeId,
         pin: Pin,
     },
-    /// Adds an unknown item to the catalog.
-    AddItem {
-        code: String,
-        description: String,
-        /// The price per piece.
-        price: String,
-        /// The tax category. Defaults to the standard one.
-        #[serde(default)]
-        tax: Option<catalog::TaxId>,
+    /// Declines the request with this id.
+    Decline {
+        id: String,
+        employee: EmployeeId,
+        pin: Pin,
     },
+    /// Withdraws this lane's request with this id, unless it has already been answered.
+    WithdrawApproval {
+        id: String,
+    },
+    /// Reports that someone is using the window, which postpones the idle lock.
+    Activity,
+    /// Lists the employees by name. Only a manager sees those who have left.
+    Employees,
+    /// Adds or changes an employee. Requires a manager.
+    SaveEmployee(crate::EmployeeEdit),
+    /// Replaces the store's recovery code. Requires a manager.
+    NewRecoveryCode,
+    /// Prints the store's current recovery code. Requires a manager.
+    PrintRecoveryCode {
+        code: crate::RecoveryCode,
+    },
+    /// Sets a manager's PIN with the store's recovery code, and returns a new code.
+    RecoverPin {
+        code: crate::RecoveryCode,
+        employee: EmployeeId,
+        pin: Pin,
+    },
+    /// Adds an item to the catalog. A code that is already in use is refused.
+    AddItem(crate::NewItem),
+    /// Changes, archives or restores an item.
+    EditItem {
+        item: catalog::ItemId,
+        changes: Box<crate::ItemChanges>,
+    },
+    /// Lists the barcodes that were sold as custom amounts and have no item yet, most recent first.
+    UnknownCodes,
     /// Lists files on this machine and its USB drives that may contain items to import.
     ItemFiles,
     /// Imports items from a file. With `dry_run`, only reports what would happen.
@@ -115,29 +177,21 @@ pub enum Query {
         pin: Pin,
     },
     /// Sets up a new store, or an existing one that has no employees yet.
-    SetUp {
-        name: String,
-        /// An ISO 3166-1 alpha-2 country code.
-        country: String,
-        language: Language,
-        /// The sales tax rate, for countries where tax is added to prices.
-        #[serde(default)]
-        tax_percent: Option<String>,
-        /// The name of the first manager.
-        manager_name: String,
-        pin: Pin,
-        catalog: InitialCatalog,
-    },
+    SetUp(Box<crate::NewStore>),
+    /// Returns this machine's time zone, so that setup can suggest it.
+    MachineTimeZone,
+    /// Returns the store details to a manager.
+    StoreDetails,
+    /// Changes the store details on behalf of a manager.
+    SaveStoreDetails(Box<crate::StoreDetails>),
+    /// Removes the sample data from setup, except for what the store has edited since.
+    RemoveSampleData,
     /// Joins an existing store, using an invitation code from one of its lanes.
     Join {
         code: String,
+        /// If empty, the lane gets the default name in `language`, such as "Register 2".
         lane_name: String,
-    },
-    /// Checks whether a PIN or badge unlocks the register. It must belong to the signed-in cashier or a
-    /// supervisor.
-    Unlock {
-        employee: EmployeeId,
-        pin: Pin,
+        language: Language,
     },
 }
 
@@ -149,16 +203,6 @@ impl Query {
     pub fn name(&self) -> &'static str {
         self.into()
     }
-}
-
-/// The initial catalog of a new store.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum InitialCatalog {
-    /// An empty catalog. Items are added as they are scanned.
-    None,
-    /// A sample grocery catalog with promotions, for trying out all features.
-    Sample,
 }
 
 /// The setup that a register needs before it can sell.
@@ -185,11 +229,15 @@ pub enum ReceiptVariant {
 #[serde(rename_all = "kebab-case")]
 pub enum QueryReply {
     Items(Vec<ItemMatch>),
-    Tiles(Vec<ItemMatch>),
+    /// An item that was looked up, added or changed.
+    Item(Box<crate::ItemDetails>),
+    Tiles(crate::TileCatalog),
+    UnknownCodes(Vec<crate::UnknownBarcode>),
     Customers(Vec<CustomerMatch>),
     Customer(Box<CustomerProfile>),
     Purchases(Vec<PurchaseSummary>),
     Receipt(Box<ReceiptLookup>),
+    Receipts(crate::ReceiptList),
     SuspendedSales(Vec<SuspendedSaleSummary>),
     GiftCard {
         number: String,
@@ -197,8 +245,11 @@ pub enum QueryReply {
     },
     Price(Box<PriceCheck>),
     ExplainPrice(Vec<PromotionVerdict>),
-    /// The printed text of a report.
-    Report(String),
+    RefundOptions(Vec<model::RefundOption>),
+    PaymentTypesSet,
+    ReportX(Box<crate::ReportFigures>),
+    StoreSales(Box<crate::StoreSales>),
+    EndOfDay(Box<crate::EndOfDayStatus>),
     Exceptions(Vec<OpenException>),
     Settled,
     Printing,
@@ -206,9 +257,15 @@ pub enum QueryReply {
     Emailing(String),
     /// A message that says where the print jobs will be printed.
     Redirected(String),
+    Devices(crate::DeviceReply),
     ApprovalRequested(Box<ApprovalRequest>),
     Approved,
-    Added,
+    Declined,
+    /// The query has no result.
+    Acknowledged,
+    Employees(Vec<crate::EmployeeSummary>),
+    EmployeeSaved(crate::EmployeeSummary),
+    RecoveryCode(crate::RecoveryCode),
     ItemFiles(Vec<String>),
     ItemsImported(Box<ItemImport>),
     Invited {
@@ -219,10 +276,19 @@ pub enum QueryReply {
     /// The store was set up. `employee` is the manager's employee number.
     SetUp {
         employee: EmployeeId,
+        /// `None` if the code could not be saved.
+        recovery_code: Option<crate::RecoveryCode>,
     },
+    SetupFailed(crate::SetupFault),
+    /// `None` if the machine has no time zone configured.
+    MachineTimeZone(Option<String>),
+    StoreDetails {
+        details: Box<crate::StoreDetails>,
+        has_sample_data: bool,
+    },
+    StoreDetailsSaved,
+    SampleDataRemoved,
     Joined,
-    /// The name of the authenticated employee.
-    Unlocked(String),
 }
 
 /// The result of an item import or its dry run.
@@ -247,6 +313,8 @@ pub struct ItemMatch {
     pub department: String,
     /// The price formatted with its unit: `1.99` or `1.99 /kg`.
     pub price: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub archived: bool,
 }
 
 /// An exception that has not been resolved yet.
@@ -397,28 +465,9 @@ impl From<&model::SoldReceipt> for ReceiptLookup {
                 })
                 .collect(),
             refunds: refunds.collect(),
-            receipt: mask_bearer_codes(receipt.clone()),
+            receipt: receipt.clone().masked(),
         }
     }
-}
-
-/// Masks gift card and store credit numbers. Anyone can look up a receipt by its sequence number, and could
-/// otherwise spend those balances.
-fn mask_bearer_codes(mut receipt: Receipt) -> Receipt {
-    for tender in &mut receipt.tenders {
-        match tender {
-            model::Tender::StoreCredit { number, .. } => {
-                *number = number.store_credit_label().into()
-            }
-            model::Tender::GiftCard { number, .. } => *number = number.last_four().into(),
-            _ => {}
-        }
-    }
-    for line in &mut receipt.lines {
-        let card = line.detail.gift_card.as_ref();
-        line.detail.gift_card = card.map(|number| number.last_four().into());
-    }
-    receipt
 }
 
 /// A summary of a suspended sale, quote or order, or of a sale that is open at another lane.
@@ -429,7 +478,7 @@ pub struct SuspendedSaleSummary {
     pub kind: Option<DocumentKind>,
     /// A quote's expiry date or an order's pickup date.
     pub until: Option<BusinessDay>,
-    /// The total of a quote or an order.
+    /// The total, or `None` if the sale cannot be priced.
     pub due: Option<Money>,
     pub paid: Option<Money>,
     pub customer: Option<CustomerId>,
@@ -451,6 +500,8 @@ pub struct OpenSaleLocation {
     pub cart: CartId,
     pub lane_name: String,
     pub is_reachable: bool,
+    /// The number of items in the sale. A weighed line counts as one.
+    pub items: u64,
 }
 
 impl SuspendedSaleSummary {

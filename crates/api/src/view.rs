@@ -23,9 +23,14 @@ pub struct LaneView {
     /// The template for a receipt's QR code. `{receipt}` is replaced with its barcode value. If the template
     /// is empty, no QR code is printed.
     pub receipt_qr: String,
+    /// Whether the store has a mail server for receipts.
+    pub can_email: bool,
     /// The language of printed documents.
     #[serde(default)]
     pub language: Language,
+    /// The store's country, which determines the formats of dates, times and amounts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub country: Option<catalog::CountryCode>,
     pub lane: LaneId,
     pub lane_number: u32,
     pub lane_name: String,
@@ -54,10 +59,36 @@ pub struct LaneView {
     /// Pending approval requests. This lane's requests come first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub approvals: Vec<ApprovalRequest>,
+    /// How this lane's most recent approval request ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closed_approval: Option<Box<model::ClosedApproval>>,
     /// The foreign currencies that the store accepts as cash.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub foreign_cash: Vec<Currency>,
+    pub tenders: crate::TenderOptions,
+    /// The minimum roles that the store has changed from their defaults.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub permissions: std::collections::BTreeMap<catalog::Permission, catalog::Role>,
     /// The names of the tax categories.
     pub taxes: std::collections::BTreeMap<catalog::TaxId, String>,
     pub status: LaneStatus,
+}
+
+impl LaneView {
+    /// Returns the minimum role for an action in this store.
+    pub fn required_role(&self, action: catalog::Permission) -> catalog::Role {
+        let changed = self.permissions.get(&action).copied();
+        changed.unwrap_or_else(|| action.default_role())
+    }
+
+    pub fn locale(&self) -> catalog::Locale {
+        catalog::Locale::new(self.language, self.country)
+    }
+}
+
+impl LaneView {
+    pub fn has_printer(&self) -> bool {
+        let printer = self.status.printer.as_ref();
+        printer.is_some_and(|printer| printer.name.is_some())
+    }
 }

@@ -261,6 +261,19 @@ impl LaneClient {
         self.post_no_content(&path, &body)
     }
 
+    /// Replaces an employee's PIN, as confirmed by a manager.
+    pub fn reset_pin(
+        &self,
+        employee: &EmployeeId,
+        manager: &EmployeeId,
+        pin: &Pin,
+        new_pin: &Pin,
+    ) -> Pending<'static, ()> {
+        let path = format!("/v1/employees/{employee}/pin");
+        let body = serde_json::json!({ "manager": manager, "pin": pin, "new_pin": new_pin });
+        self.post_no_content(&path, &body)
+    }
+
     /// Records that an employee has left, as confirmed by a manager.
     pub fn deactivate_employee(
         &self,

@@ -1,33 +1,32 @@
-//! Changes an employee's PIN, or records that an employee has left. All other employee changes are made
-//! through imports.
-//!
-//! Like imports, these changes are change sets and need no quorum. Employees are never deleted, so
-//! their past actions stay attributed to them.
+//! Changes an employee's PIN, or records that an employee has left, on behalf of a caller who presents a PIN.
 
-use api::LaneProblem;
-use catalog::{Employee, EmployeeId, Record, Role};
+use api::{EmployeeEdit, LaneProblem};
+use catalog::{Employee, EmployeeId, Role};
 use lane::Lane;
-use ledger::{Edit, StoreView};
-use model::{Pin, Refusal};
+use model::Pin;
 
-use crate::pins;
-
-/// Changes an employee's PIN after verifying the current PIN.
+/// Changes an employee's PIN. `pin` is the manager's PIN if a manager is named, and otherwise the employee's
+/// current PIN.
 pub async fn change_pin(
     lane: &Lane,
     number: &EmployeeId,
+    manager: Option<&EmployeeId>,
     pin: &Pin,
     new_pin: &Pin,
 ) -> Result<(), LaneProblem> {
-    let employee = lane.authenticate(number, pin, Role::Cashier).await?;
-    if !Employee::is_valid_pin(&new_pin.0) {
-        return Err(refused(lane, Refusal::BadPin));
-    }
-    let changed = Employee {
-        pin_hash: pins::hash(&new_pin.0, lane.providers().random.as_ref()),
-        ..employee
+    let author = match manager {
+        Some(manager) => lane.authenticate(manager, pin, Role::Manager).await?,
+        None => lane.authenticate(number, pin, Role::Cashier).await?,
     };
-    save(lane, number, changed).await
+    let employee = match manager {
+        Some(_) => lane.find_employee(number)?,
+        None => author.clone(),
+    };
+    let edit = EmployeeEdit {
+        pin: Some(new_pin.clone()),
+        ..unchanged(employee)
+    };
+    lane.save_employee(&author.id, edit).await.map(drop)
 }
 
 /// Records that an employee has left, as confirmed by a manager. Fails if the employee is the last manager.
@@ -37,48 +36,20 @@ pub async fn deactivate_employee(
     manager: &EmployeeId,
     pin: &Pin,
 ) -> Result<(), LaneProblem> {
-    let manager = &lane.authenticate(manager, pin, Role::Manager).await?.id;
-    let employees = lane.read_tentative(|tables| StoreView::new(tables).employees());
-    let employees = employees.map_err(|error| unavailable(&error))?;
-    let Some(employee) = employees.iter().find(|known| known.id == *number) else {
-        let employee = number.to_string();
-        return Err(refused(lane, Refusal::UnknownEmployee { employee }));
+    let manager = lane.authenticate(manager, pin, Role::Manager).await?;
+    let edit = EmployeeEdit {
+        is_active: false,
+        ..unchanged(lane.find_employee(number)?)
     };
-    if employees
-        .iter()
-        .filter(|known| known.is_active_manager())
-        .all(|known| known.id == *number)
-    {
-        return Err(refused(lane, Refusal::LastManager));
+    lane.save_employee(&manager.id, edit).await.map(drop)
+}
+
+fn unchanged(employee: Employee) -> EmployeeEdit {
+    EmployeeEdit {
+        id: Some(employee.id),
+        name: employee.name,
+        role: employee.role,
+        is_active: !employee.left,
+        pin: None,
     }
-    let left = Employee {
-        left: true,
-        ..employee.clone()
-    };
-    // Revoke the badge, so that it does not work again if the employee is rehired.
-    lane.revoke_credential(
-        manager.clone(),
-        ledger::CredentialHolder::Employee(number.clone()),
-    )
-    .await?;
-    save(lane, manager, left).await
-}
-
-fn refused(lane: &Lane, refusal: Refusal) -> LaneProblem {
-    LaneProblem::from_refusal(refusal, lane.view().borrow().language)
-}
-
-fn unavailable(error: &dyn std::fmt::Display) -> LaneProblem {
-    LaneProblem::Unavailable {
-        message: error.to_string(),
-    }
-}
-
-/// Journals an employee's updated record.
-async fn save(lane: &Lane, by: &EmployeeId, employee: Employee) -> Result<(), LaneProblem> {
-    let edit = Edit::new(by.to_string(), vec![Record::Employee(employee)]);
-    lane.edit(edit)
-        .await
-        .map(drop)
-        .map_err(|error| unavailable(&error))
 }

@@ -37,15 +37,13 @@ use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{self, MethodRouter};
 use axum::{Json, Router};
-use catalog::{
-    CodeRules, ImportKind, Item, ItemCode, Language, Permission, Reference, ScannedCode,
-};
+use catalog::{CodeRules, ImportKind, Item, ItemCode, Locale, Permission, Reference, ScannedCode};
 use futures::future::BoxFuture;
 use futures::{Stream, StreamExt};
 use i18n::{Text, missing};
 use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, LookupError};
 use ledger::{DayTotal, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
-use model::{BusinessDay, Pin};
+use model::{BusinessDay, MaskCodes, Pin};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -76,9 +74,9 @@ struct ServerState {
 }
 
 impl ServerState {
-    /// Returns the store's language, which is used for messages.
-    fn language(&self) -> Language {
-        self.lane.view().borrow().language
+    /// Returns the store's locale, which is used for messages.
+    fn locale(&self) -> Locale {
+        self.lane.view().borrow().locale()
     }
 }
 
@@ -89,7 +87,14 @@ struct ApiError(StatusCode, LaneProblem);
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        (self.0, Json(self.1)).into_response()
+        let ApiError(status, mut problem) = self;
+        // API clients get technical errors as they are.
+        if let LaneProblem::Unavailable { message } = &mut problem
+            && let Some(details) = i18n::only_details(message)
+        {
+            *message = details.to_owned();
+        }
+        (status, Json(problem)).into_response()
     }
 }
 
@@ -111,7 +116,7 @@ fn unavailable(error: impl ToString) -> ApiError {
 }
 
 fn not_found(local: &ServerState, missing: Text) -> ApiError {
-    let message = missing.localize(local.language()).to_owned();
+    let message = missing.localize(local.locale()).to_owned();
     ApiError(StatusCode::NOT_FOUND, LaneProblem::Unavailable { message })
 }
 
@@ -332,7 +337,14 @@ async fn openapi() -> Json<&'static Value> {
 }
 
 async fn view(State(local): Shared) -> Json<LaneView> {
-    Json(local.lane.fresh_view().await.as_ref().clone())
+    let view = local.lane.fresh_view().await;
+    Json(masked_view(&view))
+}
+
+fn masked_view(view: &LaneView) -> LaneView {
+    let mut view = view.clone();
+    view.register.mask_codes();
+    view
 }
 
 async fn status(State(local): Shared) -> Json<LaneStatus> {
@@ -348,7 +360,12 @@ async fn command(
 
 /// Converts the result of a command into an HTTP response.
 fn to_response(answer: CommandResult) -> Result<Json<CommandOutput>, ApiError> {
-    answer.map(Json).map_err(to_api_error)
+    let mut output = answer.map_err(to_api_error)?;
+    output
+        .events
+        .iter_mut()
+        .for_each(model::Event::mask_repeated_codes);
+    Ok(Json(output))
 }
 
 fn to_api_error(problem: LaneProblem) -> ApiError {
@@ -363,11 +380,14 @@ fn to_api_error(problem: LaneProblem) -> ApiError {
 
 async fn events(State(local): Shared) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
     let facts = BroadcastStream::new(local.lane.subscribe_events()).map(|event| match event {
-        Ok(event) => sse("event", event.as_ref() as &LaneEvent),
+        Ok(recorded) => {
+            let (seq, event) = (recorded.seq, recorded.event.clone().masked());
+            sse("event", &LaneEvent { seq, event })
+        }
         // The subscriber was too slow and must fetch the view again.
         Err(_) => Event::default().event("missed").data("{}"),
     });
-    let views = WatchStream::new(local.lane.view()).map(|view| sse("view", view.as_ref()));
+    let views = WatchStream::new(local.lane.view()).map(|view| sse("view", &masked_view(&view)));
     let all = futures::stream::select(facts, views).map(Ok);
     Sse::new(all).keep_alive(KeepAlive::default())
 }
@@ -516,7 +536,7 @@ struct Exception {
 }
 
 impl Exception {
-    fn localize(record: ExceptionRecord, language: Language) -> Exception {
+    fn localize(record: ExceptionRecord, locale: Locale) -> Exception {
         Exception {
             number: record.number,
             settled: record.settled,
@@ -524,8 +544,8 @@ impl Exception {
             index: record.index,
             lane: record.lane,
             seq: record.seq,
-            headline: record.kind.headline().localize(language).to_owned(),
-            message: record.message.localize(language),
+            headline: record.kind.headline().localize(locale).to_owned(),
+            message: record.message.localize(locale),
         }
     }
 }
@@ -535,7 +555,7 @@ async fn exceptions(State(local): Shared) -> Result<Json<Vec<Exception>>, ApiErr
         .lane
         .read_committed(|tables| StoreView::new(tables).exception_list());
     let list = list.map_err(unavailable)?.into_iter();
-    let localized = list.map(|record| Exception::localize(record, local.language()));
+    let localized = list.map(|record| Exception::localize(record, local.locale()));
     Ok(Json(localized.collect()))
 }
 

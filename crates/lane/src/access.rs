@@ -304,6 +304,7 @@ impl Lane {
         }
         let random = &self.shared.providers.random;
         let secret = match &holder {
+            CredentialHolder::Recovery => return self.issue_recovery_code(&manager.0).await,
             CredentialHolder::Program(_) => {
                 format!("{:032x}", u128::from_be_bytes(random.next_id()))
             }

@@ -51,11 +51,12 @@ pub fn change_set_changes(
         let what = match holder {
             CredentialHolder::Employee(id) => format!("employee {id} badge"),
             CredentialHolder::Program(name) => format!("token {name}"),
+            CredentialHolder::Recovery => "recovery code".to_owned(),
         };
         let all = store.credentials()?;
         let [before, after] = [all.get(holder), credential.as_ref()].map(|one| {
             one.map(|one| match holder {
-                CredentialHolder::Employee(_) => WITHHELD.to_owned(),
+                CredentialHolder::Employee(_) | CredentialHolder::Recovery => WITHHELD.to_owned(),
                 CredentialHolder::Program(_) => json!(one.scopes).to_string(),
             })
         });

@@ -85,7 +85,7 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
 /// A change set and its audit entries, `None` if there is nothing to do, or the reason for refusing an edit.
 type Prepared = Result<Option<(ChangeSet, Vec<Fact>)>, String>;
 
-fn prepare(core: &Core, edit: Edit) -> Result<Prepared, LaneError> {
+fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
     core.tentative.refresh_changes()?;
     let now_ms = core.hybrid_clock.next_timestamp().wall_ms;
     let prepared = core.tentative.read(|tables| {
@@ -95,6 +95,7 @@ fn prepare(core: &Core, edit: Edit) -> Result<Prepared, LaneError> {
         {
             return Ok(Ok(None));
         }
+        crate::sample_data::adopt_edited_items(&mut edit.records, &store);
         let set = match store.prepare_change_set(edit, core.identity.number, now_ms)? {
             Ok(set) => set,
             Err(reason) => return Ok(Err(reason)),

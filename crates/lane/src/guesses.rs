@@ -54,6 +54,17 @@ pub fn has_guessable_code(command: &Command) -> bool {
     }
 }
 
+/// Whether a refusal means that a guessable code was wrong.
+pub fn is_miss(refusal: &Refusal) -> bool {
+    matches!(
+        refusal,
+        Refusal::UnknownGiftCard { .. }
+            | Refusal::BalanceAtOtherStore { .. }
+            | Refusal::UnknownCredit { .. }
+            | Refusal::InvalidBarcode
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -9,21 +9,31 @@ mod clock;
 mod close;
 mod cluster;
 mod edits;
+mod employees;
 mod guesses;
 mod head_office;
 mod identity;
+mod idle_lock;
+mod item_edits;
 pub mod messages;
 mod outages;
+mod payment_types;
 mod peripherals;
 mod queries;
+mod receipt_search;
 mod register;
 mod replication;
 mod replies;
+mod report_queries;
 mod reports;
+mod sample_data;
 mod start;
 mod status;
+mod store_day;
+mod store_details;
 mod store_time;
 mod tentative;
+mod tiles;
 mod timeouts;
 mod warnings;
 
@@ -31,7 +41,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneView};
-use catalog::{BookVersion, Customer, Language, Reference};
+use catalog::{BookVersion, Customer, Locale, Reference};
 use consensus::{Consensus, ConsensusError, RaftStatus};
 use futures::future::BoxFuture;
 use ledger::{Edit, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
@@ -43,7 +53,7 @@ use tokio::sync::{broadcast, watch};
 pub use access::Authorization;
 pub use cluster::heartbeat::MembershipFault;
 pub use cluster::invitation::{InvitationCode, VALID_FOR_MINUTES as INVITATION_MINUTES};
-pub use cluster::join::{JoinDeps, join, reset_for_rejoin};
+pub use cluster::join::{JoinDeps, JoinError, join, reset_for_rejoin};
 pub use cluster::propose::ProposeFailure;
 pub use consensus::LogLimits;
 pub use edits::EditError;
@@ -59,10 +69,12 @@ pub use peripherals::signing::{SignRequest, Signer};
 pub use queries::LaneQueries;
 pub use register::item_index::ItemIndex;
 pub use register::needs::Scale;
-pub use register::{LaneEvent, PinCheck, RegisterError};
+pub use register::{LaneEvent, PinCheck, PinHash, RegisterError};
 pub use replies::LookupError;
 pub use reports::XReport;
 pub use start::LaneDeps;
+pub use store_day::{LaneDayData, StoreDay};
+pub use store_details::validate_new_store;
 pub use timeouts::LaneTimeouts;
 
 use cluster::address_book::AddressBook;
@@ -150,12 +162,12 @@ struct Core {
 }
 
 impl Core {
-    /// Returns the store's language, or the default if the state cannot be read.
-    fn language(&self) -> Language {
-        let language = self
+    /// Returns the store's locale, or the default if the state cannot be read.
+    fn locale(&self) -> Locale {
+        let locale = self
             .tentative
-            .read(|tables| StoreView::new(tables).settings().language);
-        language.unwrap_or_default()
+            .read(|tables| StoreView::new(tables).settings().locale());
+        locale.unwrap_or_default()
     }
 }
 
@@ -166,6 +178,10 @@ struct Shared {
     prices: prices::PriceQueries,
     items: search::ItemSearch,
     approvals: Arc<Approvals>,
+    idle_lock: Arc<idle_lock::IdleLock>,
+    pin_hasher: PinHash,
+    /// Held while the recovery code is being used, so that it works only once.
+    recovery_turn: tokio::sync::Mutex<()>,
     peripherals: Peripherals,
     view: watch::Receiver<Arc<LaneView>>,
     guesses: guesses::GuessLimit,
@@ -200,8 +216,16 @@ impl Lane {
         &self.shared.peripherals.print
     }
 
+    /// Returns the result of the command with this id without executing it. If the lane never executed the
+    /// command, the result is [`Refusal::NotExecuted`].
+    pub async fn look_up_command(&self, id: String) -> CommandResult {
+        let input = register::inputs::Input::Lookup { id };
+        self.shared.register.submit(input).await
+    }
+
     /// Executes a register command. Returns once the command is durable or has been refused.
     pub async fn execute(&self, mut request: CommandRequest) -> CommandResult {
+        self.shared.idle_lock.record_activity();
         if failpoints::is("sale-waits-for-quorum") {
             let mut view = self.view();
             let together = view.wait_for(|view| view.status.mode == api::Mode::Connected);
@@ -224,7 +248,7 @@ impl Lane {
             *id = blake3::hash(id.as_bytes()).to_hex()[..8].to_owned();
         }
         if !guesses::has_guessable_code(&request.command) {
-            return self.shared.register.execute(request).await;
+            return self.execute_in_turn(request).await;
         }
         let (guesses, now) = (
             &self.shared.guesses,
@@ -233,15 +257,9 @@ impl Lane {
         guesses
             .check_allowed(now)
             .map_err(|refusal| self.refusal_problem(refusal))?;
-        let answer = self.shared.register.execute(request).await;
+        let answer = self.execute_in_turn(request).await;
         if let Err(LaneProblem::Refused { refusal, .. }) = &answer
-            && matches!(
-                refusal,
-                Refusal::UnknownGiftCard { .. }
-                    | Refusal::BalanceAtOtherStore { .. }
-                    | Refusal::UnknownCredit { .. }
-                    | Refusal::InvalidBarcode
-            )
+            && guesses::is_miss(refusal)
         {
             guesses.record_miss(now);
         }
@@ -275,7 +293,7 @@ impl Lane {
             guesses.record_miss(now);
         }
         if is_empty(balance) && chain.is_held_by_other_store(&card) {
-            let what = card.display_name().localize(self.language());
+            let what = card.display_name().localize(self.locale());
             return Err(self
                 .refusal_problem(Refusal::BalanceAtOtherStore { what })
                 .into());
@@ -350,7 +368,7 @@ impl Lane {
     pub async fn search_items(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
         self.shared
             .items
-            .find(&self.shared.core.tentative, words)
+            .find(&self.shared.core.tentative, words, false)
             .await
     }
 

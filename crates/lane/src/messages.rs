@@ -4,56 +4,56 @@
 
 use std::fmt;
 
-use catalog::Language;
+use catalog::Locale;
 use i18n::{unprinted, unsent};
 
 use crate::{PrintRequestError, RedirectError};
 
 impl PrintRequestError {
     /// Returns the localized message. Errors that only a technician can fix are always in English.
-    pub fn localize(&self, language: Language) -> String {
+    pub fn localize(&self, locale: Locale) -> String {
         let text = match self {
             PrintRequestError::UnknownReceipt => unprinted::UNKNOWN,
             PrintRequestError::OtherStore(receipt) => {
-                return unprinted::OtherStore { receipt }.localize(language);
+                return unprinted::OtherStore { receipt }.localize(locale);
             }
             PrintRequestError::NoHeadOffice(receipt) => {
-                return unprinted::NoHeadOffice { receipt }.localize(language);
+                return unprinted::NoHeadOffice { receipt }.localize(locale);
             }
             PrintRequestError::NoSuchDocument => unprinted::NOT_APPLICABLE,
             PrintRequestError::NoPrinter => unprinted::NO_PRINTER,
             PrintRequestError::QueueFull => unprinted::QUEUE_FULL,
             PrintRequestError::Closing => i18n::register::SHUTTING_DOWN,
-            PrintRequestError::Unreadable(error) => return error.to_string(),
+            PrintRequestError::Unreadable(error) => return i18n::details(error),
         };
-        text.localize(language).to_owned()
+        text.localize(locale).to_owned()
     }
 }
 
 impl fmt::Display for PrintRequestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.localize(Language::English))
+        f.write_str(&self.localize(Locale::default()))
     }
 }
 
 impl RedirectError {
     /// Returns the localized message. Errors that only a technician can fix are always in English.
-    pub fn localize(&self, language: Language) -> String {
+    pub fn localize(&self, locale: Locale) -> String {
         let text = match self {
             RedirectError::NoJobs => unsent::QUEUE_EMPTY,
             RedirectError::InProgress => unsent::IN_PROGRESS,
             RedirectError::NoLane => unsent::NO_LANE,
-            RedirectError::Refused(why) => return unsent::Refused { why }.localize(language),
+            RedirectError::Refused(why) => return unsent::Refused { why }.localize(locale),
             RedirectError::Unreadable(why) => {
-                return format!("The store's data cannot be read: {why}");
+                return i18n::details(format!("The store's data cannot be read: {why}"));
             }
         };
-        text.localize(language).to_owned()
+        text.localize(locale).to_owned()
     }
 }
 
 impl fmt::Display for RedirectError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.localize(Language::English))
+        f.write_str(&self.localize(Locale::default()))
     }
 }

@@ -3,6 +3,7 @@
 //!
 //! No device blocks a sale, because devices act only on events that are already in the journal.
 
+pub mod attached;
 pub mod cards;
 pub mod mail;
 pub mod print;
@@ -15,7 +16,6 @@ use crate::Core;
 use crate::register::RegisterHandle;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::start::{LaneDeps, Tasks};
-use cards::CardTerminalActor;
 use mail::MailQueue;
 use print::{PrintHandle, PrintRedirector, PrintSpooler, SpoolerDeps};
 use reprint_log::ReprintLog;
@@ -23,7 +23,6 @@ use signing::{FiscalSigner, Signatures};
 
 /// Handles to the lane's devices.
 pub struct Peripherals {
-    pub terminal: Option<Arc<dyn cards::CardTerminal>>,
     pub reprint_log: Arc<ReprintLog>,
     pub mail: Option<Arc<MailQueue>>,
     pub print: PrintHandle,
@@ -55,7 +54,6 @@ pub fn start(
     });
     let (actor, print) = PrintSpooler::new(SpoolerDeps {
         core: core.clone(),
-        printer: parts.printer.clone(),
         register: register.clone(),
         reprint_log: reprint_log.clone(),
         replicas: mirror.replica_watch(),
@@ -66,20 +64,16 @@ pub fn start(
         core: core.clone(),
         print: print.clone(),
     };
-    if parts.printer.is_some() {
-        tasks.spawn(redirector.clone().run());
-    }
-    if let Some(terminal) = parts.terminal.clone() {
-        tasks.spawn(
-            CardTerminalActor::new(
-                core.clone(),
-                terminal,
-                register.clone(),
-                mirror.replica_watch(),
-            )
-            .run(),
-        );
-    }
+    tasks.spawn(
+        redirector
+            .clone()
+            .run(register.sources.devices.printer.subscribe()),
+    );
+    tasks.spawn(cards::run(
+        core.clone(),
+        register.clone(),
+        mirror.replica_watch(),
+    ));
     let mail = parts.mailer.clone().and_then(|mailer| {
         let queue = MailQueue::open(core.clone())
             .inspect_err(|error| tracing::error!(%error, "failed to open the email queue"))
@@ -88,7 +82,6 @@ pub fn start(
         Some(queue)
     });
     Peripherals {
-        terminal: parts.terminal.clone(),
         mail,
         reprint_log,
         print,

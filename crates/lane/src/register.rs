@@ -39,6 +39,7 @@ use sale::evolve;
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
+use crate::Core;
 use crate::cluster::heartbeat::MembershipFault;
 use crate::outages::OutageLog;
 use crate::register::books::BookCache;
@@ -46,7 +47,6 @@ use crate::register::needs::NeedSources;
 use crate::replication::flush_signal::FlushSignal;
 use crate::replication::journal_mirror::ReplicaWatch;
 use crate::store_time::StoreTime;
-use crate::{CardTerminal, Core};
 use decide::{DecideOutcome, StoreSnapshot, unreadable_problem};
 use handle::{FactWrite, RegisterRequest, Reply, Request};
 pub use handle::{LaneEvent, ReceiptMark, RegisterHandle, RegisterState};
@@ -63,6 +63,9 @@ const JOURNAL_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Verifies a PIN against its hash. Production uses argon2id.
 pub type PinCheck = Arc<dyn Fn(&Employee, &Pin) -> bool + Send + Sync>;
+
+/// Hashes a new PIN for [`PinCheck`], with a salt from the given source.
+pub type PinHash = Arc<dyn Fn(&Pin, &dyn providers::Random) -> String + Send + Sync>;
 
 /// The open cart's pricing, for display.
 struct CartPricing {
@@ -96,7 +99,6 @@ pub struct RegisterDeps {
     pub flush_signal: FlushSignal,
     /// This lane's membership fault, if any.
     pub fault: watch::Receiver<Option<MembershipFault>>,
-    pub terminal: Option<Arc<dyn CardTerminal>>,
     pub replicas: ReplicaWatch,
     pub outages: OutageLog,
     /// The Raft status, which shows whether the store has a quorum and whether this lane is keeping up.
@@ -113,6 +115,8 @@ pub struct StartedRegister {
     pub unapplied: Vec<ReceiptMark>,
     /// Receives every receipt completed after startup.
     pub receipts: mpsc::UnboundedReceiver<ReceiptMark>,
+    /// The wall-clock time of the register's last event before this process started.
+    pub last_event_ms: u64,
 }
 
 /// Rebuilds the register from its journal and starts it. `release` is the software version, and `supports` is
@@ -129,7 +133,7 @@ pub async fn start(
         .read(|tables| StoreView::new(tables).lane(lane))??;
     let applied_next = applied.map_or(1, |record| record.head.next_seq);
     let (receipts_out, receipts) = mpsc::unbounded_channel();
-    let mut task = RegisterTask::rebuild(parts, receipts_out)?;
+    let (mut task, last_event_ms) = RegisterTask::rebuild(parts, receipts_out)?;
     let unapplied = task.receipts_from(applied_next)?;
     let started = Fact::LaneStarted {
         name: task.parts.core.identity.lane_name.clone(),
@@ -162,6 +166,7 @@ pub async fn start(
         head,
         unapplied,
         receipts,
+        last_event_ms,
     })
 }
 
@@ -280,6 +285,7 @@ impl RegisterTask {
         let shares = self.parts.sources.reservations.wallet().release_all();
         let returned = (!shares.is_empty()).then_some(Fact::SharesReturned { shares });
         let last = [
+            self.lock_for_shutdown(),
             returned,
             self.parts.outages.take_remaining(),
             Some(Fact::LaneClosed),
@@ -287,6 +293,25 @@ impl RegisterTask {
         if let Err(error) = self.write(last.into_iter().flatten().collect()).await {
             tracing::warn!(%error, "failed to journal that the lane closed");
         }
+    }
+
+    /// Returns the fact that locks the register, unless it is already locked, nobody is signed in, or
+    /// customers operate it.
+    fn lock_for_shutdown(&mut self) -> Option<Fact> {
+        let (core, register) = (&self.parts.core, &self.current.register);
+        let settings = core
+            .tentative
+            .read(|tables| catalog::Reference::settings(&StoreView::new(tables)));
+        let settings = settings.unwrap_or_default();
+        let is_attended = !settings.self_checkout_lanes.contains(&core.identity.number);
+        let at = self
+            .time
+            .local_time(core.clock.wall_ms(), &settings.time_zone);
+        let reason = model::LockReason::Shutdown;
+        (is_attended && register.cashier.is_some() && !register.locked).then_some(Fact::Register {
+            event: Event::Session(SessionEvent::Locked { reason, at }),
+            request: None,
+        })
     }
 
     /// Journals this process's startup, unless that is already done. If the write fails, the lane stops.
@@ -337,7 +362,7 @@ impl RegisterTask {
     fn fence_reason(&self) -> Option<String> {
         let fault = self.parts.fault.borrow();
         let fencing = fault.as_ref().filter(|t| t.stops_selling());
-        fencing.map(|fault| fault.localize(self.parts.core.language()))
+        fencing.map(|fault| fault.localize(self.parts.core.locale()))
     }
 
     async fn write(&mut self, facts: Vec<Fact>) -> Result<Seq, StorageError> {
@@ -533,7 +558,8 @@ impl RegisterTask {
         let wrong_pins = std::mem::take(&mut self.current.register.wrong_pins);
         self.current = before;
         self.current.register.wrong_pins = wrong_pins;
-        let message = error.to_string();
+        let message =
+            i18n::register::CannotSave { reason: &error }.localize(self.parts.core.locale());
         let already = self.stopped.take();
         if already.as_ref().is_none_or(|s| s.reason != message) {
             tracing::error!(%error, "the journal could not be made durable");

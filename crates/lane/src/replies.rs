@@ -1,35 +1,24 @@
 //! Answers queries such as lookups and reports, which are not register commands. The window and the HTTP API
 //! call the same methods, so permission checks and audit entries belong here and not in either front end.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::{
-    CustomerMatch, CustomerProfile, ItemMatch, LaneProblem, OpenSaleLocation, PurchaseSummary,
-    Query, QueryReply, ReceiptLookup, ReceiptVariant, SuspendedSaleSummary,
+    CustomerMatch, CustomerProfile, LaneProblem, OpenSaleLocation, PurchaseSummary, Query,
+    QueryReply, ReceiptLookup, ReceiptVariant, SuspendedSaleSummary,
 };
-use catalog::{
-    CustomerId, Department, Item, ItemCode, ItemId, Permission, Record, Reference, Role,
-    SellingOptions, Settings,
-};
-use devices::{ReceiptAttachment, render_text};
+use catalog::{CustomerId, Permission, Reference, Role, Settings};
+use devices::ReceiptAttachment;
 use futures::future::BoxFuture;
 use i18n::missing;
-use ledger::{Edit, StoreView};
+use ledger::StoreView;
 use model::{Cashier, Refusal, account_balance_key, points_key};
-use money::{Money, Unit};
+use money::Money;
 
-use crate::register::search::{PAGE_SIZE, to_item_match};
 use crate::{INVITATION_MINUTES, Lane, LaneError, PrintRequestError};
 
-/// The default tax for items that are created at a lane.
-const STANDARD_TAX: &str = "standard";
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 100;
-/// The maximum number of catalog pages to scan when choosing the window's item tiles.
-const TILE_PAGES_MAX: usize = 20;
-/// The maximum number of tiles per department.
-const TILES_MAX: usize = 48;
 
 /// The reason a lookup failed.
 #[derive(Debug)]
@@ -63,7 +52,10 @@ impl Lane {
             Query::Items { text } => {
                 QueryReply::Items(self.search_items(&text).await.map_err(unavailable)?)
             }
-            Query::Tiles => QueryReply::Tiles(self.tiles().await.map_err(unavailable)?),
+            Query::CatalogItems { text } => self.search_catalog(&text).await?,
+            Query::Item { code } => self.item_details(&code)?,
+            Query::Tiles => self.tiles().await?,
+            Query::SetTiles { page, codes } => self.set_tiles(page, codes).await?,
             Query::Customers { text } => QueryReply::Customers(self.find_customers(&text).await?),
             Query::Customer { customer } => {
                 QueryReply::Customer(Box::new(self.customer_profile(&customer).await?))
@@ -72,6 +64,7 @@ impl Lane {
                 QueryReply::Purchases(self.customer_purchases(&customer, None, None).await?)
             }
             Query::Receipt { receipt } => self.receipt_reply(&receipt).await?,
+            Query::Receipts(search) => self.search_receipts(&search).await?,
             Query::SuspendedSales => {
                 QueryReply::SuspendedSales(self.resumable_sales().map_err(unavailable)?)
             }
@@ -81,8 +74,17 @@ impl Lane {
                 QueryReply::GiftCard { number, balance }
             }
             Query::Price { code } => QueryReply::Price(Box::new(self.check_price(&code)?)),
+            Query::RefundOptions => self.refund_options()?,
+            Query::SetPaymentTypes { types } => self.set_payment_types(types).await?,
             Query::ExplainPrice => QueryReply::ExplainPrice(self.explain_promotions()?),
-            Query::ReportX => QueryReply::Report(render_text(&self.x_report()?.preview())),
+            Query::ReportX => {
+                QueryReply::ReportX(Box::new(self.report_figures(&self.x_report()?.totals)))
+            }
+            Query::StoreSales { day } => {
+                QueryReply::StoreSales(self.store_sales(day).await?.into())
+            }
+            Query::EndOfDay => QueryReply::EndOfDay(Box::new(self.end_of_day()?)),
+            Query::PrintReport { report } => self.print_report(report).await?,
             Query::Exceptions => self.exceptions()?,
             Query::Settle {
                 number,
@@ -99,38 +101,69 @@ impl Lane {
                 QueryReply::Emailing(self.email_receipt(&receipt, &to).await?)
             }
             Query::RedirectPrintJobs => self.redirect_all_print_jobs().await?,
+            other => self.dispatch_management_query(other).await?,
+        })
+    }
+
+    /// Answers the queries about approvals, employees and the store's own data.
+    async fn dispatch_management_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
+        Ok(match query {
             Query::AskApproval { command, reason } => {
                 QueryReply::ApprovalRequested(Box::new(self.request_approval(&command, &reason)?))
             }
-            Query::Approve { id, employee, pin } => {
-                self.approve(&id, employee, pin).await?;
-                QueryReply::Approved
+            Query::Approve { id, employee, pin } => self
+                .approve(&id, employee, pin)
+                .await
+                .map(|_| QueryReply::Approved)?,
+            Query::Decline { id, employee, pin } => self
+                .decline(&id, employee, pin)
+                .await
+                .map(|_| QueryReply::Declined)?,
+            Query::WithdrawApproval { id } => self
+                .withdraw_approval(&id)
+                .await
+                .map(|()| QueryReply::Acknowledged)?,
+            Query::Activity => {
+                self.shared.idle_lock.record_activity();
+                QueryReply::Acknowledged
             }
-            Query::AddItem {
+            Query::Employees => self.list_employees()?,
+            Query::SaveEmployee(edit) => self.edit_employee(edit).await?,
+            Query::NewRecoveryCode => self.replace_recovery_code().await?,
+            Query::PrintRecoveryCode { code } => self.print_recovery_code(code).await?,
+            Query::RecoverPin {
                 code,
-                description,
-                price,
-                tax,
-            } => self.add_item(&code, description, &price, tax).await?,
+                employee,
+                pin,
+            } => self.recover_pin(&code, employee, &pin).await?,
+            Query::AddItem(new) => self.add_item(new).await?,
+            Query::EditItem { item, changes } => self.edit_item(&item, &changes).await?,
+            Query::UnknownCodes => self.unknown_codes()?,
             Query::Invite => self.invitation().await?,
             Query::ContinueWithoutLanes { employee, pin } => {
                 self.continue_as(&employee, &pin).await?;
                 QueryReply::Continued
             }
-            Query::SetUp { .. }
-            | Query::Join { .. }
-            | Query::ItemFiles
-            | Query::ImportItems { .. } => {
-                return Err(unavailable("Only a register's own window can ask that."));
-            }
-            Query::Unlock { employee, pin } => self.unlock(employee, &pin).await?,
+            Query::StoreDetails => self.store_details()?,
+            Query::SaveStoreDetails(details) => self.save_store_details(*details).await?,
+            Query::RemoveSampleData => self.remove_sample_data().await?,
+            // Setup, devices and files belong to the machine, so its window connection answers those.
+            _ => return Err(unavailable("Only a register's own window can ask that.")),
         })
+    }
+
+    async fn search_catalog(&self, words: &str) -> Result<QueryReply, LaneProblem> {
+        let (items, state) = (&self.shared.items, &self.shared.core.tentative);
+        let found = items.find(state, words, true).await;
+        found.map(QueryReply::Items).map_err(unavailable)
     }
 
     async fn redirect_all_print_jobs(&self) -> Result<QueryReply, LaneProblem> {
         match self.redirect_print_jobs(None).await {
-            Ok(sent) => Ok(QueryReply::Redirected(sent.localize(self.language()))),
-            Err(error) => Err(unavailable(error.localize(self.language()))),
+            Ok(sent) => Ok(QueryReply::Redirected(
+                sent.localize(self.locale().language),
+            )),
+            Err(error) => Err(LaneProblem::unavailable(error.localize(self.locale()))),
         }
     }
 
@@ -138,24 +171,6 @@ impl Lane {
         let found = self.look_up_receipt(receipt).await;
         let found = found.map_err(|error| self.problem_from_print_error(&error))?;
         Ok(QueryReply::Receipt(Box::new(found)))
-    }
-
-    async fn unlock(
-        &self,
-        employee: catalog::EmployeeId,
-        pin: &model::Pin,
-    ) -> Result<QueryReply, LaneProblem> {
-        let holder = self.read_tentative(|tables| Ok(StoreView::new(tables).badge_holder(&pin.0)));
-        let employee = holder
-            .map_err(unavailable)?
-            .map_or(employee, |holder| holder.id);
-        let min_role = match self.working_register().cashier {
-            Some(cashier) if cashier.employee == employee => Role::Cashier,
-            _ => Role::Supervisor,
-        };
-        Ok(QueryReply::Unlocked(
-            self.authenticate(&employee, pin, min_role).await?.name,
-        ))
     }
 
     async fn print_document(
@@ -187,10 +202,14 @@ impl Lane {
         limit: usize,
     ) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
         let page = self.query(|queries| queries.store.suspended_sales_after(after, limit))?;
-        let rows = page
-            .into_iter()
-            .map(|(ticket, cart)| SuspendedSaleSummary::from_cart(ticket, &cart));
-        Ok(rows.collect())
+        let rows = page.into_iter().map(|(ticket, cart)| {
+            let mut summary = SuspendedSaleSummary::from_cart(ticket, &cart);
+            if summary.due.is_none() {
+                summary.due = self.cart_total(&cart)?;
+            }
+            Ok(summary)
+        });
+        rows.collect()
     }
 
     /// Returns the sales that are open on unreachable lanes, followed by the suspended sales.
@@ -204,30 +223,39 @@ impl Lane {
     /// Returns the sales that are open on other lanes. Sales on unreachable lanes come first.
     pub fn open_sales(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
         let core = &self.shared.core;
-        self.query(|queries| {
+        let open = self.query(|queries| {
             let mut found = Vec::new();
-            for lane in queries
-                .store
-                .lanes()?
-                .into_iter()
-                .filter(|lane| lane.lane != core.identity.lane)
-            {
-                if let Some(open) = queries.store.open_sale_of(&lane)? {
-                    let at = OpenSaleLocation {
-                        lane: lane.number,
-                        cart: open.cart.id,
-                        is_reachable: core.can_reach(&lane),
-                        lane_name: lane.name,
-                    };
-                    found.push(SuspendedSaleSummary {
-                        open_at: Some(at),
-                        ..SuspendedSaleSummary::from_cart(String::new(), &open.cart)
-                    });
+            for lane in queries.store.lanes()? {
+                if lane.lane != core.identity.lane
+                    && let Some(open) = queries.store.open_sale_of(&lane)?
+                {
+                    found.push((lane, open));
                 }
             }
-            found.sort_by_key(|sale| sale.open_at.as_ref().map(|at| at.is_reachable));
             Ok(found)
-        })
+        })?;
+        let mut sales = Vec::new();
+        for (lane, open) in open {
+            let pieces = |line: &model::Line| line.quantity.pieces().map_or(1, i64::unsigned_abs);
+            let at = OpenSaleLocation {
+                lane: lane.number,
+                cart: open.cart.id,
+                is_reachable: core.can_reach(&lane),
+                lane_name: lane.name,
+                items: open
+                    .cart
+                    .live_lines()
+                    .map(pieces)
+                    .fold(0, u64::saturating_add),
+            };
+            sales.push(SuspendedSaleSummary {
+                open_at: Some(at),
+                due: self.cart_total(&open.cart)?,
+                ..SuspendedSaleSummary::from_cart(String::new(), &open.cart)
+            });
+        }
+        sales.sort_by_key(|sale| sale.open_at.as_ref().map(|at| at.is_reachable));
+        Ok(sales)
     }
 
     /// Returns a page of a customer's purchases, newest first, on behalf of the signed-in employee. The default
@@ -249,7 +277,7 @@ impl Lane {
 
     fn exceptions(&self) -> Result<QueryReply, LaneProblem> {
         self.require_role(Role::Manager)?;
-        let language = self.language();
+        let locale = self.locale();
         let found = self.read_tentative(|tables| {
             let store = StoreView::new(tables);
             let open = store
@@ -259,8 +287,8 @@ impl Lane {
             open.map(|record| {
                 Ok(api::OpenException {
                     number: record.number,
-                    headline: record.kind.headline().localize(language).to_owned(),
-                    details: record.message.localize(language),
+                    headline: record.kind.headline().localize(locale).to_owned(),
+                    details: record.message.localize(locale),
                     blocks_publication: !store.held_back_records(record.number)?.is_empty(),
                 })
             })
@@ -278,24 +306,30 @@ impl Lane {
         })
     }
 
-    /// Returns the signed-in cashier if they have at least the given role.
+    /// Returns the employee at this register if they have at least the given role. During manager access
+    /// that is the manager, and otherwise the signed-in cashier. Fails if the register is locked.
     pub fn require_role(&self, role: Role) -> Result<Cashier, LaneProblem> {
-        // The cashier may have been deactivated or demoted since signing in.
-        let cashier = self.working_register().cashier;
-        let known = self.read_tentative(|tables| {
-            Ok(cashier
-                .as_ref()
-                .and_then(|cashier| StoreView::new(tables).employee(&cashier.employee)))
+        let state = self.shared.register.state.borrow().clone();
+        let register = &state.register;
+        if register.locked {
+            return Err(self.refusal_problem(Refusal::Locked));
+        }
+        let present = register.cashier.iter().chain(register.manager.as_deref());
+        let highest = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            // An employee may have been deactivated or demoted since entering their PIN.
+            let current = present.filter(|person| {
+                let known = store.employee(&person.employee);
+                known.is_none_or(|known| !known.left && known.role >= person.role)
+            });
+            Ok(current.max_by_key(|person| person.role).cloned())
         });
-        let known = known.map_err(unavailable)?;
-        match cashier
-            .filter(|cashier| known.is_none_or(|known| !known.left && known.role >= cashier.role))
-        {
+        match highest.map_err(unavailable)? {
             None => Err(self.refusal_problem(Refusal::NotSignedIn)),
-            Some(cashier) if cashier.role < role => {
+            Some(person) if person.role < role => {
                 Err(self.refusal_problem(Refusal::NotAllowed { needs: role }))
             }
-            Some(cashier) => Ok(cashier),
+            Some(person) => Ok(person),
         }
     }
 
@@ -307,71 +341,20 @@ impl Lane {
         Ok(settings)
     }
 
-    /// Adds an unknown item to the catalog so that it can be sold. This requires permission to override
-    /// prices.
-    async fn add_item(
-        &self,
-        code: &str,
-        description: String,
-        price: &str,
-        tax: Option<catalog::TaxId>,
-    ) -> Result<QueryReply, LaneProblem> {
-        let read = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
-            let (settings, departments) = (store.settings(), store.departments()?);
-            let tax = tax
-                .and_then(|id| store.tax(&id))
-                .or_else(|| store.tax(&STANDARD_TAX.into()));
-            Ok((settings, departments, tax))
-        });
-        let (settings, departments, tax) = read.map_err(unavailable)?;
-        let cashier = self.require_role(settings.required_role(Permission::OverridePrice))?;
-        if catalog::code_contains_card_data(code) || catalog::contains_card_data(&description) {
-            return Err(self.refusal_problem(Refusal::CardData));
-        }
-        let price = Money::parse(price, settings.currency);
-        let price = price.map_err(|error| self.refusal_problem(Refusal::bad_amount(error)))?;
-        let other = Department {
-            id: "other".into(),
-            name: i18n::store::OTHER_ITEMS
-                .localize(settings.language)
-                .to_owned(),
-        };
-        let item = Item {
-            id: code.into(),
-            description,
-            department: other.id.clone(),
-            brand: None,
-            sold_by: Unit::Each,
-            price,
-            tax: tax.map_or_else(|| "none".into(), |tax| tax.id),
-            age_min: None,
-            deposit: None,
-            codes: ItemCode::parse(code).into_iter().collect(),
-            selling: SellingOptions::default(),
-        };
-        let is_known = departments.iter().any(|of| of.id == other.id);
-        let department = (!is_known).then_some(Record::Department(other));
-        let records = department.into_iter().chain([Record::Item(item)]);
-        let edit = Edit::new(cashier.employee.0, records.collect());
-        self.edit(edit).await.map_err(unavailable)?;
-        Ok(QueryReply::Added)
-    }
-
-    pub(crate) fn language(&self) -> catalog::Language {
-        self.shared.view.borrow().language
+    pub(crate) fn locale(&self) -> catalog::Locale {
+        self.shared.view.borrow().locale()
     }
 
     pub(crate) fn refusal_problem(&self, refusal: Refusal) -> LaneProblem {
-        LaneProblem::from_refusal(refusal, self.language())
+        LaneProblem::from_refusal(refusal, self.locale())
     }
 
     pub(crate) fn localized_problem(&self, text: i18n::Text) -> LaneProblem {
-        unavailable(text.localize(self.language()))
+        LaneProblem::unavailable(text.localize(self.locale()))
     }
 
     pub(crate) fn problem_from_print_error(&self, error: &PrintRequestError) -> LaneProblem {
-        unavailable(error.localize(self.language()))
+        LaneProblem::unavailable(error.localize(self.locale()))
     }
 
     /// Looks up a customer on behalf of the signed-in employee.
@@ -422,59 +405,10 @@ impl Lane {
             }))
         })
     }
-
-    /// Picks the items for the window's tiles. Each department contributes a few items that have no barcode.
-    /// Items whose names start with different words are preferred.
-    async fn tiles(&self) -> Result<Vec<ItemMatch>, LaneError> {
-        let mut tiles: BTreeMap<String, Vec<(usize, ItemMatch)>> = BTreeMap::new();
-        let mut kinds: BTreeMap<(String, String), usize> = BTreeMap::new();
-        let mut after: Option<ItemId> = None;
-        for _ in 0..TILE_PAGES_MAX {
-            let page = self.read_tentative(|tables| {
-                let store = StoreView::new(tables);
-                let page = store.items_after(after.as_ref(), PAGE_SIZE)?;
-                let last = page.last().map(|item| item.id.clone());
-                let bare = page.iter().filter(|item| has_no_barcode(item));
-                let bare: Vec<ItemMatch> = bare.map(|item| to_item_match(item, &store)).collect();
-                Ok((last, bare))
-            });
-            let (last, bare) = page?;
-            let Some(last) = last else {
-                break;
-            };
-            after = Some(last);
-            for item in bare {
-                let kind = item.description.split([' ', ',']).next().unwrap_or("");
-                let alike = kinds
-                    .entry((item.department.clone(), kind.to_owned()))
-                    .or_default();
-                let place = *alike;
-                *alike += 1;
-                tiles
-                    .entry(item.department.clone())
-                    .or_default()
-                    .push((place, item));
-            }
-            tokio::task::yield_now().await;
-        }
-        let mut all = Vec::new();
-        for mut of_one in tiles.into_values() {
-            of_one.sort_by_key(|(place, _)| *place);
-            all.extend(of_one.into_iter().take(TILES_MAX).map(|(_, item)| item));
-        }
-        Ok(all)
-    }
 }
 
-fn has_no_barcode(item: &Item) -> bool {
-    !item
-        .codes
-        .iter()
-        .any(|code| matches!(code, ItemCode::Gtin(_)))
-}
-
+/// Reports a technical error. API clients get its text, whereas a window shows general advice instead. For a
+/// localized message, use [`LaneProblem::unavailable`].
 pub(crate) fn unavailable(error: impl ToString) -> LaneProblem {
-    LaneProblem::Unavailable {
-        message: error.to_string(),
-    }
+    LaneProblem::unavailable(i18n::details(error.to_string()))
 }

@@ -22,21 +22,13 @@ pub struct XReport<'a> {
 
 impl XReport<'_> {
     pub fn title(&self) -> String {
-        DocumentTitle::ReportX.localize(self.lane.language())
-    }
-
-    /// Lays out the report for the screen, which does not count as printing it.
-    pub fn preview(&self) -> Document {
-        self.lay_out(false)
+        DocumentTitle::ReportX.localize(self.lane.locale())
     }
 
     /// Lays out the report for printing. It is marked as a reprint if the totals have not changed since it
     /// was last printed.
     pub fn lay_out_for_print(&self) -> Document {
-        self.lay_out(!self.is_training && self.lane.record_x_print(self.reports_z, &self.totals))
-    }
-
-    fn lay_out(&self, reprint: bool) -> Document {
+        let reprint = !self.is_training && self.lane.record_x_print(self.reports_z, &self.totals);
         let view = self.lane.shared.view.borrow().clone();
         let head = ReportHeader {
             store_name: view.store_name.clone(),
@@ -47,7 +39,7 @@ impl XReport<'_> {
             },
             lane_name: view.lane_name.clone(),
             at: view.now,
-            language: view.language,
+            locale: view.locale(),
             reprint,
             names: self.lane.report_names(&self.totals),
         };

@@ -22,7 +22,9 @@ use crate::head_office::{
     self, chain_reservations::ChainReservations, hq_receipts::HqReceiptCache,
     status::HqStatusBuilder,
 };
+use crate::idle_lock::IdleLock;
 use crate::outages::OutageLog;
+use crate::peripherals::attached::AttachedDevices;
 use crate::peripherals::cards::CardTerminal;
 use crate::peripherals::print::ReceiptPrinter;
 use crate::peripherals::signing::Signer;
@@ -49,6 +51,7 @@ pub struct LaneDeps {
     /// The head office token, which is passed on to lanes that join.
     pub hq_token: Option<String>,
     pub pin_check: PinCheck,
+    pub pin_hash: crate::PinHash,
     /// The software version, which is recorded in the journal.
     pub release: String,
     pub log_limits: LogLimits,
@@ -139,7 +142,6 @@ impl Lane {
             closing: closing.subscribe(),
             flush_signal: flush_signal.clone(),
             fault: fault.subscribe(),
-            terminal: parts.terminal.clone(),
             replicas: mirror.replica_watch(),
             sources: sources(&core, &parts),
         };
@@ -162,6 +164,7 @@ impl Lane {
         let upload_status = hq_sync.as_ref().map(head_office::HqSync::status);
         let warnings = warnings::start(&core, &parts, damage, &peripherals, &mut tasks);
         crate::clock::wait_for_witnesses(&core).await;
+        let idle_lock = IdleLock::start(register.clone(), started.last_event_ms, &mut tasks).await;
         let reports = (upload_status, warnings, fault.subscribe());
         let view = start_view(&core, started, &mirror, &approvals, &peripherals, reports);
         tasks.spawn((outages.clone()).run(core.clone(), register.clone(), view.clone()));
@@ -171,6 +174,9 @@ impl Lane {
             register,
             prices: PriceQueries::default(),
             items: ItemSearch::default(),
+            idle_lock,
+            pin_hasher: parts.pin_hash,
+            recovery_turn: Default::default(),
             approvals,
             peripherals,
             view,
@@ -258,7 +264,7 @@ fn start_view(
         unapplied: started_register.unapplied,
         warnings,
         printer: peripherals.print.status.clone(),
-        terminal: peripherals.terminal.clone(),
+        terminal: started_register.handle.sources.devices.terminal.subscribe(),
         approvals: approvals.open_requests(),
         fault,
     })
@@ -319,6 +325,6 @@ fn sources(core: &Core, parts: &LaneDeps) -> Arc<NeedSources> {
         chain: ChainReservations::new(core.clone(), parts.hq.clone(), reservations.clone()),
         reservations,
         hq_receipts: HqReceiptCache::new(store, lane, parts.hq.clone(), core.clock.clone()),
-        scale: parts.scale.clone(),
+        devices: AttachedDevices::new(parts),
     })
 }

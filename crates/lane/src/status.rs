@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{HqStatus, LaneStatus, LaneView, Mode, PeerStatus, PrinterStatus};
-use catalog::{Language, Reference, Settings};
+use catalog::{Language, Locale, Reference, Settings};
 use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
-use model::{ApprovalRequest, LocalTime};
+use model::LocalTime;
 use providers::{PeerId, SharedClock, SharedNetwork};
 use tokio::sync::{mpsc, watch};
 
@@ -44,9 +44,9 @@ pub struct StatusDeps {
     pub unapplied: Vec<ReceiptMark>,
     pub warnings: watch::Receiver<Vec<String>>,
     pub printer: watch::Receiver<Option<PrinterStatus>>,
-    pub terminal: Option<Arc<dyn crate::CardTerminal>>,
+    pub terminal: watch::Receiver<Option<Arc<dyn crate::CardTerminal>>>,
     /// The open approval requests from this lane and its peers.
-    pub approvals: watch::Receiver<Vec<ApprovalRequest>>,
+    pub approvals: watch::Receiver<crate::register::approvals::ApprovalState>,
     pub fault: watch::Receiver<Option<MembershipFault>>,
 }
 
@@ -175,6 +175,7 @@ impl ViewBuilder {
             || !parts.receipts.is_empty()
             || is_new(parts.warnings.has_changed())
             || is_new(parts.printer.has_changed())
+            || is_new(parts.terminal.has_changed())
             || is_new(parts.fault.has_changed())
             || is_new(parts.custody.has_changed())
             || parts.hq.as_ref().is_some_and(HqStatusBuilder::has_changed)
@@ -190,14 +191,18 @@ impl ViewBuilder {
         let now = self.time.local_time(wall_ms, &settings.time_zone);
         self.minute = minute_of(now.unix_ms);
         let status = self.status(&register, &applied, now);
+        let terminal = self.parts.terminal.borrow_and_update().clone();
+        let approvals = self.parts.approvals.borrow_and_update().clone();
         let identity = &self.parts.identity;
         LaneView {
             store: identity.store,
             store_name: settings.store_name.clone(),
-            address: settings.address.clone(),
+            address: settings.receipt_header(),
             receipt_footer: settings.receipt_footer.clone(),
             receipt_qr: settings.receipt_qr.clone(),
+            can_email: !settings.mail.server.is_empty(),
             language: settings.language,
+            country: settings.country,
             lane: identity.lane,
             lane_number: identity.number,
             lane_name: identity.lane_name.clone(),
@@ -216,9 +221,12 @@ impl ViewBuilder {
             hints: register.hints.clone(),
             unavailable_promotions: register.used_up.clone(),
             newest_total: register.newest_total,
-            terminal_prompt: self.parts.terminal.as_ref().and_then(|it| it.prompt()),
-            approvals: self.parts.approvals.borrow_and_update().clone(),
+            terminal_prompt: terminal.as_ref().and_then(|it| it.prompt()),
+            approvals: approvals.open,
+            closed_approval: approvals.closed,
             foreign_cash: settings.foreign_cash.iter().map(|of| of.currency).collect(),
+            tenders: api::TenderOptions::new(settings, terminal.is_some()),
+            permissions: settings.permissions.clone(),
             taxes: applied.taxes.clone(),
             status,
         }
@@ -320,7 +328,7 @@ impl ViewBuilder {
         let lanes = self.peer_statuses(&raft, applied, &custody.waiting_for);
         let mode = self.mode(register, is_connected(&raft, applied), &lanes, now);
         let mut warnings = absence_warnings(&custody, applied, &lanes, &mode);
-        warnings.splice(0..0, self.fault_warning(applied.settings.language));
+        warnings.splice(0..0, self.fault_warning(applied.settings.locale()));
         warnings.extend(self.warnings(applied.settings.language));
         let hq = self.hq_status(applied);
         let printer = self.parts.printer.borrow_and_update().clone();
@@ -394,9 +402,9 @@ impl ViewBuilder {
         }
     }
 
-    fn fault_warning(&mut self, language: Language) -> Option<String> {
+    fn fault_warning(&mut self, locale: Locale) -> Option<String> {
         let fault = self.parts.fault.borrow_and_update().clone();
-        fault.map(|fault| fault.localize(language))
+        fault.map(|fault| fault.localize(locale))
     }
 
     fn warnings(&mut self, language: Language) -> Vec<String> {

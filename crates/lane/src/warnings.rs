@@ -38,7 +38,7 @@ impl WarningSources {
     /// Returns a warning if this lane has stopped applying the store's log.
     fn stuck(&self) -> Option<String> {
         let reason = self.core.consensus.fatal_error()?;
-        Some(i18n::register::Stuck { reason }.localize(self.core.language()))
+        Some(i18n::register::Stuck { reason }.localize(self.core.locale()))
     }
 
     fn clock(&self) -> Option<String> {
@@ -50,9 +50,13 @@ impl WarningSources {
     }
 
     fn unsigned(&self) -> Option<String> {
-        let why = self.unsigned.borrow();
-        why.as_ref()
-            .map(|why| format!("Receipts are not signed: {why}."))
+        let reason = self.unsigned.borrow().clone()?;
+        Some(i18n::register::NotSigning { reason }.localize(self.core.locale()))
+    }
+
+    fn discovery(&self) -> Option<String> {
+        let reason = self.discovery.unavailable_reason()?;
+        Some(i18n::register::NoDiscovery { reason }.localize(self.core.locale()))
     }
 
     /// Keeps the list of warnings up to date.
@@ -64,9 +68,10 @@ impl WarningSources {
                 .clone()
                 .into_iter()
                 .chain(self.damage())
+                .map(|reason| i18n::register::DiskProblem { reason }.localize(self.core.locale()))
                 .chain(self.stuck())
                 .chain(self.mail.as_ref().and_then(|mail| mail.warning()))
-                .chain(self.discovery.unavailable_reason())
+                .chain(self.discovery())
                 .chain(self.unsigned())
                 .chain(self.clock())
                 .collect();

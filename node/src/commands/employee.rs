@@ -26,8 +26,13 @@ pub struct EmployeeArgs {
 pub enum EmployeeChange {
     /// Change the employee's PIN.
     Pin {
-        #[command(flatten)]
-        pin: PinArg,
+        /// Reset the PIN as the manager with this employee number, without the employee's current PIN.
+        #[arg(long)]
+        manager: Option<String>,
+        /// Read the manager's PIN, or without --manager the employee's current PIN, from the first line of
+        /// this file, or from stdin if it is `-` [default: prompt].
+        #[arg(long, value_name = "FILE")]
+        pin_file: Option<PathBuf>,
         /// Read the new PIN from this file [default: prompt].
         #[arg(long, value_name = "FILE")]
         new_pin_file: Option<PathBuf>,
@@ -51,12 +56,21 @@ async fn change(args: &EmployeeArgs) -> anyhow::Result<Report> {
     let employee = EmployeeId(args.number.clone());
     let (changed, text) = match &args.change {
         EmployeeChange::Pin {
-            pin: old,
+            manager,
+            pin_file,
             new_pin_file,
         } => {
-            let old = pin::read(old.pin_file.as_deref())?;
+            let label = if manager.is_some() {
+                "manager's PIN"
+            } else {
+                "current PIN"
+            };
+            let pin = pin::read_with_label(label, pin_file.as_deref())?;
             let new = pin::read_with_label("new PIN", new_pin_file.as_deref())?;
-            let changed = client.change_pin(&employee, &old, &new).await;
+            let changed = match manager.clone().map(EmployeeId) {
+                Some(manager) => client.reset_pin(&employee, &manager, &pin, &new).await,
+                None => client.change_pin(&employee, &pin, &new).await,
+            };
             (changed, format!("Changed the PIN of employee {employee}."))
         }
         EmployeeChange::Leave { manager, pin: file } => {

@@ -1,17 +1,19 @@
 //! `lanemesh window`: runs the checkout window in its own process.
 //!
-//! The window keeps every request until it gets a response, and resends it if the lane restarts. Commands
-//! carry ids, so the lane executes each one only once.
+//! When the lane restarts, the window resends its unanswered scans. They carry ids, so the lane executes each one
+//! only once. No other request is ever resent, because it could move money long after the cashier gave up on it:
+//! a command is only looked up by its id, and a query fails.
 
 pub mod link;
 
 use std::collections::BTreeMap;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::mpsc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
-use api::{CommandRequest, LanePort, Query, RequestId, Update};
+use api::{CommandRequest, LanePort, LaneProblem, Query, RequestId, Update};
+use catalog::Locale;
 use clap::Args;
 use model::Command;
 use providers::Random;
@@ -24,7 +26,11 @@ use crate::production::{PANIC_EXIT_CODE, SystemRandom, log_to_files};
 use crate::report::Report;
 use link::WindowRequest;
 
+/// The environment variable that names a file in which the window lists its texts and touch targets.
+const CONTENTS_FILE_VAR: &str = "LANEMESH_SCREEN_FILE";
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(20);
+/// How long after it was sent the lane may still start a command other than a scan.
+const COMMAND_DEADLINE: Duration = Duration::from_secs(5);
 /// The maximum time to wait for the lane before drawing the first frame. Waiting lets that frame show the
 /// sale instead of "Starting".
 const FIRST_UPDATE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -85,6 +91,7 @@ pub fn show(
     let options = WindowOptions {
         fullscreen: args.fullscreen,
         dir: Some(args.dir.clone()),
+        contents_file: std::env::var_os(CONTENTS_FILE_VAR).map(PathBuf::from),
         demo_employees: if args.demo {
             demo_employees()
         } else {
@@ -92,32 +99,40 @@ pub fn show(
         },
         ..WindowOptions::default()
     };
-    let connect = |context: Context| -> Box<dyn LanePort> {
-        let (requests, queue) = unbounded_channel();
-        let (sender, updates) = mpsc::channel();
-        let relay = Relay {
-            dir: args.dir.clone(),
-            queue,
-            unanswered: BTreeMap::new(),
-            updates: sender,
-            context: context.clone(),
-        };
-        runtime.spawn(relay.run());
+    let connect = |context: Context| {
+        let lane = connect(runtime, &args.dir, &context);
         runtime.spawn(async move {
             super::stdin_ended().await;
             ui::close(&context);
         });
-        let characters = SystemRandom
-            .next_id()
-            .map(|byte| char::from(b'a' + byte % 26));
-        Box::new(RemoteLane {
-            id_prefix: characters.iter().collect(),
-            requests,
-            first: updates.recv_timeout(FIRST_UPDATE_TIMEOUT).ok(),
-            updates,
-        })
+        lane
     };
     ui::run(options, connect, on_frame)
+}
+
+/// Connects a window to the lane in `dir`. The connection is restored whenever the lane restarts.
+pub fn connect(runtime: &Runtime, dir: &Path, context: &Context) -> Box<dyn LanePort> {
+    let (requests, queue) = unbounded_channel();
+    let (sender, updates) = mpsc::channel();
+    let relay = Relay {
+        dir: dir.to_owned(),
+        queue,
+        unanswered: BTreeMap::new(),
+        is_connected: false,
+        locale: Locale::default(),
+        updates: sender,
+        context: context.clone(),
+    };
+    runtime.spawn(relay.run());
+    let characters = SystemRandom
+        .next_id()
+        .map(|byte| char::from(b'a' + byte % 26));
+    Box::new(RemoteLane {
+        id_prefix: characters.iter().collect(),
+        requests,
+        first: updates.recv_timeout(FIRST_UPDATE_TIMEOUT).ok(),
+        updates,
+    })
 }
 
 fn demo_employees() -> Vec<DemoEmployee> {
@@ -144,11 +159,14 @@ struct RemoteLane {
 impl LanePort for RemoteLane {
     fn submit(&mut self, request_id: RequestId, command: Command) {
         let id = Some(format!("{}{request_id}", self.id_prefix));
+        let request = CommandRequest { id, command };
+        let request = if request.command.may_wait() {
+            WindowRequest::Command(request_id, request)
+        } else {
+            WindowRequest::CommandBefore(request_id, request, SystemTime::now() + COMMAND_DEADLINE)
+        };
         // Sending cannot fail, because the relay task outlives this port.
-        let _ = self.requests.send(WindowRequest::Command(
-            request_id,
-            CommandRequest { id, command },
-        ));
+        let _ = self.requests.send(request);
     }
 
     fn send_query(&mut self, request_id: RequestId, query: Query) {
@@ -169,6 +187,10 @@ struct Relay {
     dir: PathBuf,
     queue: UnboundedReceiver<WindowRequest>,
     unanswered: BTreeMap<RequestId, WindowRequest>,
+    /// Whether the window has been sent an update over the current connection.
+    is_connected: bool,
+    /// The locale of the latest view.
+    locale: Locale,
     updates: mpsc::Sender<Update>,
     context: Context,
 }
@@ -176,6 +198,10 @@ struct Relay {
 impl Relay {
     async fn run(mut self) {
         while self.run_connection().await.is_err() && !self.queue.is_closed() {
+            if std::mem::take(&mut self.is_connected) {
+                self.deliver(Update::Disconnected);
+            }
+            self.expire_requests();
             tokio::time::sleep(RECONNECT_INTERVAL).await;
         }
     }
@@ -184,6 +210,7 @@ impl Relay {
     /// the lane is lost.
     async fn run_connection(&mut self) -> io::Result<()> {
         let (mut reader, mut writer) = link::connect(&self.dir).await?;
+        self.expire_requests();
         for request in self.unanswered.values() {
             writer.send(request).await?;
         }
@@ -191,15 +218,37 @@ impl Relay {
             tokio::select! {
                 request = self.queue.recv() => {
                     let Some(request) = request else { return Ok(()) };
-                    let (WindowRequest::Command(request_id, _) | WindowRequest::Query(request_id, _)) = request;
+                    let request_id = request.request_id();
                     writer.send(&*self.unanswered.entry(request_id).or_insert(request)).await?;
                 }
-                update = reader.receive() => self.deliver(update?),
+                update = reader.receive() => {
+                    self.deliver(update?);
+                    self.is_connected = true;
+                }
+            }
+        }
+    }
+
+    /// Deals with the requests that were unanswered or unsent while there was no connection.
+    fn expire_requests(&mut self) {
+        let mut requests = Vec::from_iter(std::mem::take(&mut self.unanswered).into_values());
+        requests.extend(std::iter::from_fn(|| self.queue.try_recv().ok()));
+        for request in requests {
+            let request_id = request.request_id();
+            if let WindowRequest::Query(..) = request {
+                let message = i18n::register::NO_RESPONSE.localize(self.locale).to_owned();
+                let reply = Err(LaneProblem::Unavailable { message });
+                self.deliver(Update::Reply { request_id, reply });
+            } else {
+                self.unanswered.insert(request_id, request.expired());
             }
         }
     }
 
     fn deliver(&mut self, update: Update) {
+        if let Update::View(view) = &update {
+            self.locale = view.locale();
+        }
         if let Update::CommandResult { request_id, .. } | Update::Reply { request_id, .. } = &update
         {
             self.unanswered.remove(request_id);

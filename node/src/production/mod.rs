@@ -3,6 +3,7 @@
 //! This is the only module in the crate that refers to tokio's clock, the system RNG, libp2p, SQLite files
 //! and mDNS.
 
+mod device_manager;
 mod dir_binding;
 mod discovery;
 mod logs;
@@ -13,6 +14,7 @@ mod scale;
 mod signer;
 mod terminal;
 mod test_overrides;
+mod user_files;
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
@@ -25,9 +27,7 @@ use devices::printer::PrinterAddress;
 use devices::scale::ScaleAddress;
 use futures::future::BoxFuture;
 use hq_http::HttpHqLink;
-use lane::{
-    CardTerminal, Identity, Lane, LaneDeps, LaneError, LogLimits, ReceiptPrinter, Scale, Signer,
-};
+use lane::{Identity, Lane, LaneDeps, LaneError, LogLimits, Signer};
 use lane_http::pins;
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig, MeshError};
 use providers::{
@@ -39,6 +39,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 
+pub use device_manager::DeviceManager;
 pub use dir_binding::{BINDING_FILE, DirBindingError, DirCheck, MovedArg};
 pub use discovery::CombinedDiscovery;
 pub use logs::to_files as log_to_files;
@@ -47,6 +48,7 @@ pub use restart::{PANIC_EXIT_CODE, RestartBackoff, restart_on_panic, restart_pro
 pub use scale::ToledoScale;
 pub use signer::KeyFileSigner;
 pub use terminal::{NexoTerminal, TerminalAddress};
+pub use user_files::find_user_files;
 
 /// The version of this software.
 pub const RELEASE_VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -295,12 +297,9 @@ pub struct RunningLane {
     pub lane: Lane,
     pub dir: PathBuf,
     pub api_url: String,
+    pub devices: Arc<DeviceManager>,
     mesh: Arc<Mesh>,
     api: AbortHandle,
-}
-
-fn open_scale(at: ScaleAddress) -> Arc<dyn Scale> {
-    Arc::new(ToledoScale(at))
 }
 
 /// Starts the lane in a data directory.
@@ -341,25 +340,22 @@ async fn start_lane_with(
     let listener: TcpListener = lane_http::bind(port).await.map_err(api_port)?;
     let address = listener.local_addr().map_err(api_port)?;
 
-    let (terminal, key) = (options.terminal.as_ref(), options.terminal_key.clone());
-    let terminal = terminal.map(|at| NexoTerminal::new(at, key, &identity));
-    let terminal = terminal.map(|it| Arc::new(it) as Arc<dyn CardTerminal>);
-    let printer = options.printer.as_ref();
-    let printer = printer.map(|at| Arc::new(EscposPrinter::new(at)) as Arc<dyn ReceiptPrinter>);
+    let (devices, initial) = DeviceManager::open(dir, &disk, options, &identity)?;
     let lane = Lane::start(LaneDeps {
         providers: env.providers,
         discovery: env.discovery as Arc<dyn Discovery>,
         hq,
         hq_token,
         pin_check: Arc::new(pins::verify_pin),
+        pin_hash: Arc::new(|pin, random| pins::hash(&pin.0, random)),
         release: RELEASE_VERSION.to_owned(),
         log_limits: LogLimits::default(),
         timeouts: test_overrides::apply(&disk)?,
         supports: ledger::CLUSTER_VERSION,
-        terminal,
-        printer,
+        terminal: initial.terminal,
+        printer: initial.printer,
         mailer: Some(Arc::new(mail::SmtpMailer(disk.clone()))),
-        scale: options.scale.clone().map(open_scale),
+        scale: initial.scale,
         signer,
     })
     .await?;
@@ -383,6 +379,7 @@ async fn start_lane_with(
         lane,
         dir: dir.to_owned(),
         api_url,
+        devices,
         mesh: env.mesh,
         api,
     })

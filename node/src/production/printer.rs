@@ -40,8 +40,9 @@ impl EscposPrinter {
     }
 }
 
-/// Processes print jobs until the lane closes.
+/// Processes print jobs until the lane closes or the printer is replaced.
 fn process_jobs(mut printer: Printer, queue: &mpsc::Receiver<Job>) {
+    let mut last_fault = None;
     // Failures to send a result are ignored, because they only occur while the lane is closing.
     while let Ok(job) = queue.recv() {
         match job {
@@ -51,6 +52,11 @@ fn process_jobs(mut printer: Printer, queue: &mpsc::Receiver<Job>) {
                 done,
             } => {
                 let printed = printer.print(number, &document);
+                let fault = printed.as_ref().err().map(ToString::to_string);
+                if fault.is_some() && fault != last_fault {
+                    tracing::warn!(fault, "the printer failed");
+                }
+                last_fault = fault;
                 let printed = printed.map(|()| missing_characters_warning(&printer, &document));
                 let printed = printed.map_err(|fault| PrintFailure {
                     progress: print_progress(&fault, printer.is_in_progress(number)),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use devices::scale::{ScaleAddress, read_weight};
+use devices::scale::{ScaleAddress, ScaleError, read_weight};
 use futures::future::BoxFuture;
 use lane::Scale;
 use money::Quantity;
@@ -13,15 +13,19 @@ const WEIGH_TIMEOUT: Duration = Duration::from_secs(2);
 /// A scale that uses the Toledo 8217 protocol.
 pub struct ToledoScale(pub ScaleAddress);
 
-impl Scale for ToledoScale {
-    fn weigh(&self) -> BoxFuture<'static, Result<Quantity, String>> {
+impl ToledoScale {
+    pub fn read(&self) -> BoxFuture<'static, Result<Quantity, ScaleError>> {
         let at = self.0.clone();
         Box::pin(async move {
             let weighed = tokio::task::spawn_blocking(move || read_weight(&at, WEIGH_TIMEOUT));
-            match weighed.await {
-                Ok(weighed) => weighed.map_err(|fault| fault.to_string()),
-                Err(error) => Err(format!("weighing was aborted: {error}")),
-            }
+            weighed.await.map_err(std::io::Error::other)?
         })
+    }
+}
+
+impl Scale for ToledoScale {
+    fn weigh(&self) -> BoxFuture<'static, Result<Quantity, String>> {
+        let weight = self.read();
+        Box::pin(async move { weight.await.map_err(|error| error.to_string()) })
     }
 }

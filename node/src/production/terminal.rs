@@ -5,6 +5,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use catalog::Language;
 use devices::nexo::{Terminal, TerminalPreferences, TerminalSettings, TerminalTransport};
 use futures::future::BoxFuture;
 use lane::{CardTerminal, DeliveryState, Identity};
@@ -88,6 +89,22 @@ impl NexoTerminal {
             quick: Terminal::new(quick).with_transport(transport.clone()),
             display: Terminal::new(display).with_transport(transport),
         }
+    }
+
+    /// Checks that the terminal responds and can reach its acquirer. The error is a localized message.
+    pub fn check(
+        &self,
+        now: LocalTime,
+        language: Language,
+    ) -> BoxFuture<'static, Result<(), String>> {
+        let terminal = self.quick.with_preferences(TerminalPreferences {
+            language,
+            ..TerminalPreferences::default()
+        });
+        let failed = i18n::terminal::NO_RESULT.localize(language).to_owned();
+        spawn_request(Err(failed), move || {
+            terminal.check_ready(&iso_8601(now), RELEASE_VERSION)
+        })
     }
 }
 

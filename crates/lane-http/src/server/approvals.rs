@@ -3,6 +3,7 @@
 use api::CommandOutput;
 use axum::Json;
 use axum::extract::{Path, State};
+use axum::response::NoContent;
 use catalog::EmployeeId;
 use model::{ApprovalRequest, Command, Pin};
 use schemars::JsonSchema;
@@ -30,6 +31,18 @@ pub(super) fn routes() -> Vec<Route> {
             "Approves a request from this lane or another. The PIN is verified at this lane \
              and is not sent to any other.",
             approve,
+        ),
+        Route::post(
+            "/v1/approvals/{id}/decline",
+            "Declines a request from this lane or another. This needs the PIN of someone \
+             who could approve it.",
+            decline,
+        ),
+        Route::post(
+            "/v1/approvals/{id}/withdraw",
+            "Withdraws this lane's request from every lane. An approval that arrives later \
+             executes nothing.",
+            withdraw,
         ),
     ]
 }
@@ -71,4 +84,18 @@ async fn approve(
 ) -> Result<Json<CommandOutput>, ApiError> {
     let ApproveBody { employee, pin } = body;
     to_response(local.lane.approve(&id, employee, pin).await)
+}
+
+async fn decline(
+    State(local): Shared,
+    Path(id): Path<String>,
+    Json(body): Json<ApproveBody>,
+) -> Result<Json<CommandOutput>, ApiError> {
+    let ApproveBody { employee, pin } = body;
+    to_response(local.lane.decline(&id, employee, pin).await)
+}
+
+async fn withdraw(State(local): Shared, Path(id): Path<String>) -> Result<NoContent, ApiError> {
+    let withdrawn = local.lane.withdraw_approval(&id).await;
+    withdrawn.map(|()| NoContent).map_err(to_api_error)
 }

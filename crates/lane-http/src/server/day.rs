@@ -126,7 +126,7 @@ pub(super) fn report_z_document(
 }
 
 fn z_title(stored: &StoredZReport, number: u64) -> String {
-    DocumentTitle::ReportZ(number).localize(stored.settings.language)
+    DocumentTitle::ReportZ(number).localize(stored.settings.locale())
 }
 
 /// A Z report loaded from the journal.

@@ -15,7 +15,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::post(
             "/v1/employees/{number}/pin",
-            "Changes an employee's PIN.",
+            "Changes an employee's PIN, with either their current PIN or a manager's.",
             change_pin,
         ),
         Route::post(
@@ -28,21 +28,32 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// An employee's current PIN and the new one.
+/// A new PIN, and the PIN that authorizes it.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewPin {
+    /// The manager who resets the PIN. Omit it if employees change their own PIN.
+    #[serde(default)]
+    manager: Option<EmployeeId>,
+    /// The manager's PIN if a manager is named, and otherwise the employee's current PIN.
     pin: Pin,
-    /// The new PIN, which must have 4 to 8 digits.
+    /// The new PIN, which must have 4 to 8 digits and no pattern such as 0000 or 1234.
     new_pin: Pin,
 }
 
 async fn change_pin(
     State(local): Shared,
     Path(number): Path<EmployeeId>,
-    Json(NewPin { pin, new_pin }): Json<NewPin>,
+    Json(body): Json<NewPin>,
 ) -> Result<NoContent, ApiError> {
-    let changed = employees::change_pin(&local.lane, &number, &pin, &new_pin).await;
+    let changed = employees::change_pin(
+        &local.lane,
+        &number,
+        body.manager.as_ref(),
+        &body.pin,
+        &body.new_pin,
+    )
+    .await;
     changed.map_err(to_api_error)?;
     Ok(NoContent)
 }

@@ -162,7 +162,7 @@ fn job_response(
 }
 
 pub(super) fn print_error(local: &ServerState, error: &PrintRequestError) -> ApiError {
-    let message = error.localize(local.language());
+    let message = error.localize(local.locale());
     let status = match error {
         PrintRequestError::UnknownReceipt
         | PrintRequestError::OtherStore(_)
@@ -196,7 +196,7 @@ async fn redirect(
             }
             RedirectError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
         };
-        let message = error.localize(local.language());
+        let message = error.localize(local.locale());
         ApiError(status, LaneProblem::Unavailable { message })
     })
 }

@@ -5,6 +5,7 @@ use axum::extract::{Path, Query, State};
 use devices::{DocumentTitle, PrintKind, ReceiptAttachment};
 use i18n::missing;
 use lane::receipt_document;
+use model::MaskCodes;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -15,7 +16,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![Route::get(
         "/v1/receipts/{id}",
         "Returns a receipt from any lane by its number, such as 1-000042, or by its \
-         barcode. A rendered receipt is marked as a reprint. A receipt from another store \
+         barcode. Bearer codes are masked. A rendered receipt is marked as a reprint. A receipt from another store \
          with the same head office is available by barcode, as JSON only.",
         receipt,
     )]
@@ -39,7 +40,7 @@ async fn receipt(
         if matches!(attachment, ReceiptAttachment::StoreCredit) {
             printer::check_store_credit_reprint(&local)?;
         }
-        let laid_out = local.lane.attachment_document(attachment, &id);
+        let laid_out = local.lane.masked_attachment_document(attachment, &id);
         let (title, document) = laid_out.map_err(|error| printer::print_error(&local, &error))?;
         return match format {
             Some("json") => Err(not_found(&local, missing::JSON_FORM)),
@@ -52,8 +53,8 @@ async fn receipt(
         return found.map(Rendered::Json).map_err(failed);
     };
     let (sold, settings) = local.lane.find_receipt(&id).await.map_err(failed)?;
-    let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.language);
+    let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
     render_document(&local, format, &title, || {
-        receipt_document(&sold.receipt, settings, PrintKind::Reprint)
+        receipt_document(&sold.receipt.masked(), settings, PrintKind::Reprint)
     })
 }

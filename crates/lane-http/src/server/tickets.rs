@@ -9,7 +9,7 @@ use catalog::ResourceKind;
 use devices::{Document, DocumentTitle};
 use i18n::missing;
 use ledger::{ReservationTotals, StoreView};
-use model::Cart;
+use model::{Cart, MaskCodes};
 use sale::StoreQueries as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -70,7 +70,7 @@ async fn ticket(
     Path(number): Path<String>,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<Cart>, ApiError> {
-    let open = find_suspended(&local, &number)?;
+    let open = find_suspended(&local, &number)?.masked();
     render(
         &local,
         &query,
@@ -93,7 +93,7 @@ pub(super) fn ticket_document(
 }
 
 fn ticket_title(local: &ServerState, number: &str) -> String {
-    DocumentTitle::SuspendTicket(number).localize(local.lane.view().borrow().language)
+    DocumentTitle::SuspendTicket(number).localize(local.lane.view().borrow().locale())
 }
 
 fn find_suspended(local: &ServerState, number: &str) -> Result<Cart, ApiError> {
@@ -106,7 +106,7 @@ fn find_suspended(local: &ServerState, number: &str) -> Result<Cart, ApiError> {
 
 fn render_ticket(local: &ServerState, number: &str, open: &Cart) -> Document {
     let view = local.lane.view().borrow().clone();
-    devices::suspend_ticket_document(number, open, &view.store_name, view.now, view.language)
+    devices::suspend_ticket_document(number, open, &view.store_name, view.now, view.locale())
 }
 
 async fn open_sales(State(local): Shared) -> Result<Json<Vec<SuspendedSaleSummary>>, ApiError> {

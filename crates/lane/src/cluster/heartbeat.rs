@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use i18n::{Language, membership};
+use i18n::{Locale, membership};
 use ledger::{Epoch, Head, LaneId};
 use providers::{PeerId, StreamClass, timeout};
 use tokio::sync::{mpsc, watch};
@@ -63,12 +63,12 @@ pub enum MembershipFault {
 
 impl MembershipFault {
     /// Returns a message for the lane's operator.
-    pub fn localize(&self, language: Language) -> String {
-        let rejoin = membership::REJOIN.localize(language);
+    pub fn localize(&self, locale: Locale) -> String {
+        let rejoin = membership::REJOIN.localize(locale);
         match self {
-            MembershipFault::Left(why) => membership::Left { why, rejoin }.localize(language),
-            MembershipFault::Cloned => membership::Cloned { rejoin }.localize(language),
-            MembershipFault::Forked => membership::Forked { rejoin }.localize(language),
+            MembershipFault::Left(why) => membership::Left { why, rejoin }.localize(locale),
+            MembershipFault::Cloned => membership::Cloned { rejoin }.localize(locale),
+            MembershipFault::Forked => membership::Forked { rejoin }.localize(locale),
         }
     }
 
@@ -370,7 +370,7 @@ pub fn publish_fault(shown: &watch::Sender<Option<MembershipFault>>, fault: Memb
         {
             return false;
         }
-        tracing::error!("{}", fault.localize(Language::English));
+        tracing::error!("{}", fault.localize(Locale::default()));
         *shown = Some(fault);
         true
     });

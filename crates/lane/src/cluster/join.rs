@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use ledger::CLUSTER_VERSION;
+use ledger::{CLUSTER_VERSION, LaneRecord};
 use model::LaneId;
 use providers::{Discovery, DiskError, PeerId, Providers, SharedDisk, StreamClass, timeout};
 use wire::{JoinRequest, JoinWelcome, LaneContact, LaneRequest, LaneResponse};
@@ -104,7 +104,7 @@ async fn find_and_join(parts: JoinDeps) -> Result<Joined, JoinError> {
     for contact in &parts.known_lanes {
         add_candidate(&parts, &mut candidates, contact);
     }
-    let mut last = None;
+    let (mut last, mut refusal) = (None, None);
     loop {
         while let Some(Some(found)) =
             timeout(clock.as_ref(), LISTEN_INTERVAL, parts.discovery.next_lane()).await
@@ -119,7 +119,11 @@ async fn find_and_join(parts: JoinDeps) -> Result<Joined, JoinError> {
             *tries += 1;
             match request_join(&parts, &rpc, peer, lane).await {
                 Ok(welcome) => return finish_join(&parts, lane, welcome),
-                Err(error) => last = Some(error),
+                Err(error) => {
+                    if let Some(refused @ JoinError::Refused(_)) = last.replace(error) {
+                        refusal = Some(refused);
+                    }
+                }
             }
         }
         let all_tried = !candidates.is_empty() && candidates.values().all(|t| *t >= TRIES_PER_LANE);
@@ -136,6 +140,10 @@ async fn find_and_join(parts: JoinDeps) -> Result<Joined, JoinError> {
                 clock.sleep(LISTEN_INTERVAL).await;
                 continue;
             }
+        }
+        // A refusal explains more than the silence of another lane, which may belong to another store.
+        if matches!(last, Some(JoinError::Unreachable(_))) {
+            last = refusal.or(last);
         }
         return Err(last.unwrap_or_else(|| {
             let why = parts.discovery.unavailable_reason();
@@ -200,7 +208,7 @@ fn finish_join(parts: &JoinDeps, lane: LaneId, welcome: JoinWelcome) -> Result<J
         store: welcome.store,
         store_name: welcome.store_name,
         lane,
-        lane_name: parts.lane_name.clone(),
+        lane_name: LaneRecord::admitted_name(&parts.lane_name, welcome.number),
         number: welcome.number,
         node: welcome.node,
         hq_url,

@@ -327,7 +327,7 @@ impl Lane {
     ) -> Result<Vec<u32>, LaneProblem> {
         let core = &self.shared.core;
         if let Some(fault) = &*self.shared.fault.borrow() {
-            return Err(unavailable(fault.localize(self.language())));
+            return Err(LaneProblem::unavailable(fault.localize(self.locale())));
         }
         let numbers = core.custody.status.borrow().waiting_for.clone();
         if numbers.is_empty() || !force_epoch(core, manager).await.map_err(unavailable)? {

@@ -112,11 +112,7 @@ fn verdict(core: &Core, hello: &Hello, record: Option<&LaneRecord>) -> Membershi
             departure: Some(left),
             ..
         }) => MembershipVerdict::Left {
-            reason: left
-                .reason
-                .description()
-                .localize(core.language())
-                .to_owned(),
+            reason: left.reason.description().localize(core.locale()).to_owned(),
         },
         Some(_) => MembershipVerdict::Member,
     }
@@ -257,6 +253,9 @@ impl RpcHandlers {
                 LaneResponse::ApprovalShown
             }
             LaneRequest::Approve { id, by } => Box::pin(self.approve(lane, &id, by)).await,
+            LaneRequest::Decline { id, by } => LaneResponse::Approved {
+                refused: Box::pin(self.approvals.apply_remote_decline(&id, by)).await,
+            },
             LaneRequest::Print(job) => match Box::pin(self.print.receive_job(job)).await {
                 Ok(()) => LaneResponse::PrintJobQueued,
                 Err(reason) => refused(reason),

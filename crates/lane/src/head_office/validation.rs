@@ -167,7 +167,7 @@ pub fn settings_error(settings: &Settings) -> Option<String> {
                 .to_owned(),
         );
     }
-    if let Some(wrong) = receipt_image_error(settings) {
+    if let Some(wrong) = receipt_image_error(settings).or_else(|| payment_types_error(settings)) {
         return Some(wrong);
     }
     let rules = settings.tenders.iter();
@@ -189,6 +189,17 @@ pub fn settings_error(settings: &Settings) -> Option<String> {
          digits, and a value with its own check digit has 4 or 5",
         layout.prefix
     ))
+}
+
+fn payment_types_error(settings: &Settings) -> Option<String> {
+    (!settings.has_valid_payment_types()).then(|| {
+        format!(
+            "disabled_tenders may only list {}, and custom_tenders up to {} different names of at most {} characters",
+            TenderRule::OPTIONAL_KINDS.join(", "),
+            Settings::CUSTOM_TENDERS_MAX,
+            Settings::TENDER_NAME_CHARS_MAX
+        )
+    })
 }
 
 fn receipt_image_error(settings: &Settings) -> Option<String> {

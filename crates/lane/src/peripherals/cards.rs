@@ -83,8 +83,35 @@ pub trait CardTerminal: Send + Sync {
     fn abort_request(&self, number: u64);
 }
 
+/// Runs an actor for the attached terminal, and starts a new one whenever the terminal is replaced. To the
+/// requests that are pending, a replacement looks like a restart of the lane.
+pub fn run(
+    core: Core,
+    register: RegisterHandle,
+    replicas: ReplicaWatch,
+) -> impl Future<Output = ()> {
+    let mut attached = register.sources.devices.terminal.subscribe();
+    let start_actor = move |terminal: Option<Arc<dyn CardTerminal>>| {
+        let actor =
+            CardTerminalActor::new(core.clone(), terminal?, register.clone(), replicas.clone());
+        Some(Box::pin(actor.run()) as BoxFuture<'static, ()>)
+    };
+    // Create the first actor now, so that it does not mistake a new request for one from before the restart.
+    let mut actor = start_actor(attached.borrow_and_update().clone());
+    async move {
+        loop {
+            tokio::select! {
+                biased;
+                Ok(()) = attached.changed() => {}
+                () = await_optional(&mut actor) => return,
+            }
+            actor = start_actor(attached.borrow_and_update().clone());
+        }
+    }
+}
+
 /// Sends the register's journaled card requests to the terminal.
-pub struct CardTerminalActor {
+struct CardTerminalActor {
     terminal: Arc<dyn CardTerminal>,
     register: RegisterHandle,
     clock: SharedClock,
@@ -134,7 +161,7 @@ fn address_to_original_terminal(
 
 impl CardTerminalActor {
     /// Creates the actor. It assumes that any request already in the journal may have reached the terminal.
-    pub fn new(
+    fn new(
         core: Core,
         terminal: Arc<dyn CardTerminal>,
         register: RegisterHandle,
@@ -168,7 +195,7 @@ impl CardTerminalActor {
 
     /// Runs the actor's loop, which starts operations with [`CardTerminalActor::start_next`] and handles
     /// their results with [`CardTerminalActor::on_response`].
-    pub async fn run(mut self) {
+    async fn run(mut self) {
         let mut state = self.register.state.clone();
         let mut in_flight: Option<InFlight> = None;
         let mut showing: Option<BoxFuture<'static, bool>> = None;

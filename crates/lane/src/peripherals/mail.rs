@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use api::LaneProblem;
 use async_trait::async_trait;
-use catalog::{MailServer, Reference, Role, is_email};
+use catalog::{Locale, MailServer, Reference, Role, is_email};
 use devices::{DocumentFormat, DocumentTitle, PrintKind};
 use ledger::StoreView;
 use providers::{DiskError, timeout};
@@ -39,12 +39,34 @@ pub struct Email {
     pub made_at_ms: u64,
 }
 
-/// The reason an email was not sent.
+/// The reason an email was not sent. Only `Rejected` concerns one email; the others stop all of them.
+#[derive(Clone, Debug)]
 pub enum MailError {
-    /// No email can be sent right now.
-    Unreachable(String),
-    /// The server rejected this particular email.
+    Unreachable,
+    /// The encrypted connection could not be established.
+    Insecure,
+    /// This lane has no password for the server and user.
+    NoPassword,
+    LoginFailed,
+    /// The queue could not be read or written.
+    Storage,
+    /// The server rejected this particular email, with this reply.
     Rejected(String),
+}
+
+impl MailError {
+    pub fn localize(&self, locale: impl Into<Locale>) -> String {
+        let locale = locale.into();
+        let text = match self {
+            MailError::Unreachable => i18n::mail::UNREACHABLE,
+            MailError::Insecure => i18n::mail::INSECURE,
+            MailError::NoPassword => i18n::mail::NO_PASSWORD,
+            MailError::LoginFailed => i18n::mail::LOGIN_FAILED,
+            MailError::Storage => i18n::mail::NOT_QUEUED,
+            MailError::Rejected(reply) => return i18n::mail::Rejected { reply }.localize(locale),
+        };
+        text.localize(locale).to_owned()
+    }
 }
 
 /// A client for a mail server.
@@ -54,7 +76,7 @@ pub trait Mailer: Send + Sync {
 }
 
 /// The queued emails by id, each with the error from its last attempt.
-type Pending = BTreeMap<String, Option<String>>;
+type Pending = BTreeMap<String, Option<MailError>>;
 
 pub struct MailQueue {
     core: Core,
@@ -119,7 +141,8 @@ impl MailQueue {
             .tentative
             .read(|tables| StoreView::new(tables).settings())
             .ok()?;
-        Some(i18n::mail::Waiting { count, why }.localize(settings.language))
+        let why = why.localize(settings.locale());
+        Some(i18n::mail::Waiting { count, why }.localize(settings.locale()))
     }
 
     pub async fn run(self: Arc<Self>, mailer: Arc<dyn Mailer>) {
@@ -129,8 +152,8 @@ impl MailQueue {
             for id in ids {
                 match self.send(&id, mailer.as_ref()).await {
                     Ok(()) => {}
-                    Err(MailError::Rejected(why)) => self.record_failure(&id, why),
-                    Err(MailError::Unreachable(why)) => {
+                    Err(why @ MailError::Rejected(_)) => self.record_failure(&id, why),
+                    Err(why) => {
                         self.record_failure(&id, why);
                         break;
                     }
@@ -144,7 +167,7 @@ impl MailQueue {
         }
     }
 
-    fn record_failure(&self, id: &str, why: String) {
+    fn record_failure(&self, id: &str, why: MailError) {
         if let Some(failure) = self.waiting().get_mut(id) {
             *failure = Some(why);
         }
@@ -176,8 +199,9 @@ impl MailQueue {
     }
 }
 
-fn temporary_error(error: impl ToString) -> MailError {
-    MailError::Unreachable(error.to_string())
+fn temporary_error(error: impl std::fmt::Display) -> MailError {
+    tracing::warn!(%error, "failed to access the email queue");
+    MailError::Storage
 }
 
 fn file_name(id: &str) -> String {
@@ -220,9 +244,13 @@ impl Lane {
         if queue.waiting().len() >= WAITING_MAX {
             return Err(self.localized_problem(i18n::mail::FULL));
         }
-        let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.language);
+        let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
         let sender_name = settings.store_name.clone();
-        let document = receipt_document(&sold.receipt, settings, PrintKind::Original);
+        let document = receipt_document(
+            &self.for_customer(sold.receipt),
+            settings,
+            PrintKind::Original,
+        );
         let [text, html] = [DocumentFormat::Text, DocumentFormat::Html].map(|format| {
             String::from_utf8_lossy(&format.render(&document, &subject)).into_owned()
         });
@@ -240,7 +268,8 @@ impl Lane {
             html,
             made_at_ms,
         };
-        queue.add(email).map_err(unavailable)?;
+        let queued = queue.add(email).map_err(temporary_error);
+        queued.map_err(|error| LaneProblem::unavailable(error.localize(self.locale())))?;
         Ok(to)
     }
 }

@@ -17,7 +17,7 @@ use devices::{Document, DocumentTitle, PrintKind, ReceiptAttachment};
 use futures::future::BoxFuture;
 use i18n::{printer, unsent};
 use ledger::{Fact, LaneId, Seq, StoreView};
-use model::{Event, ReceiptCode, SaleEvent, SoldReceipt};
+use model::{Event, MaskCodes, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
 use providers::SharedClock;
 use sale::StoreQueries as _;
 use storage::Journal;
@@ -27,10 +27,10 @@ use wire::ForwardedPrintJob;
 
 use crate::peripherals::reprint_log::ReprintLog;
 use crate::peripherals::signing::Signatures;
-use crate::register::{LaneEvent, RegisterHandle};
+use crate::register::{LaneEvent, RegisterHandle, RegisterState};
 use crate::replication::journal_mirror::ReplicaWatch;
 use crate::{Core, Lane, LaneError, await_optional};
-use documents::{Layout, attachment_document, opens_drawer, receipt_style, waits_for_signature};
+use documents::{Layout, attachment_document, receipt_style, waits_for_signature};
 pub use documents::{receipt_document, report_names, z_report_document};
 pub use queue::PrintJobInfo;
 use queue::{JobOrigin, PrintQueue, QueueFull};
@@ -196,7 +196,6 @@ impl PrintHandle {
 
 /// The spooler's dependencies.
 pub struct SpoolerDeps {
-    pub printer: Option<Arc<dyn ReceiptPrinter>>,
     pub core: Core,
     pub register: RegisterHandle,
     pub reprint_log: Arc<ReprintLog>,
@@ -215,6 +214,9 @@ type RedirectFuture = BoxFuture<'static, Vec<(u64, Option<RedirectOutcome>)>>;
 /// Queues print jobs and prints them in order.
 pub struct PrintSpooler {
     printer: Option<Arc<dyn ReceiptPrinter>>,
+    /// The printer to use once the job in progress has ended.
+    attached: watch::Receiver<Option<Arc<dyn ReceiptPrinter>>>,
+    register: watch::Receiver<Arc<RegisterState>>,
     layout: Layout,
     lane: LaneId,
     journal: Journal,
@@ -246,6 +248,8 @@ impl PrintSpooler {
     pub fn new(parts: SpoolerDeps) -> (PrintSpooler, PrintHandle) {
         let (request_sender, requests) = mpsc::channel(REQUESTS_MAX);
         let events = parts.register.events();
+        let attached = parts.register.sources.devices.printer.subscribe();
+        let printer = attached.borrow().clone();
         // Sales made before this lane had a printer are not printed.
         let seq = parts.register.state.borrow().seq;
         let Core {
@@ -256,11 +260,13 @@ impl PrintSpooler {
             disk,
             ..
         } = parts.core;
-        let queue = PrintQueue::open(disk, parts.printer.is_some().then_some(seq));
+        let queue = PrintQueue::open(disk, printer.is_some().then_some(seq));
         let (waiting, waiting_seen) = watch::channel(Arc::new(queue.jobs()));
         let (status, status_seen) = watch::channel(None);
         let spooler = PrintSpooler {
-            printer: parts.printer,
+            printer,
+            attached,
+            register: parts.register.state,
             layout: Layout {
                 state,
                 reprint_log: parts.reprint_log,
@@ -314,9 +320,10 @@ impl PrintSpooler {
                 && !self.queue.is_empty();
             tokio::select! {
                 biased;
+                Ok(()) = self.attached.changed(), if in_flight.is_none() => self.change_printer(),
                 event = self.events.recv(), if self.printer.is_some() => match event {
                     Ok(event) => {
-                        if opens_drawer(&event.event) && opening.is_none() {
+                        if event.event.opens_drawer() && opening.is_none() {
                             let language = self.layout.settings().language;
                             let printer = self.printer.as_ref();
                             opening = printer.map(|printer| printer.open_drawer(language));
@@ -352,6 +359,21 @@ impl PrintSpooler {
                 () = self.clock.sleep(pause), if waits => {}
             }
         }
+    }
+
+    /// Switches to the attached printer. Queued jobs are kept.
+    fn change_printer(&mut self) {
+        if self.printer.is_none() {
+            // Events from the time without a printer must not open the drawer now.
+            self.events = self.events.resubscribe();
+        }
+        self.printer = self.attached.borrow_and_update().clone();
+        let seq = self.register.borrow().seq;
+        self.queue
+            .change_printer(self.printer.is_some().then_some(seq));
+        (self.fault, self.drawer_fault, self.character_warning) = (None, None, None);
+        self.retry_at = Duration::ZERO;
+        self.publish_status();
     }
 
     /// Creates print jobs for the journal entries that have not been processed yet.
@@ -618,7 +640,8 @@ impl Lane {
         } else {
             PrintKind::Original
         };
-        let title = DocumentTitle::Receipt(&receipt.id).localize(settings.language);
+        let title = DocumentTitle::Receipt(&receipt.id).localize(settings.locale());
+        let receipt = self.for_customer(receipt);
         let document = receipt_document(&receipt, settings, kind);
         let queued = self.shared.peripherals.print.print(title, document).await;
         if queued.is_err() && !is_reprint {
@@ -634,20 +657,45 @@ impl Lane {
         kind: ReceiptAttachment,
         id: &str,
     ) -> Result<u64, PrintRequestError> {
-        let (title, document) = self.attachment_document(kind, id)?;
+        let (title, document) =
+            self.attachment_document(kind, id, |receipt| self.for_customer(receipt))?;
         self.shared.peripherals.print.print(title, document).await
     }
 
-    /// Lays out a receipt's attachment and returns it with its title. The receipt may come from any lane.
-    /// Store credit is marked as a reprint, because the original is printed automatically when it is issued.
-    pub fn attachment_document(
+    /// Prepares a receipt for a copy that is printed or emailed. Only this lane's latest receipt still comes
+    /// with its coupons, and no copy has a working barcode unless an employee is signed in.
+    pub(crate) fn for_customer(&self, mut receipt: Receipt) -> Receipt {
+        if self.require_role(catalog::Role::Cashier).is_err() {
+            return receipt.masked();
+        }
+        let last = self.working_register().last_receipt;
+        if last.is_none_or(|last| last.id != receipt.id) {
+            receipt.detail.coupons_printed.clear();
+        }
+        receipt
+    }
+
+    /// Lays out a receipt's attachment for display, with its bearer codes masked, and returns it with its
+    /// title.
+    pub fn masked_attachment_document(
         &self,
         kind: ReceiptAttachment,
         id: &str,
     ) -> Result<(String, Document), PrintRequestError> {
+        self.attachment_document(kind, id, Receipt::masked)
+    }
+
+    /// Lays out a receipt's attachment and returns it with its title. The receipt may come from any lane.
+    /// Store credit is marked as a reprint, because the original is printed automatically when it is issued.
+    fn attachment_document(
+        &self,
+        kind: ReceiptAttachment,
+        id: &str,
+        mask: impl FnOnce(Receipt) -> Receipt,
+    ) -> Result<(String, Document), PrintRequestError> {
         let (SoldReceipt { receipt, .. }, settings) = self.find_receipt_now(id)?;
         let style = receipt_style(settings, PrintKind::Original);
-        let paper = attachment_document(kind, &receipt, &style);
+        let paper = attachment_document(kind, &mask(receipt), &style);
         let (title, document) = paper.ok_or(PrintRequestError::NoSuchDocument)?;
         let document = match kind {
             ReceiptAttachment::StoreCredit => document.to_reprint(),

@@ -72,7 +72,7 @@ impl ReprintLog {
 
     /// Records that a store day report is being printed and returns whether the same report was printed
     /// before.
-    fn record_day(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
+    pub fn record_day(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let newest = (*day, closed, tally.clone());
         out.day.replace(newest.clone()) == Some(newest)
@@ -113,15 +113,6 @@ impl Lane {
             .peripherals
             .reprint_log
             .record_x(reports_z, tally)
-    }
-
-    /// Records that a store day report is being printed and returns whether it is a reprint. It is a reprint
-    /// if it has not changed since this lane last printed it.
-    pub fn record_day_print(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
-        self.shared
-            .peripherals
-            .reprint_log
-            .record_day(day, closed, tally)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Remote approvals between lanes. Lanes talk directly, so no quorum is needed. Only granted approvals are
+//! Remote approvals between lanes. Lanes talk directly, so no quorum is needed. Only the answers are
 //! written to disk.
 //!
 //! A lane broadcasts its cashier's request to every reachable peer. It repeats the request every
@@ -12,12 +12,15 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use api::{CommandResult, LaneProblem};
+use api::{CommandRequest, CommandResult, LaneProblem};
 use catalog::{Employee, EmployeeId, Language, Reference, Role};
 use futures::future::join_all;
 use i18n::approval;
 use ledger::{LaneId, StoreView};
-use model::{ApprovalRequest, Approver, Command, Event, Pin, Refusal, SessionEvent};
+use model::{
+    ApprovalOutcome, ApprovalRequest, Approver, ClosedApproval, Command, Event, Pin, Refusal,
+    SessionCommand, SessionEvent,
+};
 use providers::{PeerId, StreamClass};
 use sale::OpenApprovalRequest;
 use tokio::sync::watch;
@@ -55,12 +58,40 @@ struct RemoteRequest {
     received_at: Duration,
 }
 
+/// The approval requests that a lane displays.
+#[derive(Clone, Default, PartialEq)]
+pub struct ApprovalState {
+    /// The open requests. This lane's request comes first.
+    pub open: Vec<ApprovalRequest>,
+    /// This lane's most recently closed request.
+    pub closed: Option<Box<ClosedApproval>>,
+}
+
 pub struct Approvals {
     core: Core,
     register: RegisterHandle,
     own: watch::Sender<Option<LocalRequest>>,
     remote: Mutex<BTreeMap<LaneId, RemoteRequest>>,
-    open_requests: watch::Sender<Vec<ApprovalRequest>>,
+    open_requests: watch::Sender<ApprovalState>,
+    /// Held while this lane's request is being answered or withdrawn, so that it has exactly one outcome.
+    turn: tokio::sync::Mutex<()>,
+}
+
+/// Returns the employee who approved or declined a request, if the event records that.
+fn answered_by(event: &Event) -> Option<Approver> {
+    match event {
+        Event::Session(
+            SessionEvent::Approved { by, name, role, .. }
+            | SessionEvent::ApprovedRemotely { by, name, role, .. }
+            | SessionEvent::ApprovalDeclined { by, name, role, .. },
+        ) => Some(Approver {
+            employee: by.clone(),
+            name: name.clone(),
+            role: *role,
+        }),
+        Event::Training(model::TrainingEvent::Training { event }) => answered_by(event),
+        _ => None,
+    }
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -75,11 +106,12 @@ impl Approvals {
             own: watch::Sender::new(None),
             remote: Mutex::default(),
             open_requests: watch::Sender::default(),
+            turn: Default::default(),
         })
     }
 
-    /// Subscribes to the open requests. This lane's request comes first.
-    pub fn open_requests(&self) -> watch::Receiver<Vec<ApprovalRequest>> {
+    /// Subscribes to the open requests and to the outcome of this lane's last one.
+    pub fn open_requests(&self) -> watch::Receiver<ApprovalState> {
         self.open_requests.subscribe()
     }
 
@@ -106,6 +138,12 @@ impl Approvals {
         self.publish();
     }
 
+    fn find_remote(&self, id: &str) -> Option<(ApprovalRequest, PeerId)> {
+        let remote = lock(&self.remote);
+        let found = remote.values().find(|other| other.asked.id == id)?;
+        Some((found.asked.clone(), found.peer.clone()))
+    }
+
     fn publish(&self) {
         let own = self
             .own
@@ -119,8 +157,8 @@ impl Approvals {
         asked.sort_by_key(|asked| asked.lane_number);
         let asked: Vec<ApprovalRequest> = own.into_iter().chain(asked).collect();
         self.open_requests.send_if_modified(|shown| {
-            let changed = *shown != asked;
-            *shown = asked;
+            let changed = shown.open != asked;
+            shown.open = asked;
             changed
         });
     }
@@ -150,9 +188,46 @@ impl Approvals {
     }
 
     async fn approve_own(&self, id: &str, by: ApprovedBy) -> Option<CommandResult> {
+        let _turn = self.turn.lock().await;
         let own = self.own.borrow().clone();
         let open = own.filter(|own| own.open.request.id == id)?.open;
-        Some(self.register.submit(Input::Approved { open, by }).await)
+        let result = self.register.submit(Input::Approved { open, by }).await;
+        let mut events = result.iter().flat_map(|done| &done.events);
+        if let Some(approver) = events.find_map(answered_by) {
+            self.close(id, ApprovalOutcome::Approved { by: approver.name });
+        }
+        Some(result)
+    }
+
+    /// Closes this lane's request `id` after another lane has declined it. Returns `None` on success, or a
+    /// localized error for the approver.
+    pub async fn apply_remote_decline(&self, id: &str, by: Approver) -> Option<String> {
+        let outcome = ApprovalOutcome::Declined { by: by.name };
+        let was_open = self.close_in_turn(id, outcome).await;
+        (!was_open).then(|| Refusal::ApprovalWithdrawn.localize(self.core.locale()).0)
+    }
+
+    async fn close_in_turn(&self, id: &str, outcome: ApprovalOutcome) -> bool {
+        let _turn = self.turn.lock().await;
+        self.close(id, outcome)
+    }
+
+    /// Closes this lane's request `id`, and returns whether it was still open.
+    fn close(&self, id: &str, outcome: ApprovalOutcome) -> bool {
+        let mut taken = None;
+        self.own.send_if_modified(|own| {
+            taken = own.take_if(|own| own.open.request.id == id);
+            taken.is_some()
+        });
+        let Some(taken) = taken else {
+            return false;
+        };
+        let request = taken.open.request.clone();
+        self.open_requests.send_modify(|shown| {
+            shown.open.retain(|open| open.id != id);
+            shown.closed = Some(Box::new(ClosedApproval { request, outcome }));
+        });
+        true
     }
 
     /// Expires old requests and broadcasts this lane's request to its peers.
@@ -163,7 +238,7 @@ impl Approvals {
         let mut has_broadcast = false;
         loop {
             let has_request = own.borrow_and_update().is_some();
-            let is_quiet = shown.borrow_and_update().is_empty();
+            let is_quiet = shown.borrow_and_update().open.is_empty();
             let is_due = tokio::select! {
                 biased;
                 // These cannot fail, because `self` owns both senders.
@@ -192,8 +267,11 @@ impl Approvals {
         let now = self.core.clock.monotonic_time();
         let is_over =
             |own: &LocalRequest| now >= own.until || !own.open.is_valid_for(&state.register);
-        self.own
-            .send_if_modified(|own| own.take_if(|own| is_over(own)).is_some());
+        let over = self.own.borrow().clone().filter(is_over);
+        // While an approval is being executed, the register changes before the outcome is recorded.
+        if let (Some(over), Ok(_turn)) = (over, self.turn.try_lock()) {
+            self.close(&over.open.request.id, ApprovalOutcome::Withdrawn);
+        }
         lock(&self.remote)
             .retain(|_, other| now.saturating_sub(other.received_at) < REMOTE_REQUEST_TTL);
         self.publish();
@@ -221,7 +299,7 @@ impl Approvals {
 impl Lane {
     /// Returns the open approval requests from this lane and its reachable peers.
     pub fn approval_requests(&self) -> Vec<ApprovalRequest> {
-        self.shared.approvals.open_requests.borrow().clone()
+        self.shared.approvals.open_requests.borrow().open.clone()
     }
 
     /// Asks for an authorized employee to approve a command, at this lane or at any reachable lane. This
@@ -234,12 +312,19 @@ impl Lane {
         let mut id = [0; 8];
         self.shared.providers.random.fill(&mut id);
         let id = format!("{:016x}", u64::from_be_bytes(id));
-        let asked = self.with_context(|register, context| {
+        // The dry run reveals whether a code in the command is right, so it counts as a guess.
+        let limit = crate::guesses::has_guessable_code(command).then_some(&self.shared.guesses);
+        let now = self.shared.core.clock.monotonic_time();
+        let open = self.with_context(|register, context| {
+            limit.map_or(Ok(()), |limit| limit.check_allowed(now))?;
             OpenApprovalRequest::new(register, id, command, reason, context)
         });
-        let open = asked
-            .map_err(unavailable)?
-            .map_err(|refusal| self.refusal_problem(refusal))?;
+        let open = open.map_err(unavailable)?.map_err(|refusal| {
+            if let Some(limit) = limit.filter(|_| crate::guesses::is_miss(&refusal)) {
+                limit.record_miss(now);
+            }
+            self.refusal_problem(refusal)
+        })?;
         let request = open.request.clone();
         let approvals = &self.shared.approvals;
         approvals.own.send_replace(Some(LocalRequest {
@@ -254,44 +339,104 @@ impl Lane {
     /// requesting lane has executed the command.
     pub async fn approve(&self, id: &str, employee: EmployeeId, pin: Pin) -> CommandResult {
         let approvals = &self.shared.approvals;
-        let remote = lock(&approvals.remote)
-            .values()
-            .find(|other| other.asked.id == id)
-            .map(|other| (other.asked.clone(), other.peer.clone()));
-        let Some((asked, peer)) = remote else {
+        let Some((asked, peer)) = approvals.find_remote(id) else {
             let by = ApprovedBy::Local { employee, pin };
             let answer = approvals.approve_own(id, by).await;
             return answer.unwrap_or_else(|| Err(self.approval_gone()));
         };
         let input = Input::ApproveRemotely {
-            asked: asked.clone(),
+            asked: Box::new(asked.clone()),
             employee,
             pin,
         };
         let done = approvals.register.submit(input).await?;
-        let by = done.events.iter().find_map(|event| match event {
-            Event::Session(SessionEvent::ApprovedRemotely { by, name, role, .. }) => {
-                Some(Approver {
-                    employee: by.clone(),
-                    name: name.clone(),
-                    role: *role,
-                })
-            }
-            _ => None,
-        });
+        let by = done.events.iter().find_map(answered_by);
         let by = by.ok_or_else(|| self.approval_gone())?;
         let request = LaneRequest::Approve { id: asked.id, by };
-        let rpc = &approvals.core.rpc;
-        let answer = rpc.call(&peer, StreamClass::Control, request, EXECUTE_TIMEOUT);
+        self.send_answer(&peer, asked.lane_name, request).await?;
+        Ok(done)
+    }
+
+    /// Executes a command. If it answers this lane's approval request, it takes turns with the answers from
+    /// other lanes, so that only one of them executes the requested command.
+    pub(crate) async fn execute_in_turn(&self, mut request: CommandRequest) -> CommandResult {
+        let approvals = &self.shared.approvals;
+        let answered = match &mut request.command {
+            Command::Session(SessionCommand::Approved { request, .. }) => request.take(),
+            _ => None,
+        };
+        let Some(id) = answered else {
+            return approvals.register.execute(request).await;
+        };
+        let turn = approvals.turn.lock().await;
+        let closed = approvals.open_requests.borrow().closed.clone();
+        if closed.is_some_and(|closed| {
+            closed.request.id == id && closed.outcome != ApprovalOutcome::Withdrawn
+        }) {
+            return Err(self.approval_gone());
+        }
+        let result = approvals.register.execute(request).await;
+        drop(turn);
+        // The request could not expire while the turn was held.
+        let state = approvals.register.state.borrow().clone();
+        approvals.expire_requests(&state);
+        result
+    }
+
+    /// Declines the request with the given id. The request may come from any lane.
+    pub async fn decline(&self, id: &str, employee: EmployeeId, pin: Pin) -> CommandResult {
+        let approvals = &self.shared.approvals;
+        let asked = self
+            .approval_requests()
+            .into_iter()
+            .find(|asked| asked.id == id);
+        let asked = Box::new(asked.ok_or_else(|| self.approval_gone())?);
+        let input = Input::Decline {
+            asked,
+            employee,
+            pin,
+        };
+        let done = approvals.register.submit(input).await?;
+        let by = done.events.iter().find_map(answered_by);
+        let by = by.ok_or_else(|| self.approval_gone())?;
+        if let Some((asked, peer)) = approvals.find_remote(id) {
+            let request = LaneRequest::Decline { id: asked.id, by };
+            self.send_answer(&peer, asked.lane_name, request).await?;
+        } else if !approvals
+            .close_in_turn(id, ApprovalOutcome::Declined { by: by.name })
+            .await
+        {
+            return Err(self.approval_gone());
+        }
+        Ok(done)
+    }
+
+    /// Withdraws this lane's request with the given id. An approval that arrives later executes nothing.
+    pub async fn withdraw_approval(&self, id: &str) -> Result<(), LaneProblem> {
+        let approvals = &self.shared.approvals;
+        let was_open = approvals
+            .close_in_turn(id, ApprovalOutcome::Withdrawn)
+            .await;
+        was_open.then_some(()).ok_or_else(|| self.approval_gone())
+    }
+
+    /// Sends an approver's answer to the requesting lane, and waits for that lane to act on it.
+    async fn send_answer(
+        &self,
+        peer: &PeerId,
+        lane: String,
+        request: LaneRequest,
+    ) -> Result<(), LaneProblem> {
+        let rpc = &self.shared.core.rpc;
+        let answer = rpc.call(peer, StreamClass::Control, request, EXECUTE_TIMEOUT);
         match answer.await {
-            Ok(wire::LaneResponse::Approved { refused: None }) => Ok(done),
+            Ok(wire::LaneResponse::Approved { refused: None }) => Ok(()),
             Ok(wire::LaneResponse::Approved {
                 refused: Some(message),
             }) => Err(LaneProblem::Unavailable { message }),
             other => {
                 tracing::debug!(?other, "the requesting lane did not confirm the approval");
                 let language = self.shared.view.borrow().language;
-                let lane = asked.lane_name;
                 let message = approval::Unconfirmed { lane }.localize(language);
                 Err(LaneProblem::Unavailable { message })
             }
@@ -318,9 +463,7 @@ impl Lane {
                 .badge_holder(&pin.0)
                 .or_else(|| store.employee(employee)))
         });
-        let found = found.map_err(|error| LaneProblem::Unavailable {
-            message: error.to_string(),
-        })?;
+        let found = found.map_err(unavailable)?;
         let language = self.shared.view.borrow().language;
         found.ok_or_else(|| LaneProblem::from_refusal(Refusal::WrongPin, language))
     }

@@ -24,7 +24,7 @@ pub struct StoreSnapshot<'a> {
 
 pub fn unreadable_problem(error: &dyn std::fmt::Display) -> LaneProblem {
     LaneProblem::Unavailable {
-        message: format!("The store's data cannot be read: {error}"),
+        message: i18n::details(format!("The store's data cannot be read: {error}")),
     }
 }
 
@@ -64,9 +64,15 @@ impl RegisterTask {
         snapshot: &StoreSnapshot<'_>,
         request: &RegisterRequest,
     ) -> DecideOutcome {
+        if let super::inputs::Input::AttachTerminal(terminal) = &request.input {
+            let (devices, register) = (&self.parts.sources.devices, &self.current.register);
+            let replaced =
+                devices.replace_terminal(terminal.clone(), register, snapshot.settings.language);
+            return DecideOutcome::Made(Vec::new(), replaced.err());
+        }
         // The window resends an unanswered command, so restarting after a panic here would only repeat it.
         let decided = contain_panic(|| self.try_decide(snapshot, request)).unwrap_or_else(|| {
-            let message = i18n::register::INTERNAL_ERROR.localize(snapshot.settings.language);
+            let message = i18n::register::INTERNAL_ERROR.localize(snapshot.settings.locale());
             let message = message.to_owned();
             Err(LaneProblem::Unavailable { message })
         });
@@ -90,12 +96,11 @@ impl RegisterTask {
             Some(cart) => cart.book,
             None => store.version(),
         };
-        let book = books
-            .get_or_compile(pinned, store)
-            .map_err(|e| unreadable_problem(&e))?;
-        let newest = books.get_or_compile(store.version(), store);
-        let newest = newest.map_err(|e| unreadable_problem(&e))?;
+        let mut book_at = |version| books.get_or_compile(version, store);
+        let book = book_at(pinned).map_err(|e| unreadable_problem(&e))?;
+        let newest = book_at(store.version()).map_err(|e| unreadable_problem(&e))?;
         let shares = parts.sources.reservations.shares();
+        let terminal = parts.sources.devices.terminal.borrow().clone();
         let context = Context {
             reference: store,
             book: &book,
@@ -111,7 +116,7 @@ impl RegisterTask {
             reservations: parts
                 .core
                 .reservations(&parts.raft.borrow(), &shares, store),
-            terminal: parts.terminal.as_ref().map(|terminal| terminal.name()),
+            terminal: terminal.as_ref().map(|terminal| terminal.name()),
             keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
             pin_matches: parts.pin_check.as_ref(),
         };
@@ -122,7 +127,7 @@ impl RegisterTask {
         Ok(match decision {
             Ok(mut events) => {
                 set_signing_start(&mut events, self.current.head);
-                set_terminal_route(&mut events, parts.terminal.as_deref());
+                set_terminal_route(&mut events, terminal.as_deref());
                 parts.sources.reservations.spend_shares(&events);
                 if let Some(Event::Session(SessionEvent::DateConfirmed { at, .. })) =
                     events.last_mut()
@@ -137,7 +142,7 @@ impl RegisterTask {
                 let events = input.events_of_refusal(register, &refusal, &context);
                 DecideOutcome::Made(
                     events,
-                    Some(LaneProblem::from_refusal(refusal, settings.language)),
+                    Some(LaneProblem::from_refusal(refusal, settings.locale())),
                 )
             }
             Err(DecideError::Needs(needs)) => DecideOutcome::Needs(needs),
@@ -198,7 +203,7 @@ impl RegisterTask {
 fn unless_outdated(refusal: Refusal, queries: &LaneQueries<'_>, settings: &Settings) -> Refusal {
     let missing = missing_resource(&refusal).filter(|_| queries.is_behind());
     missing.map_or(refusal, |what| Refusal::NotConfirmed {
-        what: what.display_name().localize(settings.language),
+        what: what.display_name().localize(settings.locale()),
     })
 }
 

@@ -172,8 +172,8 @@ impl RegisterHandle {
     }
 
     fn closing_message(&self) -> String {
-        let language = self.sources.core.language();
-        i18n::register::SHUTTING_DOWN.localize(language).to_owned()
+        let locale = self.sources.core.locale();
+        i18n::register::SHUTTING_DOWN.localize(locale).to_owned()
     }
 
     pub(crate) async fn write_facts(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {

@@ -17,6 +17,10 @@ use sale::{
 
 pub enum Input {
     Command(CommandRequest),
+    /// Asks for the result of an earlier command, without executing anything.
+    Lookup {
+        id: String,
+    },
     /// Another lane may have taken over the open sale.
     Surrender,
     /// The store found that one of this lane's receipts duplicates an earlier receipt for the same sale.
@@ -33,6 +37,8 @@ pub enum Input {
         stored: Box<OfflineCardPayment>,
         answer: CardResponse,
     },
+    /// Replaces or removes the card terminal. This journals nothing.
+    AttachTerminal(Option<Arc<dyn crate::CardTerminal>>),
     /// An event from the signing device.
     Signing(SigningEvent),
     /// Authenticates an employee and checks their role, for an action outside the register.
@@ -43,9 +49,22 @@ pub enum Input {
     },
     /// An employee at this lane approves another lane's request.
     ApproveRemotely {
-        asked: ApprovalRequest,
+        asked: Box<ApprovalRequest>,
         employee: EmployeeId,
         pin: Pin,
+    },
+    /// An employee at this lane declines a request from any lane.
+    Decline {
+        asked: Box<ApprovalRequest>,
+        employee: EmployeeId,
+        pin: Pin,
+    },
+    /// The register has been idle for too long.
+    Lock(model::LockReason),
+    /// Someone has entered a recovery code to replace a manager's PIN.
+    RecoverPin {
+        employee: EmployeeId,
+        is_code_correct: bool,
     },
     /// An employee approves this lane's request.
     Approved {
@@ -70,14 +89,19 @@ impl Input {
     pub fn id(&self) -> Option<&String> {
         match self {
             Input::Command(request) => request.id.as_ref(),
+            Input::Lookup { id } => Some(id),
             Input::Card { .. }
             | Input::Charged { .. }
+            | Input::AttachTerminal(_)
             | Input::Signing(_)
             | Input::Surrender
             | Input::Duplicate(_)
             | Input::StrayCharge(_)
             | Input::Authenticate { .. }
             | Input::ApproveRemotely { .. }
+            | Input::Decline { .. }
+            | Input::Lock(_)
+            | Input::RecoverPin { .. }
             | Input::Approved { .. } => None,
         }
     }
@@ -89,6 +113,8 @@ impl Input {
     ) -> Result<Vec<Event>, DecideError> {
         Ok(match self {
             Input::Command(request) => decide(register, &request.command, context)?,
+            // A command that was executed is answered from the response cache instead.
+            Input::Lookup { .. } => return Err(Refusal::NotExecuted.into()),
             Input::Card { number, answer } => finish_decision(
                 handle_card_response(register, *number, answer, context),
                 context,
@@ -96,6 +122,7 @@ impl Input {
             Input::Charged { stored, answer } => {
                 handle_offline_charge(register, stored, answer, context)?
             }
+            Input::AttachTerminal(_) => Vec::new(),
             Input::Surrender => sale::surrender_sale(register, context),
             Input::Duplicate(duplicate) => {
                 finish_decision(sale::void_duplicate(register, duplicate, context), context)?
@@ -115,6 +142,16 @@ impl Input {
                 employee,
                 pin,
             } => approve_remotely(register, asked, employee, pin, context)?,
+            Input::Decline {
+                asked,
+                employee,
+                pin,
+            } => sale::decline_request(register, asked, employee, pin, context)?,
+            Input::Lock(reason) => sale::lock_register(register, *reason, context)?,
+            Input::RecoverPin {
+                employee,
+                is_code_correct,
+            } => sale::recover_pin(register, employee, *is_code_correct, context)?,
             Input::Approved { open, by } => match by {
                 ApprovedBy::Local { employee, pin } => {
                     open.approve(register, employee, pin, context)?
@@ -138,16 +175,27 @@ impl Input {
             Input::Command(request) => refusal_events(register, &request.command, refusal, context),
             Input::Authenticate { employee, .. }
             | Input::ApproveRemotely { employee, .. }
+            | Input::Decline { employee, .. }
             | Input::Approved {
                 by: ApprovedBy::Local { employee, .. },
                 ..
             } => wrong_pin_events(employee, refusal, context),
+            Input::RecoverPin { .. } if *refusal == Refusal::WrongRecoveryCode => {
+                vec![Event::Session(model::SessionEvent::SignInFailed {
+                    employee: model::recovery_attempt_id(),
+                    at: context.now,
+                })]
+            }
             Input::Card { .. }
             | Input::Charged { .. }
+            | Input::AttachTerminal(_)
             | Input::Signing(_)
             | Input::Surrender
             | Input::Duplicate(_)
             | Input::StrayCharge(_)
+            | Input::Lookup { .. }
+            | Input::Lock(_)
+            | Input::RecoverPin { .. }
             | Input::Approved { .. } => Vec::new(),
         }
     }

@@ -7,9 +7,14 @@
 //!
 //! Source: Goodwin et al., "BitFunnel: Revisiting Signatures for Search", SIGIR 2017.
 
-use std::collections::BTreeMap;
+mod ranking;
 
-use catalog::{BookVersion, Item, ItemId};
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+use catalog::{BookVersion, Item, ItemId, Language, fold_text};
+
+use ranking::Subject;
 
 const SIGNATURE_BITS: usize = 512;
 const PAGE_ROWS: usize = 4096;
@@ -22,11 +27,19 @@ const PAGE_GROUPS: usize = PAGE_ROWS / 64;
 
 /// A bitset with one bit per row, in groups of 64 rows.
 type RowSet = Vec<u64>;
+/// Returns whether a name or one of its words matches a typed word.
+type Matcher = fn(&str, &str) -> bool;
 
 pub struct ItemIndex {
     /// The price book version that the index was built from.
     pub version: BookVersion,
+    language: Language,
     pages: Vec<Page>,
+    archived: RowSet,
+    /// The word in each name that says what the item is. See [`Subject`].
+    nouns: Vocabulary,
+    /// The same, but only for names whose subject is that single word.
+    bare_nouns: Vocabulary,
     name_words: Vocabulary,
     /// The first word of each name. Names that begin with a number or symbol are listed under the empty
     /// string.
@@ -57,10 +70,14 @@ struct Row<'a> {
 }
 
 impl ItemIndex {
-    pub fn new(version: BookVersion) -> ItemIndex {
+    pub fn new(version: BookVersion, language: Language) -> ItemIndex {
         ItemIndex {
             version,
+            language,
             pages: Vec::new(),
+            archived: RowSet::new(),
+            nouns: Vocabulary::default(),
+            bare_nouns: Vocabulary::default(),
             name_words: Vocabulary::default(),
             first_words: Vocabulary::default(),
             departments: Vocabulary::default(),
@@ -70,8 +87,8 @@ impl ItemIndex {
     pub fn push(&mut self, item: &Item) {
         // Strip the two-character prefix that identifies the code type.
         let codes =
-            Vec::from_iter(item.codes.iter().map(|code| normalize(&code.key()[2..]))).join(" ");
-        let (name, department) = (normalize(&item.description), normalize(&item.department.0));
+            Vec::from_iter(item.codes.iter().map(|code| fold_text(&code.key()[2..]))).join(" ");
+        let (name, department) = (fold_text(&item.description), fold_text(&item.department.0));
         let text = format!("\n{name}\t{department}\t{codes}\t{}", item.id);
         let open = self.pages.pop_if(|page| page.bounds.len() <= PAGE_ROWS);
         let mut page = open.unwrap_or_else(|| Page {
@@ -90,6 +107,13 @@ impl ItemIndex {
         page.bounds.push(page.text.len());
         let row = self.pages.len() * PAGE_ROWS + place;
         self.pages.push(page);
+        self.archived.resize(self.pages.len() * PAGE_GROUPS, 0);
+        self.archived[row / 64] |= u64::from(item.archived) << (row % 64);
+        let subject = Subject::of(&name, self.language);
+        self.nouns.add(subject.noun, row);
+        if subject.words == 1 {
+            self.bare_nouns.add(subject.noun, row);
+        }
         self.departments.add(&department, row);
         for word in words_of(&name).filter(|word| is_word(word)) {
             self.name_words.add(word, row);
@@ -98,32 +122,98 @@ impl ItemIndex {
         self.first_words.add(first.unwrap_or_default(), row);
     }
 
-    /// Returns up to `limit` items that match all the words. Items whose name starts with the first word are
-    /// listed first. If nothing matches, the search is repeated with one typo allowed per word.
-    pub fn find(&self, words: &str, limit: usize) -> Vec<ItemId> {
-        let words: Vec<String> = words.split_whitespace().map(normalize).collect();
-        let Some(first) = words.first() else {
+    /// Returns up to `limit` items that match all the words, best first. If a word is unknown or nothing
+    /// matches, one typo is allowed per word. Archived items come last, if they are wanted at all.
+    pub fn find(&self, words: &str, limit: usize, with_archived: bool) -> Vec<ItemId> {
+        let words: Vec<String> = words.split_whitespace().map(fold_text).collect();
+        let search = |matches: Matcher| {
+            let mut rows = self.candidate_rows(&words, matches);
+            let archived = take_rows(&mut rows, &self.archived);
+            let mut found = self.best_rows(rows, &words, matches, limit);
+            if with_archived {
+                found.extend(self.best_rows(archived, &words, matches, limit - found.len()));
+            }
+            found
+        };
+        // "aple" is inside "maple", but no word starts with it, so it is more likely to mean "apple".
+        let is_typo = |word: &String| {
+            may_be_mistyped(word)
+                && !self.name_words.has_prefix(word)
+                && !self.departments.has_prefix(word)
+        };
+        if !words.iter().any(is_typo) {
+            let found = search(contains);
+            if !found.is_empty() || !words.iter().any(|word| may_be_mistyped(word)) {
+                return found;
+            }
+        }
+        search(resembles)
+    }
+
+    /// Returns the best matches among `rows`. Ranking every row would be too slow for a common word, so the
+    /// index first picks the rows that are likely to rank well.
+    fn best_rows(
+        &self,
+        mut rows: RowSet,
+        words: &[String],
+        matches: Matcher,
+        limit: usize,
+    ) -> Vec<ItemId> {
+        let Some(first) = words
+            .first()
+            .filter(|_| rows.iter().any(|group| *group != 0))
+        else {
             return Vec::new();
         };
-        let anywhere = self.candidate_rows(&words, contains);
-        let in_front = intersect(self.rows_starting_with(first), &anywhere);
-        let begins = |row: &Row<'_>| row.name.starts_with(first);
-        let rows = self.rows(&in_front).filter(begins);
-        let rows = rows.chain(self.rows(&anywhere).filter(|row| !begins(row)));
-        let rows = rows.filter(|row| words.iter().all(|word| row.matches_word(word, contains)));
-        let found: Vec<ItemId> = rows.take(limit).map(|row| row.id.into()).collect();
-        if !found.is_empty() || !words.iter().any(|word| may_be_mistyped(word)) {
-            return found;
+        let listed_in = |vocabulary: &Vocabulary, fits: Matcher| {
+            let mut rows = vec![0; self.archived.len()];
+            for word in words {
+                // Typos in the first letter are rare. Such rows are still found, but are picked last.
+                let initial = &word[..word.chars().next().map_or(0, char::len_utf8)];
+                let prefix = if self.name_words.has_prefix(word) {
+                    word
+                } else {
+                    initial
+                };
+                vocabulary.add_matching_rows(&mut rows, prefix, |known| {
+                    matches(known, word) && fits(known, word)
+                });
+                if self.language == Language::German && word.len() >= MISTYPED_CHARS_MIN {
+                    vocabulary.add_matching_rows(&mut rows, "", |known| known.ends_with(word));
+                }
+            }
+            rows
+        };
+        let tiers: [&dyn Fn() -> RowSet; 7] = [
+            &|| listed_in(&self.bare_nouns, ranking::is_whole),
+            &|| listed_in(&self.nouns, ranking::is_whole),
+            &|| listed_in(&self.bare_nouns, |_, _| true),
+            &|| listed_in(&self.name_words, ranking::is_whole),
+            &|| listed_in(&self.nouns, |_, _| true),
+            &|| self.rows_starting_with(first),
+            &|| vec![u64::MAX; self.archived.len()],
+        ];
+        let mut ranked = Vec::new();
+        for tier in tiers {
+            if ranked.len() >= limit {
+                break;
+            }
+            let picked = take_rows(&mut rows, &tier());
+            let picked = self.rows(&picked);
+            let picked =
+                picked.filter(|row| words.iter().all(|word| row.matches_word(word, matches)));
+            let picked = picked.take(limit - ranked.len());
+            ranked.extend(picked.map(|row| {
+                let rank = ranking::rank(row.name, words, self.language);
+                (rank, ItemId::from(row.id))
+            }));
         }
-        let alike = self.candidate_rows(&words, resembles);
-        let rows = self
-            .rows(&alike)
-            .filter(|row| words.iter().all(|word| row.matches_word(word, resembles)));
-        rows.take(limit).map(|row| row.id.into()).collect()
+        ranked.sort_by_key(|(rank, _)| *rank);
+        ranked.into_iter().map(|(_, id)| id).collect()
     }
 
     /// Returns the rows that might match all the words.
-    fn candidate_rows(&self, words: &[String], matches: fn(&str, &str) -> bool) -> RowSet {
+    fn candidate_rows(&self, words: &[String], matches: Matcher) -> RowSet {
         let with = |word: &String| {
             if !is_word(word) {
                 return self.rows_with_bits(signature(word));
@@ -134,9 +224,9 @@ impl ItemIndex {
                 self.rows_with_bits(code_signature(&format!("\t{word}\n")))
             };
             self.name_words
-                .add_matching_rows(&mut rows, |known| matches(known, word));
+                .add_matching_rows(&mut rows, "", |known| matches(known, word));
             self.departments
-                .add_matching_rows(&mut rows, |known| known.starts_with(word));
+                .add_matching_rows(&mut rows, word, |_| true);
             rows
         };
         words
@@ -149,9 +239,11 @@ impl ItemIndex {
     fn rows_starting_with(&self, word: &str) -> RowSet {
         let first = words_of(word).next().unwrap_or_default();
         let mut rows = vec![0; self.pages.len() * PAGE_GROUPS];
-        self.first_words.add_matching_rows(&mut rows, |known| {
-            known.starts_with(first) || (known.is_empty() && !is_word(first))
-        });
+        let prefix = if is_word(first) { first } else { "" };
+        self.first_words
+            .add_matching_rows(&mut rows, prefix, |known| {
+                known.starts_with(first) || known.is_empty()
+            });
         if is_word(word) {
             rows
         } else {
@@ -194,9 +286,23 @@ impl Vocabulary {
         groups.push((group, bits | (1 << (row % 64))));
     }
 
-    /// Adds every row that contains a matching word to `rows`.
-    fn add_matching_rows(&self, rows: &mut [u64], fits: impl Fn(&str) -> bool) {
-        let fitting = self.0.iter().filter(|(word, _)| fits(word));
+    fn with_prefix<'a>(
+        &'a self,
+        prefix: &'a str,
+    ) -> impl Iterator<Item = (&'a String, &'a Vec<(usize, u64)>)> {
+        let from = self
+            .0
+            .range::<str, _>((Bound::Included(prefix), Bound::Unbounded));
+        from.take_while(move |(word, _)| word.starts_with(prefix))
+    }
+
+    fn has_prefix(&self, prefix: &str) -> bool {
+        self.with_prefix(prefix).next().is_some()
+    }
+
+    /// Adds every row that contains a matching word with this prefix to `rows`.
+    fn add_matching_rows(&self, rows: &mut [u64], prefix: &str, fits: impl Fn(&str) -> bool) {
+        let fitting = self.with_prefix(prefix).filter(|(word, _)| fits(word));
         for (group, bits) in fitting.flat_map(|(_, groups)| groups) {
             rows[*group] |= bits;
         }
@@ -208,6 +314,15 @@ fn intersect(mut rows: RowSet, others: &[u64]) -> RowSet {
         *group &= other;
     }
     rows
+}
+
+/// Removes the rows in `wanted` from `rows`, and returns those that were present.
+fn take_rows(rows: &mut [u64], wanted: &[u64]) -> RowSet {
+    let taken = intersect(rows.to_vec(), wanted);
+    for (group, taken) in rows.iter_mut().zip(&taken) {
+        *group &= !taken;
+    }
+    taken
 }
 
 fn words_of(name: &str) -> impl Iterator<Item = &str> {
@@ -262,7 +377,7 @@ impl Row<'_> {
         })
     }
 
-    fn matches_word(&self, word: &str, matches: fn(&str, &str) -> bool) -> bool {
+    fn matches_word(&self, word: &str, matches: Matcher) -> bool {
         let is_code = word.len() >= CODE_CHARS_MIN;
         matches(self.name, word)
             || self.department.starts_with(word)
@@ -297,37 +412,6 @@ fn split_first(text: &str) -> (Option<char>, &str) {
     (letters.next(), letters.as_str())
 }
 
-/// Converts text to lowercase and strips accents. Row and field separators are replaced with spaces.
-fn normalize(text: &str) -> String {
-    let mut normalized = String::with_capacity(text.len());
-    for letter in text.chars().flat_map(char::to_lowercase) {
-        normalized.push_str(match letter {
-            'à'..='å' | 'ā' | 'ă' | 'ą' => "a",
-            'ç' | 'ć' | 'č' => "c",
-            'è'..='ë' | 'ē' | 'ę' | 'ě' => "e",
-            'ì'..='ï' | 'ī' | 'ı' => "i",
-            'ñ' | 'ń' | 'ň' => "n",
-            'ò'..='ö' | 'ø' | 'ő' => "o",
-            'ù'..='ü' | 'ū' | 'ů' | 'ű' => "u",
-            'ý' | 'ÿ' => "y",
-            'š' | 'ś' | 'ş' => "s",
-            'ž' | 'ź' | 'ż' => "z",
-            'ł' => "l",
-            'ř' => "r",
-            'ğ' => "g",
-            'ß' => "ss",
-            'æ' => "ae",
-            'œ' => "oe",
-            '\t' | '\n' => " ",
-            other => {
-                normalized.push(other);
-                continue;
-            }
-        });
-    }
-    normalized
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -335,7 +419,7 @@ mod tests {
     #[test]
     fn matches_names_ignoring_accents_and_one_typo() {
         let check = |name: &str, word: &str, found: bool, like: bool| {
-            let (name, word) = (normalize(name), normalize(word));
+            let (name, word) = (fold_text(name), fold_text(word));
             assert_eq!(contains(&name, &word), found, "{name} {word}");
             assert_eq!(resembles(&name, &word), like, "{name} ~ {word}");
         };
@@ -362,12 +446,13 @@ mod tests {
             deposit: None,
             codes: catalog::ItemCode::parse_plu(id).into_iter().collect(),
             selling: catalog::SellingOptions::default(),
+            archived: false,
         }
     }
 
     #[test]
     fn items_are_found_by_any_of_their_words() {
-        let mut index = ItemIndex::new(BookVersion(1));
+        let mut index = ItemIndex::new(BookVersion(1), Language::English);
         for (id, name, department) in [
             ("4011", "Bananas", "produce"),
             ("4012", "Chips, banana", "snacks"),
@@ -381,7 +466,11 @@ mod tests {
             index.push(&item(id, name, department));
         }
         let check = |words: &str, expected: &[&str]| {
-            let found: Vec<String> = index.find(words, 9).into_iter().map(|id| id.0).collect();
+            let found: Vec<String> = index
+                .find(words, 9, false)
+                .into_iter()
+                .map(|id| id.0)
+                .collect();
             assert_eq!(found, expected, "{words}");
         };
         check("ban", &["4011", "4012"]);
@@ -394,14 +483,82 @@ mod tests {
         check("mlik", &["4014"]);
         check("7", &["5002", "5003", "5001"]);
         check("t-sh", &["5004"]);
+        check("eppers", &["4013"]);
         check("bread", &[]);
         check("", &[]);
-        assert_eq!(index.find("401", 2).len(), 2);
+        assert_eq!(index.find("401", 2, false).len(), 2);
+    }
+
+    #[test]
+    fn the_obvious_item_comes_first() {
+        let check = |language, words: &str, best: &str, others: &[&str]| {
+            let mut index = ItemIndex::new(BookVersion(1), language);
+            // The best item must be found even after more rivals than are ranked.
+            for (n, name) in others.iter().cycle().take(100).enumerate() {
+                index.push(&item(&format!("n{n}"), name, "grocery"));
+            }
+            index.push(&item("best", best, "grocery"));
+            assert_eq!(index.find(words, 5, false)[0].0, "best", "{words}");
+        };
+        let english = |words, best, others| check(Language::English, words, best, others);
+        for words in ["coffee", "cofee", "cof", "COFFE"] {
+            let rivals = &["Coffee Ice Cream, pint", "Coffee Filters"];
+            english(words, "Quillwood Dark Roast Coffee, 12 oz", rivals);
+        }
+        english(
+            "milk",
+            "Whole Milk 1 gal",
+            &["Milk Chocolate", "Buttermilk"],
+        );
+        english(
+            "ham",
+            "Smoked Ham",
+            &["Hamburger", "Shampoo", "Pizza with Ham"],
+        );
+        english("egg", "Large Eggs, dozen", &["Eggplant", "Egg Noodles"]);
+        english("apple", "Apples, Gala", &["Apple Juice", "Pineapple"]);
+        english(
+            "tomatos",
+            "Tomatoes, Roma",
+            &["Tomato Soup", "Diced Tomatoes"],
+        );
+        english("aple", "Apples, Gala", &["Maple Syrup"]);
+        english("chocolate", "Dark Chocolate Bar", &["Chocolate Donuts"]);
+        english("ice cream", "Vanilla Ice Cream", &["Ice Cream Cones"]);
+        check(
+            Language::French,
+            "cafe",
+            "Café moulu",
+            &["Glace café", "Éclair au café"],
+        );
+        check(
+            Language::Spanish,
+            "leche",
+            "Leche entera",
+            &["Arroz con leche"],
+        );
+        check(
+            Language::German,
+            "milch",
+            "Frische Vollmilch",
+            &["Milchreis"],
+        );
+    }
+
+    #[test]
+    fn archived_items_are_found_only_on_request_and_come_last() {
+        let mut index = ItemIndex::new(BookVersion(1), Language::English);
+        let mut archived = item("old", "Tea", "grocery");
+        archived.archived = true;
+        index.push(&archived);
+        index.push(&item("new", "Tea Towel", "home"));
+        assert_eq!(index.find("tea", 9, false), ["new".into()]);
+        assert_eq!(index.find("tea", 9, true), ["new".into(), "old".into()]);
     }
 
     #[test]
     fn any_single_typo_finds_the_item_on_any_page() {
-        let mut index = ItemIndex::new(BookVersion(1));
+        let mut index = ItemIndex::new(BookVersion(1), Language::English);
         for n in 0..PAGE_ROWS {
             index.push(&item(&format!("n{n}"), "Tea", "grocery"));
         }
@@ -417,8 +574,12 @@ mod tests {
             typed.extend(typos.map(String::from_iter));
         }
         for words in typed {
-            assert_eq!(index.find(&words, 9), [ItemId::from("TS-RED")], "{words}");
+            assert_eq!(
+                index.find(&words, 9, false),
+                [ItemId::from("TS-RED")],
+                "{words}"
+            );
         }
-        assert_eq!(index.find("tea", usize::MAX).len(), PAGE_ROWS);
+        assert_eq!(index.find("tea", usize::MAX, false).len(), PAGE_ROWS);
     }
 }

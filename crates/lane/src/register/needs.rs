@@ -15,6 +15,7 @@ use sale::{Lookups, Need};
 use crate::Core;
 use crate::head_office::chain_reservations::ChainReservations;
 use crate::head_office::hq_receipts::HqReceiptCache;
+use crate::peripherals::attached::AttachedDevices;
 use crate::register::reservations::ReservationClient;
 use crate::replication::absent_lanes;
 
@@ -35,7 +36,7 @@ pub struct NeedSources {
     pub reservations: ReservationClient,
     pub chain: Arc<ChainReservations>,
     pub hq_receipts: Arc<HqReceiptCache>,
-    pub scale: Option<Arc<dyn Scale>>,
+    pub devices: AttachedDevices,
 }
 
 impl NeedSources {
@@ -84,7 +85,7 @@ impl NeedSources {
     }
 
     async fn weight(&self, is_needed: bool) -> Option<Quantity> {
-        let scale = self.scale.as_ref().filter(|_| is_needed)?;
+        let scale = self.devices.scale.borrow().clone().filter(|_| is_needed)?;
         let weighed = scale.weigh().await;
         weighed
             .inspect_err(|why| tracing::info!(%why, "the scale has no weight"))

@@ -100,6 +100,27 @@ impl Lane {
         .map_err(unavailable)
     }
 
+    /// Returns the total of a sale that is suspended or open at another lane, or `None` if it is invalid.
+    pub(crate) fn cart_total(&self, cart: &model::Cart) -> Result<Option<Money>, LaneError> {
+        let caches = self.shared.prices.0.lock();
+        let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
+        self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            let settings = store.settings();
+            if cart.validate(settings.currency).is_err() {
+                return Ok(None);
+            }
+            if let model::CartPhase::Paying { due, .. } = cart.phase {
+                return Ok(Some(due));
+            }
+            let book = books.get_or_compile(cart.book, &store)?;
+            let now = time.local_time(self.shared.providers.clock.wall_ms(), &settings.time_zone);
+            Ok(Some(
+                sale::price_cart(cart, &book, now, settings.currency).total,
+            ))
+        })
+    }
+
     /// Returns a gift card's balance as far as this lane knows, or `None` if the card was never loaded.
     pub fn local_gift_card_balance(&self, number: &BearerCode) -> Result<Option<Money>, LaneError> {
         self.query(|queries| {

@@ -29,11 +29,12 @@ struct Checkpoint {
 }
 
 impl RegisterTask {
-    /// Rebuilds the register by replaying its journal.
+    /// Rebuilds the register by replaying its journal. Also returns the wall-clock time of its last event, or
+    /// 0 if that was too long ago to be replayed.
     pub(super) fn rebuild(
         parts: RegisterDeps,
         receipts: mpsc::UnboundedSender<ReceiptMark>,
-    ) -> Result<RegisterTask, RegisterError> {
+    ) -> Result<(RegisterTask, u64), RegisterError> {
         let mut task = RegisterTask {
             current: WorkingState {
                 register: Register::default(),
@@ -63,7 +64,11 @@ impl RegisterTask {
         // Start reading before the checkpoint. The earlier entries are used only to recover their command
         // ids.
         let ids_from = fold_from.saturating_sub(CACHED_RESPONSES_MAX as Seq).max(1);
+        let mut last_event_ms = 0;
         task.replay(ids_from, |task, entry, fact| {
+            if let Some(Fact::Register { .. }) = fact {
+                last_event_ms = entry.timestamp().unwrap_or_default().wall_ms;
+            }
             if entry.seq >= fold_from {
                 task.fold_entry(entry, fact.as_ref());
             }
@@ -81,7 +86,7 @@ impl RegisterTask {
             task.price_cart(&snapshot)
         })?;
         task.set_pricing(priced);
-        Ok(task)
+        Ok((task, last_event_ms))
     }
 
     /// Applies the next journal entry to the register. `fact` is `None` if the entry is quarantined.

@@ -1,6 +1,6 @@
 //! Searches for items by name, department or code, and for customers by their contact details.
 //!
-//! Item search ignores case and accents. If nothing matches all the words, one typo per word is tolerated.
+//! Item search ignores case and accents. It tolerates one typo per word, and lists the best matches first.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,6 +25,8 @@ pub struct ItemSearch {
     cached: Mutex<Option<Arc<ItemIndex>>>,
     /// Held while a new index is being built. Searches use the old index in the meantime.
     building: Mutex<()>,
+    /// Held while an item or the tiles are edited, so that two new items never get the same number or code.
+    pub(crate) editing: Mutex<()>,
 }
 
 impl ItemSearch {
@@ -32,12 +34,24 @@ impl ItemSearch {
         &self,
         state: &TentativeReader,
         words: &str,
+        with_archived: bool,
     ) -> Result<Vec<ItemMatch>, LaneError> {
         let index = self.index(state).await?;
-        let ids = index.find(words, RESULTS_MAX);
+        let ids = index.find(words, RESULTS_MAX, with_archived);
         let found = state.read(|tables| {
             let store = StoreView::new(tables);
-            let items = ids.iter().filter_map(|id| store.item(id));
+            // An exact code comes before the many barcodes that merely contain its digits.
+            let own = ItemCode::Internal(words.trim().to_owned());
+            let mut codes = [own].into_iter().chain(ItemCode::parse(words));
+            let exact = codes.find_map(|code| store.item_by_code(&code));
+            let exact_id = exact.as_ref().map(|item| item.id.clone());
+            let others = ids.iter().filter(|id| Some(*id) != exact_id.as_ref());
+            let items = exact
+                .into_iter()
+                .chain(others.filter_map(|id| store.item(id)));
+            let items = items
+                .filter(|item| with_archived || !item.archived)
+                .take(RESULTS_MAX);
             let found: Vec<ItemMatch> = items.map(|item| to_item_match(&item, &store)).collect();
             store.check_read_errors().map(|()| found)
         })??;
@@ -63,7 +77,8 @@ impl ItemSearch {
         if let Some(cached) = cached.filter(|cached| cached.version == version) {
             return Ok(cached);
         }
-        let mut index = ItemIndex::new(version);
+        let language = state.read(|tables| StoreView::new(tables).settings().language)?;
+        let mut index = ItemIndex::new(version, language);
         let mut after: Option<ItemId> = None;
         loop {
             let page = state
@@ -122,5 +137,6 @@ pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
         description: item.description.clone(),
         department: department.map_or_else(|| item.department.0.clone(), |named| named.name),
         price: format_unit_price(item.price, item.sold_by),
+        archived: item.archived,
     }
 }

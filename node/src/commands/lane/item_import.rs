@@ -1,17 +1,13 @@
 //! Lets a manager use the checkout window to import items from a file.
 
-use std::cmp::Reverse;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use api::{ItemImport, LaneProblem, Query, QueryReply};
 use catalog::Role;
 use lane::Lane;
-use lane_http::import::{ImportSource, import};
+use lane_http::import::{ImportReport, ImportSource, import};
 
 use super::window_server::unavailable_error;
-
-/// The maximum number of entries to examine per directory.
-const ENTRIES_MAX: usize = 1_000;
 
 pub async fn handle_query(
     lane: &Lane,
@@ -23,14 +19,20 @@ pub async fn handle_query(
     let Query::ImportItems { file, map, dry_run } = query else {
         return Ok(QueryReply::ItemFiles(files));
     };
+    let locale = lane.view().borrow().locale();
+    let failed = |error: &dyn std::fmt::Display| {
+        let message = i18n::import::FAILED.localize(locale);
+        unavailable_error(format!(
+            "{message} {}",
+            i18n::details(format!("{file}: {error}"))
+        ))
+    };
     if !files.contains(&file) {
-        return Err(unavailable_error(format!(
-            "{file} is no longer available. Plug the USB drive in again."
-        )));
+        return Err(failed(&"the file is gone"));
     }
     let bytes = tokio::fs::read(&file)
         .await
-        .map_err(|error| unavailable_error(format!("{file} cannot be read: {error}.")))?;
+        .map_err(|error| failed(&error))?;
     let source = ImportSource {
         map,
         dry_run,
@@ -41,16 +43,8 @@ pub async fn handle_query(
     };
     let report = import(lane, source, &mut |_| ())
         .await
-        .map_err(|error| unavailable_error(error.to_string()))?;
-    let losses = report
-        .summary
-        .cleared
-        .iter()
-        .map(|(field, count)| format!("Items that lose their {field}: {count}."));
-    let remarks = losses
-        .chain(report.summary.notes)
-        .chain(report.problems.iter().map(ToString::to_string))
-        .collect();
+        .map_err(|error| failed(&error))?;
+    let remarks = remarks(&report);
     Ok(QueryReply::ItemsImported(Box::new(ItemImport {
         file,
         dry_run,
@@ -61,59 +55,24 @@ pub async fn handle_query(
     })))
 }
 
+/// Returns the data loss warnings, notes and problems of an import, without the terms of the command line.
+fn remarks(report: &ImportReport) -> Vec<String> {
+    let cleared = report.summary.cleared.iter();
+    let losses = cleared.map(|(field, count)| format!("Items that lose their {field}: {count}."));
+    // An unusable header is explained in terms of `--map`. The window asks for the columns itself.
+    let problems = report.problems.iter().map(ToString::to_string);
+    losses
+        .chain(report.summary.notes.iter().cloned())
+        .chain(problems.filter(|problem| !problem.contains("--map")))
+        .map(|remark| remark.replace('_', " "))
+        .collect()
+}
+
 /// Lists the CSV files that can be imported, newest first.
-///
-/// This searches USB drives, the home directory and its direct subdirectories, and the parent of the lane's
-/// data directory.
 fn files(dir: &Path) -> Vec<String> {
-    let places = [
-        (Some("/media".into()), 3),
-        (Some("/run/media".into()), 3),
-        (std::env::home_dir(), 1),
-        (dir.join("..").canonicalize().ok(), 0),
-    ];
-    let mut found = Vec::new();
-    for (place, depth) in places {
-        if let Some(place) = place {
-            collect(&place, depth, &mut found);
-        }
-    }
-    found.sort_by_cached_key(|file| {
-        (
-            Reverse(
-                file.metadata()
-                    .and_then(|metadata| metadata.modified())
-                    .ok(),
-            ),
-            file.clone(),
-        )
-    });
-    found.dedup();
+    let found = crate::production::find_user_files(dir, &[".csv", ".tsv", ".csv.gz"]);
     found
         .iter()
         .map(|file| file.display().to_string())
         .collect()
-}
-
-fn collect(dir: &Path, depth: u8, found: &mut Vec<PathBuf>) {
-    for entry in dir
-        .read_dir()
-        .into_iter()
-        .flatten()
-        .flatten()
-        .take(ENTRIES_MAX)
-    {
-        let name = entry.file_name().to_string_lossy().to_lowercase();
-        if name.starts_with('.') {
-            continue;
-        }
-        if [".csv", ".tsv", ".csv.gz"]
-            .iter()
-            .any(|end| name.ends_with(end))
-        {
-            found.push(entry.path());
-        } else if depth > 0 {
-            collect(&entry.path(), depth - 1, found);
-        }
-    }
 }

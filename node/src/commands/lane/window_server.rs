@@ -1,16 +1,14 @@
 //! The lane's side of the connection to its checkout window. The window may also be used to create the lane:
-//! see `run_setup`.
+//! see `first_run`.
 
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
-use api::{CommandRequest, LaneProblem, Query, QueryReply, RequestId, Update};
-use catalog::Reference;
+use api::{CommandResult, LaneProblem, NewStore, Query, QueryReply, SetupFault, Update};
 use lane::Lane;
-use ledger::StoreView;
-use model::{CardEvent, DrawerEvent, Event, SaleEvent, TrainingEvent};
+use model::{CardEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{Mutex, watch};
@@ -57,8 +55,8 @@ impl WindowServer {
         WindowServer { host, accepting }
     }
 
-    /// Disconnects the windows and closes the lane. Each window keeps its unanswered requests so that it can
-    /// resend them.
+    /// Disconnects the windows and closes the lane. Each window follows up on its unanswered commands once
+    /// the lane is back.
     pub async fn close(self) {
         self.accepting.iter().for_each(JoinHandle::abort);
         if let Some(running) = self.host.running.lock().await.take() {
@@ -94,21 +92,20 @@ impl Host {
     async fn receive_requests(
         self: &Arc<Self>,
         mut reader: LinkReader,
-        commands: UnboundedSender<(RequestId, CommandRequest)>,
+        commands: UnboundedSender<WindowRequest>,
         responses: UnboundedSender<Update>,
     ) -> io::Result<()> {
         loop {
             match reader.receive().await? {
-                WindowRequest::Command(request_id, request) => {
-                    drop(commands.send((request_id, request)))
-                }
                 WindowRequest::Query(request_id, query) => {
                     let (host, responses) = (self.clone(), responses.clone());
                     tokio::spawn(async move {
                         let reply = host.handle_query(query).await;
+                        let reply = reply.map_err(|problem| host.explain(problem));
                         let _ = responses.send(Update::Reply { request_id, reply });
                     });
                 }
+                command => drop(commands.send(command)),
             }
         }
     }
@@ -123,7 +120,7 @@ impl Host {
         let mut begun = self.lane.subscribe();
         let mut first = first_run::required_step(self.lane().ok().as_ref());
         if let Some(first) = first {
-            writer.send(&Update::FirstRun(first)).await?;
+            writer.send_update(&Update::FirstRun(first)).await?;
         }
         let lane = loop {
             if let Ok(lane) = self.lane() {
@@ -132,7 +129,7 @@ impl Host {
             tokio::select! {
                 biased;
                 _ = begun.changed() => {}
-                Some(update) = outbox.recv() => writer.send(&update).await?,
+                Some(update) = outbox.recv() => writer.send_update(&update).await?,
             }
         };
         // Dropping `tasks` aborts the task when this connection ends.
@@ -148,21 +145,21 @@ impl Host {
                     None
                 }
                 Some(update) = outbox.recv() => Some(update),
-                Ok(recorded) = events.recv() => update_for_event(&lane, &recorded.event),
+                Ok(recorded) = events.recv() => update_for_event(&recorded.event),
             };
             if view.has_changed().unwrap_or(false) {
                 let now = Arc::clone(&view.borrow_and_update());
-                writer.send(&Update::View(now)).await?;
+                writer.send_update(&Update::View(now)).await?;
             }
             // Employees can also arrive through an import, as in the demo. Setup is then no longer needed.
             let has_ended = first
                 .take_if(|_| first_run::required_step(Some(&lane)).is_none())
                 .is_some();
             if has_ended && !self.setup_requested.load(Ordering::SeqCst) {
-                writer.send(&Update::FirstRunFinished).await?;
+                writer.send_update(&Update::FirstRunFinished).await?;
             }
             if let Some(update) = update {
-                writer.send(&update).await?;
+                writer.send_update(&update).await?;
             }
         }
     }
@@ -170,55 +167,127 @@ impl Host {
     /// Executes commands one at a time, so that rapid scans stay in order.
     async fn execute_commands(
         self: Arc<Self>,
-        mut queue: UnboundedReceiver<(RequestId, CommandRequest)>,
+        mut queue: UnboundedReceiver<WindowRequest>,
         responses: UnboundedSender<Update>,
     ) {
-        while let Some((request_id, request)) = queue.recv().await {
+        while let Some(request) = queue.recv().await {
+            let request_id = request.request_id();
             let result = match self.lane() {
                 Ok(lane) => {
-                    let result = lane.execute(request).await;
+                    let result = execute(&lane, request).await;
                     lane.fresh_view().await;
                     result
                 }
                 Err(problem) => Err(problem),
             };
+            let result = result.map_err(|problem| self.explain(problem));
             let _ = responses.send(Update::CommandResult { request_id, result });
         }
     }
 
+    /// Logs a problem that has only a technical description, and replaces it with advice for the cashier.
+    fn explain(&self, mut problem: LaneProblem) -> LaneProblem {
+        if let LaneProblem::Unavailable { message } = &mut problem
+            && let Some(error) = i18n::only_details(message)
+        {
+            tracing::warn!(error, "a request from the window failed");
+            let locale = self.lane().map(|lane| lane.view().borrow().locale());
+            i18n::register::REQUEST_FAILED
+                .localize(locale.unwrap_or_default())
+                .clone_into(message);
+        }
+        problem
+    }
+
     fn lane(&self) -> Result<Lane, LaneProblem> {
         let lane = self.lane.borrow().clone();
-        lane.ok_or_else(|| unavailable_error("This register does not belong to a store yet."))
+        lane.ok_or_else(|| {
+            unavailable_error(i18n::details(
+                "this register does not belong to a store yet",
+            ))
+        })
     }
 
     async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
-        if matches!(query, Query::SetUp { .. } | Query::Join { .. }) {
-            let begun = self.run_setup(query).await;
-            return begun.map_err(|error| unavailable_error(format!("{error:#}.")));
-        }
         match query {
+            Query::MachineTimeZone => {
+                Ok(QueryReply::MachineTimeZone(first_run::machine_time_zone()))
+            }
+            Query::SetUp(new) => Ok(self
+                .set_up(*new)
+                .await
+                .unwrap_or_else(QueryReply::SetupFailed)),
+            Query::Join {
+                code,
+                lane_name,
+                language,
+            } => {
+                let join = first_run::join_lane(&self.args, code, lane_name, language);
+                let joined = self
+                    .ensure_lane(&mut *self.running.lock().await, join)
+                    .await;
+                Ok(joined.map_or_else(QueryReply::SetupFailed, |_| QueryReply::Joined))
+            }
             Query::ItemFiles | Query::ImportItems { .. } => {
                 super::item_import::handle_query(&self.lane()?, &self.args.dir, query).await
+            }
+            Query::Devices { request } => {
+                let lane = self.lane()?;
+                let devices = self
+                    .running
+                    .lock()
+                    .await
+                    .as_ref()
+                    .map(|it| it.devices.clone());
+                let closing = i18n::register::SHUTTING_DOWN.localize(lane.view().borrow().language);
+                let devices = devices.ok_or_else(|| unavailable_error(closing))?;
+                devices
+                    .handle(&lane, request)
+                    .await
+                    .map(QueryReply::Devices)
             }
             query => self.lane()?.handle_query(query).await,
         }
     }
 
-    async fn run_setup(&self, query: Query) -> anyhow::Result<QueryReply> {
-        self.setup_requested.store(true, Ordering::SeqCst);
+    async fn set_up(&self, new: NewStore) -> Result<QueryReply, SetupFault> {
         let mut running = self.running.lock().await;
-        let lane = match self.lane() {
-            Ok(lane) => lane,
-            Err(_) => running
-                .insert(first_run::create_or_join(&self.args, &query).await?)
-                .lane
-                .clone(),
-        };
-        self.lane.send_replace(Some(lane.clone()));
+        let create = first_run::create_lane(&self.args, &new);
+        let lane = self.ensure_lane(&mut running, create).await?;
         match first_run::required_step(Some(&lane)) {
-            Some(_) => first_run::set_up_store(&lane, query).await,
+            Some(_) => first_run::set_up_store(&lane, new).await,
             None => Ok(QueryReply::Joined),
         }
+    }
+
+    /// Returns the lane, after running `start` if there is none yet.
+    async fn ensure_lane(
+        &self,
+        running: &mut Option<RunningLane>,
+        start: impl Future<Output = Result<RunningLane, SetupFault>>,
+    ) -> Result<Lane, SetupFault> {
+        self.setup_requested.store(true, Ordering::SeqCst);
+        if let Ok(lane) = self.lane() {
+            return Ok(lane);
+        }
+        let lane = running.insert(start.await?).lane.clone();
+        self.lane.send_replace(Some(lane.clone()));
+        Ok(lane)
+    }
+}
+
+/// Executes a command. If its deadline has passed, as when this process was frozen, it is only looked up.
+async fn execute(lane: &Lane, mut request: WindowRequest) -> CommandResult {
+    if matches!(request, WindowRequest::CommandBefore(.., deadline) if SystemTime::now() > deadline)
+    {
+        request = request.expired();
+    }
+    match request {
+        WindowRequest::Command(_, request) | WindowRequest::CommandBefore(_, request, _) => {
+            lane.execute(request).await
+        }
+        WindowRequest::Lookup(_, id) => lane.look_up_command(id).await,
+        WindowRequest::Query(..) => unreachable!("queries are not queued"),
     }
 }
 
@@ -228,19 +297,10 @@ pub(super) fn unavailable_error(message: impl Into<String>) -> LaneProblem {
 }
 
 /// Converts an event into an update for the window. An event is converted only if it carries information that
-/// is not in the view, such as a Z report or the reason a card was declined.
-fn update_for_event(lane: &Lane, event: &Event) -> Option<Update> {
+/// is not in the view, such as the reason a card was declined.
+fn update_for_event(event: &Event) -> Option<Update> {
     match event {
-        Event::Training(TrainingEvent::Training { event }) => update_for_event(lane, event),
-        Event::Drawer(DrawerEvent::ReportedZ {
-            number, report, at, ..
-        }) => {
-            let settings = lane
-                .read_tentative(|tables| Ok(StoreView::new(tables).settings()))
-                .ok()?;
-            let document = lane.z_report_document(*number, report, *at, &settings, false);
-            Some(Update::ReportZ(devices::render_text(&document)))
-        }
+        Event::Training(TrainingEvent::Training { event }) => update_for_event(event),
         Event::Sale(SaleEvent::Surrendered { .. })
         | Event::Card(CardEvent::CardResponded { .. }) => {
             Some(Update::TerminalEvent(Box::new(event.clone())))

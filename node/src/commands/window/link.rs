@@ -8,12 +8,13 @@
 use std::io;
 use std::net::Ipv4Addr;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use api::{CommandRequest, Query, RequestId};
 use providers::Random;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -28,7 +29,32 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 #[serde(rename_all = "kebab-case")]
 pub enum WindowRequest {
     Command(RequestId, CommandRequest),
+    /// A command that must not be executed after the deadline. The window and the lane share a clock.
+    CommandBefore(RequestId, CommandRequest, SystemTime),
+    /// Asks for the result of the command with this id, without executing it.
+    Lookup(RequestId, String),
     Query(RequestId, Query),
+}
+
+impl WindowRequest {
+    pub fn request_id(&self) -> RequestId {
+        match self {
+            WindowRequest::Command(id, _)
+            | WindowRequest::CommandBefore(id, ..)
+            | WindowRequest::Lookup(id, _)
+            | WindowRequest::Query(id, _) => *id,
+        }
+    }
+
+    /// Turns a command that must not run late into a lookup of its result. Other requests are unchanged.
+    pub fn expired(self) -> WindowRequest {
+        match self {
+            WindowRequest::CommandBefore(id, request, _) => {
+                WindowRequest::Lookup(id, request.id.unwrap_or_default())
+            }
+            request => request,
+        }
+    }
 }
 
 /// The port and secrets that a window needs to connect to a lane.
@@ -119,6 +145,28 @@ impl LinkWriter {
         let mut line = serde_json::to_vec(message)?;
         line.push(b'\n');
         self.0.write_all(&line).await
+    }
+
+    /// Sends an update without the technical [`i18n::details()`] in its texts. Every update passes through
+    /// here, so that OS errors and commands never reach the screen.
+    pub async fn send_update(&mut self, update: &api::Update) -> io::Result<()> {
+        let mut line = serde_json::to_string(update)?;
+        if i18n::has_details(&line) {
+            let mut value = serde_json::from_str(&line)?;
+            remove_details(&mut value);
+            line = value.to_string();
+        }
+        line.push('\n');
+        self.0.write_all(line.as_bytes()).await
+    }
+}
+
+fn remove_details(value: &mut Value) {
+    match value {
+        Value::String(text) if i18n::has_details(text) => *text = i18n::without_details(text),
+        Value::Array(values) => values.iter_mut().for_each(remove_details),
+        Value::Object(fields) => fields.values_mut().for_each(remove_details),
+        _ => {}
     }
 }
 

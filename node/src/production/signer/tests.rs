@@ -127,7 +127,10 @@ async fn sell(lane: &RunningLane) -> String {
     execute(lane, Command::Item(ItemCommand::Scan { code, quantity })).await;
     execute(
         lane,
-        Command::Tender(TenderCommand::TenderCash { amount: None }),
+        Command::Tender(TenderCommand::TenderCash {
+            amount: None,
+            expect: None,
+        }),
     )
     .await;
     let last = lane.lane.working_register().last_receipt;

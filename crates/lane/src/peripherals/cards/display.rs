@@ -54,7 +54,7 @@ impl CustomerDisplay {
         let settings = self.state.read(|tables| StoreView::new(tables).settings());
         let settings = settings.ok()?;
         let rows = match totals {
-            Some(totals) => devices::customer_display_rows(totals, settings.language),
+            Some(totals) => devices::customer_display_rows(totals, settings.locale()),
             None => vec![settings.store_name.clone()],
         };
         if rows == self.rows {

@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use catalog::{Reference, Settings};
+use catalog::{EmployeeId, Reference, Settings};
 use devices::{
-    Bitmap, Document, DocumentTitle, PrintKind, ReceiptAttachment, ReceiptStyle, ReportHeader,
-    ReportKind, ReportNames,
+    Bitmap, Document, DocumentTitle, PrintKind, ReceiptAttachment, ReceiptStyle, RefundSlip,
+    ReportHeader, ReportKind, ReportNames,
 };
+use i18n::printout;
 use ledger::{StoreView, TableError};
-use model::{
-    CartEvent, DrawerEvent, Event, LocalTime, Receipt, SaleEvent, Tally, Tender, TrainingEvent,
-};
+use model::{DrawerEvent, Event, LocalTime, Receipt, SaleEvent, Tally, TrainingEvent};
 use promotions::PromotionFile;
 
 use super::{ReprintLog, Signatures};
+use crate::StoreDay;
 use crate::tentative::TentativeReader;
 
 /// Lays out the documents that are printed automatically.
@@ -55,7 +55,7 @@ impl Layout {
                 let receipt = is_printed.then(|| {
                     self.reprint_log
                         .record_receipt(&receipt.id, Some(&receipt.id));
-                    let title = DocumentTitle::Receipt(&receipt.id).localize(style.language);
+                    let title = DocumentTitle::Receipt(&receipt.id).localize(style.locale);
                     (title, devices::receipt_document(receipt, &style))
                 });
                 receipt.into_iter().chain(due).collect()
@@ -63,15 +63,12 @@ impl Layout {
             Event::Sale(SaleEvent::Suspended {
                 ticket, open, at, ..
             }) => {
-                let Settings {
-                    store_name,
-                    language,
-                    ..
-                } = self.settings();
+                let settings = self.settings();
+                let (store_name, locale) = (&settings.store_name, settings.locale());
                 let document =
-                    devices::suspend_ticket_document(ticket, open, &store_name, *at, language);
+                    devices::suspend_ticket_document(ticket, open, store_name, *at, locale);
                 vec![(
-                    DocumentTitle::SuspendTicket(ticket).localize(language),
+                    DocumentTitle::SuspendTicket(ticket).localize(locale),
                     document,
                 )]
             }
@@ -80,7 +77,7 @@ impl Layout {
             }) => {
                 let reprint = self.reprint_log.record_z_report(*number);
                 let settings = self.settings();
-                let title = DocumentTitle::ReportZ(*number).localize(settings.language);
+                let title = DocumentTitle::ReportZ(*number).localize(settings.locale());
                 let names = self.read_report_names(report);
                 let document = z_report_document(
                     *number,
@@ -93,8 +90,57 @@ impl Layout {
                 );
                 vec![(title, document)]
             }
+            Event::Drawer(event) => self.drawer_documents(event),
             _ => Vec::new(),
         }
+    }
+
+    /// Returns the slip for a refunded prepayment, or the store's Z report.
+    fn drawer_documents(&self, event: &DrawerEvent) -> Vec<(String, Document)> {
+        let read = self.state.read(|tables| {
+            let store = StoreView::new(tables);
+            let settings = store.settings();
+            let name = |id: &EmployeeId| store.employee(id).map_or(id.to_string(), |of| of.name);
+            match event {
+                DrawerEvent::PrepaymentRefunded {
+                    tenders,
+                    cashier,
+                    by,
+                    at,
+                    ..
+                } => {
+                    let slip = RefundSlip {
+                        store_name: &settings.store_name,
+                        lane_name: &self.lane_name,
+                        tenders,
+                        cashier_name: &name(cashier),
+                        approver_name: &name(by),
+                        at: *at,
+                    };
+                    let title = printout::PREPAYMENT_REFUND.localize(settings.locale());
+                    Ok(vec![(title.to_owned(), slip.lay_out(settings.locale()))])
+                }
+                DrawerEvent::StoreClosed {
+                    day,
+                    lanes,
+                    unreplicated_receipts,
+                    at,
+                    ..
+                } => {
+                    let report = StoreDay::read(&store, *day, lanes, *unreplicated_receipts)?;
+                    let names = report_names(&report.sum, &store)?;
+                    let document = report.lay_out(&settings, &names, *at, &self.reprint_log);
+                    Ok(vec![(report.title(settings.locale()), document)])
+                }
+                _ => Ok(Vec::new()),
+            }
+        });
+        let read = read.map_err(|error| error.to_string());
+        let documents = read.and_then(|read| read.map_err(|error: TableError| error.to_string()));
+        documents.unwrap_or_else(|error| {
+            tracing::warn!(%error, "failed to read the store's data; a document was not printed");
+            Vec::new()
+        })
     }
 
     fn read_report_names(&self, report: &Tally) -> ReportNames {
@@ -133,7 +179,7 @@ pub fn z_report_document(
         kind: ReportKind::Z(number),
         lane_name: lane_name.to_owned(),
         at,
-        language: settings.language,
+        locale: settings.locale(),
         reprint,
         names,
     };
@@ -178,7 +224,7 @@ pub fn attachment_document(
     style: &ReceiptStyle,
 ) -> Option<(String, Document)> {
     let document = attachment.build_document(receipt, style)?;
-    let title = DocumentTitle::Attachment(attachment, &receipt.id).localize(style.language);
+    let title = DocumentTitle::Attachment(attachment, &receipt.id).localize(style.locale);
     Some((title, document))
 }
 
@@ -188,11 +234,11 @@ pub fn receipt_style(settings: Settings, kind: PrintKind) -> ReceiptStyle {
     // The logo was validated before the settings took effect.
     let logo = (!logo.is_empty()).then(|| Bitmap::from_base64(logo));
     ReceiptStyle {
-        address: settings.address,
+        locale: settings.locale(),
+        address: settings.receipt_header(),
         footer: settings.receipt_footer,
         logo: logo.and_then(Result::ok),
         qr: settings.receipt_qr,
-        language: settings.language,
         kind,
     }
 }
@@ -202,25 +248,6 @@ pub fn waits_for_signature(event: &Event) -> bool {
     match event {
         Event::Sale(SaleEvent::Completed { receipt, .. }) => Signatures::is_pending(receipt),
         Event::Training(TrainingEvent::Training { event }) => waits_for_signature(event),
-        _ => false,
-    }
-}
-
-/// Whether this event opens the cash drawer. The drawer never opens in training mode.
-pub fn opens_drawer(event: &Event) -> bool {
-    match event {
-        Event::Cart(CartEvent::Tendered { tender, .. }) => matches!(
-            tender,
-            Tender::Cash { .. }
-                | Tender::ForeignCash { .. }
-                | Tender::Check { .. }
-                | Tender::Voucher { .. }
-        ),
-        Event::Drawer(DrawerEvent::NoSale { .. })
-        | Event::Drawer(DrawerEvent::CashMoved { .. })
-        | Event::Drawer(DrawerEvent::DrawerOpened { .. })
-        | Event::Cart(CartEvent::TenderVoided { .. })
-        | Event::Cart(CartEvent::TendersCanceled { .. }) => true,
         _ => false,
     }
 }

@@ -133,6 +133,16 @@ impl PrintQueue {
         queue
     }
 
+    /// Prepares the queue for a different printer, with `printing_from` as in [`PrintQueue::open`]. A job that
+    /// the old printer has started becomes a reprint.
+    pub fn change_printer(&mut self, printing_from: Option<Seq>) {
+        for job in &mut self.state.jobs {
+            job.reprint |= std::mem::take(&mut job.info.started);
+        }
+        self.state.through = printing_from.map(|end| self.state.through.unwrap_or(end));
+        self.save();
+    }
+
     pub fn last_processed_seq(&self) -> Option<Seq> {
         self.state.through
     }

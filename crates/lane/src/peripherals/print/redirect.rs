@@ -16,10 +16,10 @@ use providers::{NetworkError, PeerId, StreamClass};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use wire::{ForwardedPrintJob, LaneRequest, LaneResponse};
 
-use super::{PrintHandle, PrintJobInfo, RedirectBatch, RedirectOutcome};
+use super::{PrintHandle, PrintJobInfo, ReceiptPrinter, RedirectBatch, RedirectOutcome};
 use crate::Core;
 use crate::cluster::rpc_client::RpcError;
 
@@ -192,7 +192,10 @@ impl PrintRedirector {
     }
 
     /// Redirects stuck jobs automatically if the store's settings enable that. Runs until the lane closes.
-    pub async fn run(self) {
+    pub async fn run(self, mut printer: watch::Receiver<Option<Arc<dyn ReceiptPrinter>>>) {
+        if printer.wait_for(Option::is_some).await.is_err() {
+            return;
+        }
         let mut since = None;
         loop {
             self.core.clock.sleep(POLL_INTERVAL).await;

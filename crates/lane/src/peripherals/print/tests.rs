@@ -8,7 +8,6 @@ use providers::SharedDisk;
 use storage::FileDisk;
 
 use super::PrintProgress;
-use super::documents::opens_drawer;
 use super::queue::{JOBS_MAX, JobOrigin, PrintQueue, QueueFull};
 
 fn folder() -> tempfile::TempDir {
@@ -270,11 +269,11 @@ fn a_file_from_a_newer_release_is_quarantined() {
 fn the_drawer_opens_for_tenders_that_are_kept_in_it() {
     let check = |event: &str, expected: bool| {
         let event: Event = serde_json::from_str(event).unwrap();
-        assert_eq!(opens_drawer(&event), expected, "{event:?}");
+        assert_eq!(event.opens_drawer(), expected, "{event:?}");
         let event = Event::Training(TrainingEvent::Training {
             event: Box::new(event),
         });
-        assert!(!opens_drawer(&event), "{event:?}");
+        assert!(!event.opens_drawer(), "{event:?}");
     };
     let money = money::Money::from_minor(500, money::Currency::USD);
     let tendered = |tender: &Tender| {

@@ -1,0 +1,132 @@
+//! First-time setup and the store details that a manager can edit later.
+//!
+//! The window and the lane validate input with the same functions. The lane reports a [`SetupFault`] instead
+//! of a message, because a lane that has no store yet has no language either.
+
+use catalog::{Country, Language, TaxId, contains_card_data};
+use model::Pin;
+use money::Rate;
+use serde::{Deserialize, Serialize};
+
+/// The maximum length of a name, an address line or a tax number, in characters.
+const LINE_CHARS_MAX: usize = 80;
+const FOOTER_CHARS_MAX: usize = 400;
+const ADDRESS_LINES_MAX: usize = 8;
+
+/// The input for setting up a store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewStore {
+    pub name: String,
+    pub address: Vec<String>,
+    pub tax_number: String,
+    /// An ISO 3166-1 alpha-2 code.
+    pub country: String,
+    /// An IANA time zone.
+    pub time_zone: String,
+    pub language: Language,
+    /// The standard tax rate, followed by any reduced rates.
+    pub tax_rates: Vec<Rate>,
+    /// Whether prices include tax.
+    pub tax_included: bool,
+    /// The name of the owner, who becomes the first manager.
+    pub owner_name: String,
+    pub pin: Pin,
+    pub with_sample_data: bool,
+}
+
+impl NewStore {
+    /// Checks everything but the time zone, which only the lane can look up.
+    pub fn validate(&self) -> Result<Country, SetupFault> {
+        let country = Country::find(&self.country).ok_or(SetupFault::Country)?;
+        require(!self.tax_rates.is_empty(), SetupFault::TaxRates)?;
+        validate_header(&self.name, &self.address, &self.tax_number)?;
+        require(is_name(&self.owner_name), SetupFault::OwnerName)?;
+        require(self.pin.check_new().is_ok(), SetupFault::Pin)?;
+        Ok(country)
+    }
+}
+
+/// The settings that a manager can edit at a register.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoreDetails {
+    pub name: String,
+    pub address: Vec<String>,
+    pub tax_number: String,
+    pub receipt_footer: String,
+    /// An IANA time zone.
+    pub time_zone: String,
+    pub language: Language,
+    /// The idle time after which a register locks, in minutes. 0 disables locking.
+    pub lock_after_minutes: u32,
+    pub taxes: Vec<StoreTax>,
+}
+
+impl StoreDetails {
+    /// Checks everything but the time zone, which only the lane can look up.
+    pub fn validate(&self) -> Result<(), SetupFault> {
+        validate_header(&self.name, &self.address, &self.tax_number)?;
+        let is_footer = is_text(&self.receipt_footer, FOOTER_CHARS_MAX);
+        require(is_footer, SetupFault::ReceiptFooter)
+    }
+}
+
+/// A tax category in the [`StoreDetails`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoreTax {
+    /// `None` for a category that is being added.
+    pub id: Option<TaxId>,
+    pub name: String,
+    pub rate: Rate,
+    /// Whether the rate is the sum of several authorities' rates. Only an import can change such a tax.
+    pub is_combined: bool,
+}
+
+/// The reason why setup, joining or saving the store details failed. Nothing was changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SetupFault {
+    Country,
+    /// The store already has prices in another currency than the country's.
+    Currency,
+    TimeZone,
+    TaxRates,
+    StoreName,
+    Address,
+    TaxNumber,
+    ReceiptFooter,
+    OwnerName,
+    /// The PIN is malformed or too easy to guess.
+    Pin,
+    RegisterName,
+    /// The invitation code is malformed, unknown, expired or used.
+    JoinCode,
+    /// No lane of the store responded on this network.
+    StoreNotFound,
+    /// The store already has employees, or this lane is still catching up with it.
+    AlreadySetUp,
+    /// The data could not be written. The log has the cause.
+    NotSaved,
+}
+
+fn require(is_valid: bool, fault: SetupFault) -> Result<(), SetupFault> {
+    if is_valid { Ok(()) } else { Err(fault) }
+}
+
+fn is_text(text: &str, chars_max: usize) -> bool {
+    text.chars().count() <= chars_max && !contains_card_data(text)
+}
+
+/// Returns whether `text` can be the name of a store, a register or a person.
+pub fn is_name(text: &str) -> bool {
+    !text.trim().is_empty() && is_text(text, LINE_CHARS_MAX)
+}
+
+fn validate_header(name: &str, address: &[String], tax_number: &str) -> Result<(), SetupFault> {
+    require(is_name(name), SetupFault::StoreName)?;
+    let is_address = address.len() <= ADDRESS_LINES_MAX
+        && address.iter().all(|line| is_text(line, LINE_CHARS_MAX));
+    require(is_address, SetupFault::Address)?;
+    // A tax number is not checked for card data, because some, such as a French SIRET, pass the Luhn check.
+    let is_tax_number = tax_number.chars().count() <= LINE_CHARS_MAX;
+    require(is_tax_number, SetupFault::TaxNumber)
+}

@@ -1,0 +1,69 @@
+//! The tenders that a store accepts.
+
+use std::collections::BTreeSet;
+
+use catalog::{ForeignRate, Settings, TenderRule};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// How a register takes cards.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CardTerminalKind {
+    #[default]
+    None,
+    /// The lane sends each amount to its terminal.
+    Integrated,
+    /// The cashier enters the amount on a separate terminal and confirms the outcome.
+    Standalone,
+}
+
+/// The tender settings that a manager can change at the register. See [`Settings`] for their meaning.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PaymentTypes {
+    pub standalone_terminal: bool,
+    pub disabled: BTreeSet<String>,
+    pub custom: Vec<String>,
+}
+
+/// The tenders that a register can offer.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TenderOptions {
+    pub terminal: CardTerminalKind,
+    /// The optional tender kinds that work in this store unless they are turned off. EBT needs a rule, points
+    /// need a value, and foreign cash needs an exchange rate.
+    pub available: Vec<String>,
+    pub types: PaymentTypes,
+    pub foreign_rates: Vec<ForeignRate>,
+}
+
+impl TenderOptions {
+    pub fn new(settings: &Settings, has_integrated_terminal: bool) -> TenderOptions {
+        let is_available = |kind: &&str| match *kind {
+            "ebt" => (settings.tenders.get(*kind)).is_some_and(TenderRule::is_restricted),
+            "points" => settings.points.value_minor > 0,
+            "foreign-cash" => !settings.foreign_cash.is_empty(),
+            _ => true,
+        };
+        let available = TenderRule::OPTIONAL_KINDS.into_iter().filter(is_available);
+        TenderOptions {
+            terminal: match (has_integrated_terminal, settings.standalone_terminal) {
+                (true, _) => CardTerminalKind::Integrated,
+                (false, true) => CardTerminalKind::Standalone,
+                (false, false) => CardTerminalKind::None,
+            },
+            available: available.map(str::to_owned).collect(),
+            types: PaymentTypes {
+                standalone_terminal: settings.standalone_terminal,
+                disabled: settings.disabled_tenders.clone(),
+                custom: settings.custom_tenders.clone(),
+            },
+            foreign_rates: settings.foreign_cash.clone(),
+        }
+    }
+
+    /// Returns whether customers can pay with an optional tender kind, such as `check`.
+    pub fn accepts(&self, kind: &str) -> bool {
+        self.available.iter().any(|known| known == kind) && !self.types.disabled.contains(kind)
+    }
+}

@@ -1,0 +1,184 @@
+//! Adds and changes employees, and replaces a manager's forgotten PIN with the store's recovery code.
+//!
+//! These changes are change sets, so they need no quorum. Employees are never deleted, so their past actions
+//! stay attributed to them.
+
+use std::collections::BTreeSet;
+
+use api::{EmployeeEdit, EmployeeSummary, LaneProblem, QueryReply, RecoveryCode};
+use catalog::{Employee, EmployeeId, Record, Role};
+use ledger::{Credential, CredentialHolder, Edit, StoreView};
+use model::{Pin, Refusal};
+
+use crate::Lane;
+use crate::register::inputs::Input;
+use crate::replies::unavailable;
+
+const NAME_CHARS_MAX: usize = 60;
+
+impl Lane {
+    fn employees(&self) -> Result<Vec<Employee>, LaneProblem> {
+        let all = self.read_tentative(|tables| StoreView::new(tables).employees());
+        all.map_err(unavailable)
+    }
+
+    /// Returns the employee with this id, even if they have left.
+    pub fn find_employee(&self, id: &EmployeeId) -> Result<Employee, LaneProblem> {
+        let found = self.employees()?.into_iter().find(|one| one.id == *id);
+        let employee = id.to_string();
+        found.ok_or_else(|| self.refusal_problem(Refusal::UnknownEmployee { employee }))
+    }
+
+    /// Lists the employees by name. Only a manager sees those who have left.
+    pub(crate) fn list_employees(&self) -> Result<QueryReply, LaneProblem> {
+        let is_manager = self.require_role(Role::Manager).is_ok();
+        let mut all = self.employees()?;
+        all.retain(|one| is_manager || !one.left);
+        all.sort_by_key(|one| (one.left, one.name.to_lowercase()));
+        let all = all.into_iter().map(EmployeeSummary::from);
+        Ok(QueryReply::Employees(all.collect()))
+    }
+
+    /// Adds or changes an employee on behalf of `author`, who must already be authorized. Fails if the store
+    /// would be left without a manager.
+    pub async fn save_employee(
+        &self,
+        author: &EmployeeId,
+        edit: EmployeeEdit,
+    ) -> Result<EmployeeSummary, LaneProblem> {
+        let refuse = |refusal| Err(self.refusal_problem(refusal));
+        let name: String = edit.name.trim().chars().take(NAME_CHARS_MAX).collect();
+        if name.is_empty() {
+            return refuse(Refusal::EmployeeNameNeeded);
+        }
+        if catalog::contains_card_data(&name) {
+            return refuse(Refusal::CardData);
+        }
+        let all = self.employees()?;
+        let before = edit.id.map(|id| self.find_employee(&id)).transpose()?;
+        let pin_hash = match (&edit.pin, &before) {
+            (Some(pin), _) => self.hash_new_pin(pin)?,
+            (None, Some(before)) => before.pin_hash.clone(),
+            (None, None) => return refuse(Refusal::BadPin),
+        };
+        let employee = Employee {
+            id: before.map_or_else(|| self.next_employee_id(&all), |before| before.id),
+            name,
+            role: edit.role,
+            pin_hash,
+            left: !edit.is_active,
+        };
+        let others = all.iter().filter(|other| other.id != employee.id);
+        let has_manager = others.chain([&employee]).any(Employee::is_active_manager);
+        if !has_manager && all.iter().any(Employee::is_active_manager) {
+            return refuse(Refusal::LastManager);
+        }
+        let mut change = Edit::new(author.to_string(), vec![Record::Employee(employee.clone())]);
+        // Revoke the badge, so that it does not work again if the employee is rehired.
+        let badge = CredentialHolder::Employee(employee.id.clone());
+        let badges = self.read_tentative(|tables| StoreView::new(tables).credentials());
+        if employee.left && badges.map_err(unavailable)?.contains_key(&badge) {
+            change.credentials.push((badge, None));
+        }
+        self.edit(change).await.map_err(unavailable)?;
+        Ok(employee.into())
+    }
+
+    /// Returns an unused id. It starts with this lane's number, so that lanes that cannot reach each other do
+    /// not assign the same id.
+    fn next_employee_id(&self, all: &[Employee]) -> EmployeeId {
+        let taken: BTreeSet<&str> = all.iter().map(|one| one.id.0.as_str()).collect();
+        let lane = self.identity().number;
+        let mut ids = (1..=taken.len() + 1).map(|index| format!("{lane}{index:02}"));
+        let id = ids.find(|id| !taken.contains(id.as_str()));
+        EmployeeId(id.expect("there are more candidates than employees"))
+    }
+
+    fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {
+        pin.check_new().map_err(|why| self.refusal_problem(why))?;
+        Ok((self.shared.pin_hasher)(
+            pin,
+            self.providers().random.as_ref(),
+        ))
+    }
+
+    /// Creates a recovery code on behalf of `author`, who must already be authorized. The previous code stops
+    /// working.
+    pub async fn issue_recovery_code(&self, author: &str) -> Result<String, LaneProblem> {
+        let code = self.edit_with_new_code(Edit::new(author, Vec::new())).await;
+        code.map(|code| code.0)
+    }
+
+    /// Journals an edit and a new recovery code in one change set.
+    async fn edit_with_new_code(&self, mut edit: Edit) -> Result<RecoveryCode, LaneProblem> {
+        let code = RecoveryCode::from_random(self.providers().random.next_id());
+        let credential = Credential::new(&code.normalized(), BTreeSet::new());
+        edit.credentials = vec![(CredentialHolder::Recovery, Some(credential))];
+        self.edit(edit).await.map_err(unavailable)?;
+        Ok(code)
+    }
+
+    fn is_recovery_code(&self, code: &RecoveryCode) -> Result<bool, LaneProblem> {
+        let secret = code.normalized();
+        let holder =
+            self.read_tentative(|tables| StoreView::new(tables).credential_holder(&secret));
+        Ok(holder.map_err(unavailable)? == Some(CredentialHolder::Recovery))
+    }
+
+    /// Sets a manager's PIN with the recovery code, and returns the code that replaces it.
+    pub(crate) async fn recover_pin(
+        &self,
+        code: &RecoveryCode,
+        employee: EmployeeId,
+        pin: &Pin,
+    ) -> Result<QueryReply, LaneProblem> {
+        let _turn = self.shared.recovery_turn.lock().await;
+        let pin_hash = self.hash_new_pin(pin)?;
+        // Journal the use of the code first, so that a crash cannot hide it.
+        let attempt = Input::RecoverPin {
+            employee: employee.clone(),
+            is_code_correct: self.is_recovery_code(code)?,
+        };
+        self.shared.register.submit(attempt).await?;
+        let changed = Employee {
+            pin_hash,
+            ..self.find_employee(&employee)?
+        };
+        let edit = Edit::new(employee.0, vec![Record::Employee(changed)]);
+        Ok(QueryReply::RecoveryCode(
+            self.edit_with_new_code(edit).await?,
+        ))
+    }
+
+    /// Answers a request for a new recovery code from the manager at this register.
+    pub(crate) async fn replace_recovery_code(&self) -> Result<QueryReply, LaneProblem> {
+        let manager = self.require_role(Role::Manager)?.employee;
+        let code = self.issue_recovery_code(&manager.0).await?;
+        Ok(QueryReply::RecoveryCode(RecoveryCode(code)))
+    }
+
+    /// Answers a request to save an employee from the manager at this register.
+    pub(crate) async fn edit_employee(
+        &self,
+        edit: EmployeeEdit,
+    ) -> Result<QueryReply, LaneProblem> {
+        let manager = self.require_role(Role::Manager)?.employee;
+        let saved = self.save_employee(&manager, edit).await?;
+        Ok(QueryReply::EmployeeSaved(saved))
+    }
+
+    /// Prints the current recovery code. The caller supplies it, because the store has only its hash.
+    pub(crate) async fn print_recovery_code(
+        &self,
+        code: RecoveryCode,
+    ) -> Result<QueryReply, LaneProblem> {
+        self.require_role(Role::Manager)?;
+        if !self.is_recovery_code(&code)? {
+            return Err(self.refusal_problem(Refusal::WrongRecoveryCode));
+        }
+        let view = self.shared.view.borrow().clone();
+        let document = devices::recovery_code_document(&code.0, &view.store_name, view.language);
+        self.print_secret(document).await?;
+        Ok(QueryReply::Printing)
+    }
+}

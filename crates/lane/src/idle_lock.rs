@@ -1,0 +1,126 @@
+//! Locks the register when nobody has used it for a while.
+//!
+//! The time that a lane was not running counts as idle time. A lane that crashes and restarts at once
+//! therefore continues unlocked, but one that lost power overnight starts locked. A clean shutdown always
+//! locks the register.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use catalog::Reference;
+use ledger::StoreView;
+use model::LockReason;
+
+use crate::register::RegisterHandle;
+use crate::register::inputs::Input;
+use crate::start::Tasks;
+
+/// How often the idle time is checked. The register locks up to this much later than its setting says.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
+pub struct IdleLock {
+    register: RegisterHandle,
+    idle: Mutex<IdleTime>,
+}
+
+#[derive(Clone, Copy)]
+struct IdleTime {
+    /// The last activity or the start of this process, on the monotonic clock.
+    since: Duration,
+    /// How long the register had been idle when this process started. Zero after any activity.
+    before_start: Duration,
+}
+
+impl IdleTime {
+    fn at(self, now: Duration) -> Duration {
+        now.saturating_sub(self.since)
+            .saturating_add(self.before_start)
+    }
+}
+
+impl IdleLock {
+    /// Starts watching a register whose last event was journaled at the wall-clock time `last_event_ms`. If
+    /// that is too long ago, the register is locked before this returns.
+    pub async fn start(
+        register: RegisterHandle,
+        last_event_ms: u64,
+        tasks: &mut Tasks,
+    ) -> Arc<IdleLock> {
+        let clock = register.sources.core.clock.clone();
+        // If the clock cannot be trusted, the lane may have been off for any length of time.
+        let before_start = if register.sources.core.time.is_in_doubt() {
+            Duration::MAX
+        } else {
+            Duration::from_millis(clock.wall_ms().saturating_sub(last_event_ms))
+        };
+        let since = clock.monotonic_time();
+        let idle = Mutex::new(IdleTime {
+            since,
+            before_start,
+        });
+        let lock = Arc::new(IdleLock { register, idle });
+        lock.lock_if_idle(LockReason::Shutdown).await;
+        let watched = lock.clone();
+        tasks.spawn(async move {
+            loop {
+                clock.sleep(CHECK_INTERVAL).await;
+                watched.lock_if_idle(LockReason::Idle).await;
+            }
+        });
+        lock
+    }
+
+    /// Restarts the idle time.
+    pub fn record_activity(&self) {
+        *self.idle() = IdleTime {
+            since: self.register.sources.core.clock.monotonic_time(),
+            before_start: Duration::ZERO,
+        };
+    }
+
+    fn idle(&self) -> MutexGuard<'_, IdleTime> {
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn lock_if_idle(&self, reason: LockReason) {
+        let core = &self.register.sources.core;
+        let state = self.register.state.borrow().clone();
+        if state.register.cashier.is_none() || state.register.locked {
+            return;
+        }
+        // The cashier gets the full idle time to read the outcome of a card payment.
+        if reason == LockReason::Idle && state.register.cards.in_flight.is_some() {
+            return self.record_activity();
+        }
+        let settings = (core.tentative).read(|tables| StoreView::new(tables).settings());
+        let limit = settings
+            .ok()
+            .and_then(|settings| settings.idle_limit(core.identity.number));
+        let elapsed = self.idle().at(core.clock.monotonic_time());
+        if limit.is_some_and(|limit| elapsed >= limit)
+            && let Err(problem) = self.register.submit(Input::Lock(reason)).await
+        {
+            tracing::debug!(?problem, "the idle register could not be locked yet");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn time_spent_switched_off_counts_toward_the_limit() {
+        let minutes = |count: u64| Duration::from_secs(60 * count);
+        let mut settings = catalog::Settings::default();
+        let idle = IdleTime {
+            since: minutes(1),
+            before_start: minutes(8),
+        };
+        assert_eq!(Some(idle.at(minutes(3))), settings.idle_limit(1));
+        settings.self_checkout_lanes.insert(1);
+        assert_eq!(settings.idle_limit(1), None);
+        settings.lock_after_minutes = 0;
+        assert_eq!(settings.idle_limit(2), None);
+    }
+}

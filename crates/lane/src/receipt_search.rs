@@ -1,0 +1,76 @@
+//! Searches the store's receipts. One request does a bounded amount of work, and the window asks again to
+//! search further back, so a search never holds up a sale.
+
+use std::collections::BTreeSet;
+
+use api::{LaneProblem, ListedReceipt, QueryReply, ReceiptList, ReceiptSearch};
+use catalog::{CustomerField, CustomerId, Locale, Reference, Role};
+use ledger::{StoreView, TableError};
+
+use crate::Lane;
+use crate::replies::unavailable;
+
+/// The maximum number of receipts in one reply.
+const MATCHES_MAX: usize = 30;
+
+/// The maximum number of receipts that one request examines.
+const EXAMINED_MAX: usize = 200;
+
+impl Lane {
+    pub(crate) async fn search_receipts(
+        &self,
+        search: &ReceiptSearch,
+    ) -> Result<QueryReply, LaneProblem> {
+        self.require_role(Role::Cashier)?;
+        let locale = self.locale();
+        let found = self.query(|queries| find(&queries.store, search, locale));
+        let (list, customers) = found.map_err(unavailable)?;
+        // Finding receipts by a customer's name reveals what that customer bought.
+        self.audit_customer_access(Vec::from_iter(customers))
+            .await?;
+        Ok(QueryReply::Receipts(list))
+    }
+}
+
+/// Returns the matching receipts, and the customers whose names were needed for a match.
+fn find(
+    store: &StoreView<'_>,
+    search: &ReceiptSearch,
+    locale: Locale,
+) -> Result<(ReceiptList, BTreeSet<CustomerId>), TableError> {
+    let after = match &search.after {
+        Some(id) => store.sold_receipt(id, None)?.map(|sold| sold.receipt),
+        None => None,
+    };
+    let limit = if search.text.trim().is_empty() {
+        MATCHES_MAX + 1
+    } else {
+        EXAMINED_MAX
+    };
+    let receipts = store.recent_receipts(search.day.as_ref(), after.as_ref(), limit)?;
+    let (mut list, mut customers) = (ReceiptList::default(), BTreeSet::new());
+    let mut examined = 0;
+    for receipt in &receipts {
+        if list.receipts.len() == MATCHES_MAX {
+            break;
+        }
+        examined += 1;
+        list.next = Some(receipt.id.to_string());
+        if !search.matches(receipt, "", locale) {
+            let customer = receipt.customer.as_ref().and_then(|id| store.customer(id));
+            let named = customer.filter(|customer| {
+                search.matches(receipt, &customer.field_text(CustomerField::Name), locale)
+            });
+            let Some(customer) = named else {
+                continue;
+            };
+            customers.insert(customer.id);
+        }
+        let record = store.receipt(&receipt.id)?.unwrap_or_default();
+        list.receipts
+            .push(ListedReceipt::new(receipt, record.voided_by.is_some()));
+    }
+    list.next
+        .take_if(|_| examined == receipts.len() && examined < limit);
+    Ok((list, customers))
+}

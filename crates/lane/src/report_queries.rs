@@ -1,0 +1,225 @@
+//! Answers the window's queries for reports and for the end of day.
+//!
+//! Reports read totals that the ledger keeps up to date, never receipts, so their cost does not grow with the
+//! number of sales.
+
+use std::cmp::Reverse;
+
+use api::{
+    EndOfDayStatus, LaneProblem, LaneSales, PrintableReport, QueryReply, ReportFigures, StoreSales,
+};
+use catalog::{Permission, Reference as _, Settings};
+use devices::DocumentTitle;
+use i18n::missing;
+use ledger::{StoreView, TableError};
+use model::{
+    BusinessDay, CashierActivity, DrawerEvent, Event, ItemSales, LaneDayStatus, LocalTime,
+    Register, Sum, Tally, UncountedTakings,
+};
+use sale::StoreQueries as _;
+
+use crate::replies::unavailable;
+use crate::store_day::LaneDayData;
+use crate::{Lane, LaneError};
+
+const BEST_SELLERS_MAX: usize = 50;
+/// Best sellers are chosen from at most `ITEM_PAGES_MAX` pages of `ITEM_PAGE_SIZE` different items.
+const ITEM_PAGES_MAX: usize = 100;
+const ITEM_PAGE_SIZE: usize = 500;
+const WEEK_DAYS: usize = 7;
+/// The maximum number of suspended sales listed at the end of day.
+const SUSPENDED_MAX: usize = 100;
+
+/// Returns the number of receipts and the net sales.
+fn net_sales(tally: &Tally) -> Sum {
+    Sum {
+        count: tally.receipts.count,
+        amount: tally.sales().net,
+    }
+}
+
+/// Returns a lane's row in the store's report, unless it has been retired and sold nothing that day.
+fn lane_sales(lane: &LaneDayData, day: BusinessDay) -> Option<LaneSales> {
+    let state = &lane.state;
+    let is_finished = state.closed.is_some_and(|closed| closed >= day)
+        && state.open.or(state.unclosed).is_none_or(|open| open > day);
+    let status = match lane.status {
+        None if lane.report.is_none() => return None,
+        Some(status) if !is_finished => status,
+        _ => LaneDayStatus::Closed,
+    };
+    Some(LaneSales {
+        name: lane.record.name.clone(),
+        status,
+        sales: lane.report.as_ref().map(net_sales).unwrap_or_default(),
+    })
+}
+
+fn week_until(
+    store: &StoreView<'_>,
+    last: BusinessDay,
+    shows_closed_days: bool,
+) -> Result<Vec<(BusinessDay, Sum)>, TableError> {
+    let mut week = Vec::new();
+    for day in std::iter::successors(Some(last), |day| Some(day.previous())).take(WEEK_DAYS) {
+        if shows_closed_days || store.store_day(&day)?.is_none() {
+            let mut sum = Tally::default();
+            store
+                .tallies(&day)?
+                .iter()
+                .for_each(|(_, of)| sum.merge(of));
+            week.insert(0, (day, net_sales(&sum)));
+        }
+    }
+    Ok(week)
+}
+
+fn named_cashiers(
+    store: &StoreView<'_>,
+    day: BusinessDay,
+) -> Result<Vec<(String, CashierActivity)>, TableError> {
+    let mut cashiers = store.cashier_activity(&day)?;
+    for (label, _) in &mut cashiers {
+        if let Some(employee) = store.employee(&label.as_str().into()) {
+            *label = employee.name;
+        }
+    }
+    cashiers.sort_by_key(|(_, activity)| Reverse(activity.sales.amount));
+    Ok(cashiers)
+}
+
+impl Lane {
+    pub(crate) fn report_figures(&self, totals: &Tally) -> ReportFigures {
+        ReportFigures {
+            departments: self.report_names(totals).departments,
+            totals: totals.clone(),
+        }
+    }
+
+    /// Returns the whole store's sales on `day`, which defaults to this lane's current business day.
+    pub async fn store_sales(&self, day: Option<BusinessDay>) -> Result<StoreSales, LaneProblem> {
+        let settings = self.require_permission(Permission::ReportX)?;
+        let report = self.store_day(day)?;
+        let day = report.day;
+        let shows_closed_days = self.require_permission(Permission::ReportZ).is_ok();
+        let read = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            let week = week_until(&store, day, shows_closed_days)?;
+            Ok((week, named_cashiers(&store, day)?))
+        });
+        let (week, cashiers) = read.map_err(unavailable)?;
+        Ok(StoreSales {
+            day,
+            today: self.current_business_day(&settings),
+            is_closed: report.closed.is_some(),
+            figures: self.report_figures(&report.sum),
+            lanes: Vec::from_iter(report.lanes.iter().filter_map(|of| lane_sales(of, day))),
+            best_sellers: self.best_sellers(day).await.map_err(unavailable)?,
+            cashiers,
+            week,
+        })
+    }
+
+    async fn best_sellers(&self, day: BusinessDay) -> Result<Vec<ItemSales>, LaneError> {
+        let (mut best, mut after) = (Vec::<ItemSales>::new(), None::<String>);
+        for _ in 0..ITEM_PAGES_MAX {
+            let page = self.read_tentative(|tables| {
+                StoreView::new(tables).item_sales(&day, after.as_deref(), ITEM_PAGE_SIZE)
+            })?;
+            let Some((last, _)) = page.last() else {
+                break;
+            };
+            after = Some(last.clone());
+            let page = page.into_iter().map(|(_, sales)| sales);
+            best.extend(page.filter(|sales| sales.milli > 0));
+            best.sort_by_key(|sales| Reverse(sales.net_minor));
+            best.truncate(BEST_SELLERS_MAX);
+            tokio::task::yield_now().await;
+        }
+        Ok(best)
+    }
+
+    /// Returns how far this lane has come with its end of day.
+    pub fn end_of_day(&self) -> Result<EndOfDayStatus, LaneProblem> {
+        let settings = self.require_permission(Permission::ReportZ)?;
+        let register = self.working_register();
+        if register.is_training {
+            return Err(self.refusal_problem(model::Refusal::InTraining));
+        }
+        self.read_end_of_day(&register, &settings)
+            .map_err(unavailable)
+    }
+
+    fn read_end_of_day(
+        &self,
+        register: &Register,
+        settings: &Settings,
+    ) -> Result<EndOfDayStatus, LaneError> {
+        let day = sale::day_to_close(register, self.shared.view.borrow().now, settings);
+        let period = &register.period;
+        let has_money =
+            register.drawer.is_some() || register.uncounted != UncountedTakings::default();
+        let was_counted = period.over_short.count > 0;
+        let is_idle =
+            !has_money && !was_counted && period.receipts.count == 0 && register.day.is_none();
+        let (closed, unreplicated_receipts) = self.query(|queries| {
+            // An end of day that was interrupted before midnight can be finished the day after.
+            let is_current = |closed: &BusinessDay| {
+                *closed == day || (closed.next() == day && !queries.is_store_closed(closed))
+            };
+            let closed = queries.store.lane_day(self.identity().lane)?.closed;
+            let closed = closed.filter(|closed| is_idle && is_current(closed));
+            Ok((closed, queries.unreplicated_receipts()))
+        })?;
+        let z_report = match closed {
+            Some(_) => self.load_z_report(register.reports_z)?,
+            None => None,
+        };
+        let mut unfinished = self.open_sales()?;
+        unfinished.extend(self.suspended_sales(None, SUSPENDED_MAX)?);
+        Ok(EndOfDayStatus {
+            day: closed.unwrap_or(day),
+            unfinished,
+            counts: (was_counted && !has_money).then(|| period.counts.clone()),
+            unreplicated_receipts,
+            z_report: z_report.map(|(z, _)| (register.reports_z, self.report_figures(&z))),
+        })
+    }
+
+    fn load_z_report(&self, number: u64) -> Result<Option<(Box<Tally>, LocalTime)>, LaneError> {
+        Ok(match self.find_z_report(number)? {
+            Some(Event::Drawer(DrawerEvent::ReportedZ { report, at, .. })) => Some((report, at)),
+            _ => None,
+        })
+    }
+
+    /// Queues a report for printing.
+    pub(crate) async fn print_report(
+        &self,
+        report: PrintableReport,
+    ) -> Result<QueryReply, LaneProblem> {
+        let locale = self.locale();
+        let (title, document) = match report {
+            PrintableReport::X => {
+                let report = self.x_report()?;
+                (report.title(), report.lay_out_for_print())
+            }
+            PrintableReport::Z(number) => {
+                let settings = self.require_permission(Permission::ReportZ)?;
+                let found = self.load_z_report(number).map_err(unavailable)?;
+                let (report, at) =
+                    found.ok_or_else(|| self.localized_problem(missing::REPORT_Z))?;
+                let reprint = self.record_z_print(number);
+                let document = self.z_report_document(number, &report, at, &settings, reprint);
+                (DocumentTitle::ReportZ(number).localize(locale), document)
+            }
+            PrintableReport::Store(day) => {
+                let report = self.store_day(Some(day))?;
+                (report.title(locale), self.store_day_document(&report))
+            }
+        };
+        let queued = self.shared.peripherals.print.print(title, document).await;
+        queued.map_err(|error| self.problem_from_print_error(&error))?;
+        Ok(QueryReply::Printing)
+    }
+}

@@ -1,0 +1,170 @@
+//! The sample data that setup offers, and its removal.
+//!
+//! A sample item has the attribute [`MARKER`], and sample offers select items by that attribute alone. Any edit
+//! of the item removes the attribute. From then on it is the store's own: no sample offer applies to it, and
+//! removing the sample data keeps it.
+
+mod generate;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{LaneProblem, QueryReply};
+use catalog::{CustomerId, Department, Item, ItemId, Language, Record, Reference, Role};
+use ledger::{Edit, Fact, StoreView, TableError};
+use model::{CustomerEvent, Event, Refusal};
+
+use crate::Lane;
+use crate::register::search::PAGE_SIZE;
+use crate::replies::unavailable;
+
+pub(crate) use generate::records;
+
+/// The attribute of a sample item. Its value names the item's offer.
+const MARKER: &str = "lanemesh_sample";
+/// The reason that is recorded when a sample customer is erased.
+const ERASE_REASON: &str = "sample data";
+
+fn is_sample(item: &Item) -> bool {
+    item.selling.attributes.get(MARKER).is_some()
+}
+
+/// Removes the marker from the sample items that `records` change. Moving a code or archiving does not count.
+pub(crate) fn adopt_edited_items(records: &mut [Record], store: &StoreView<'_>) {
+    for record in records {
+        if let Record::Item(item) = record
+            && is_sample(item)
+            && let Some(mut stored) = store.item(&item.id)
+        {
+            (stored.codes, stored.archived) = (item.codes.clone(), item.archived);
+            if stored != *item {
+                let others = item
+                    .selling
+                    .attributes
+                    .iter()
+                    .filter(|(name, _)| *name != MARKER);
+                let others = others.map(|(name, value)| (name.clone(), value.clone()));
+                item.selling.attributes = BTreeMap::from_iter(others).into();
+            }
+        }
+    }
+}
+
+/// Returns whether the store has sample items or customers.
+pub(crate) fn is_present(store: &StoreView<'_>) -> bool {
+    !sample_items(store).is_empty() || !sample_customers(store).is_empty()
+}
+
+fn sample_items(store: &StoreView<'_>) -> Vec<Item> {
+    let items = generate::item_ids().filter_map(|id| store.item(&id));
+    items
+        .filter(|item| is_sample(item) && !item.archived)
+        .collect()
+}
+
+/// Returns the sample customers that nobody has edited. The store's language may have changed since setup.
+fn sample_customers(store: &StoreView<'_>) -> Vec<CustomerId> {
+    let all = Language::ALL.into_iter().flat_map(generate::customers);
+    let unchanged = all.filter(|sample| store.customer(&sample.id).as_ref() == Some(sample));
+    unchanged.map(|customer| customer.id).collect()
+}
+
+/// Returns the records that remove the sample items, the sample offers, and the sample departments that have
+/// no other items. Items are archived instead of deleted, because receipts may refer to them.
+fn removal_records(store: &StoreView<'_>) -> Result<Vec<Record>, TableError> {
+    let mut used = BTreeSet::new();
+    let mut after: Option<ItemId> = None;
+    loop {
+        let page = store.items_after(after.as_ref(), PAGE_SIZE)?;
+        let Some(last) = page.last() else { break };
+        after = Some(last.id.clone());
+        let own = page.into_iter().filter(|item| !is_sample(item));
+        used.extend(own.map(|item| item.department));
+    }
+    let items = sample_items(store);
+    let emptied = BTreeSet::from_iter(items.iter().map(|item| item.department.clone()));
+    let departments = (Language::ALL.into_iter().flat_map(generate::departments))
+        .filter(|sample| emptied.contains(&sample.id) && !used.contains(&sample.id))
+        .filter(|sample| store.department(&sample.id).as_ref() == Some(sample))
+        .map(|sample| Record::Department(Department::removed(sample.id)));
+    let items = items.into_iter().map(|item| {
+        Record::Item(Item {
+            archived: true,
+            codes: Vec::new(),
+            ..item
+        })
+    });
+    let promotions = store.promotions_at(store.version())?;
+    let promotions = promotions.and_then(|text| without_sample_offers(&text));
+    Ok((items.chain(departments))
+        .chain(promotions.map(Record::Promotions))
+        .collect())
+}
+
+/// Returns the promotion file without the offers for sample items, or `None` if it has no such offer.
+fn without_sample_offers(text: &str) -> Option<String> {
+    let mut file: toml::Table = text.parse().ok()?;
+    let offers = file.get_mut("promotion")?.as_array_mut()?;
+    let count = offers.len();
+    offers.retain(|offer| {
+        offer
+            .get("attributes")
+            .and_then(|all| all.get(MARKER))
+            .is_none()
+    });
+    (offers.len() < count).then(|| toml::to_string(&file).ok())?
+}
+
+impl Lane {
+    /// Removes all sample data that the store has not made its own. This requires a manager and no open sale.
+    /// If it is interrupted, it can be repeated.
+    pub(crate) async fn remove_sample_data(&self) -> Result<QueryReply, LaneProblem> {
+        let manager = self.require_role(Role::Manager)?.employee;
+        if self.working_register().cart.is_some() {
+            return Err(self.refusal_problem(Refusal::SaleOpen));
+        }
+        let found = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            let found = (removal_records(&store)?, sample_customers(&store));
+            store.check_read_errors().map(|()| found)
+        });
+        let (records, customers) = found.map_err(unavailable)?;
+        let at = self.shared.view.borrow().now;
+        let erasures = customers.into_iter().map(|customer| Fact::Register {
+            event: Event::Customer(CustomerEvent::CustomerErased {
+                customer,
+                reason: ERASE_REASON.to_owned(),
+                by: manager.clone(),
+                at,
+            }),
+            request: None,
+        });
+        let erasures = Vec::from_iter(erasures);
+        if !erasures.is_empty() {
+            let written = self.shared.register.append_facts(erasures).await;
+            written.map_err(unavailable)?;
+        }
+        let edited = self.edit(Edit::new(manager.0, records)).await;
+        edited.map_err(unavailable)?;
+        Ok(QueryReply::SampleDataRemoved)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn removing_sample_offers_keeps_the_stores_own() {
+        let own =
+            "[[promotion]]\nid = \"own\"\nname = \"Own\"\npercent_off = 5\neverything = true\n";
+        let sample = format!("[[promotion]]\nid = \"x\"\nattributes = {{ {MARKER} = [\"x\"] }}\n");
+        let remaining = |text: String| {
+            let left = without_sample_offers(&format!("schema = 1\n{text}"))?;
+            assert!(promotions::PromotionFile::parse(&left).is_ok(), "{left}");
+            Some(left.matches("[[promotion]]").count())
+        };
+        assert_eq!(remaining(own.to_owned()), None);
+        assert_eq!(remaining(format!("{sample}{own}")), Some(1));
+        assert_eq!(remaining(sample), Some(0));
+    }
+}

@@ -1,0 +1,163 @@
+//! The whole store's report for a business day: an X report while the day is open, and a Z report once it is
+//! closed. It is built from the tentative state, so it includes entries that are not committed yet.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api::LaneProblem;
+use catalog::{Locale, Permission, Reference as _, Settings};
+use devices::{Document, DocumentTitle, ReportNames, StoreReportHeader, StoreReportLane};
+use ledger::{LaneDayRecord, LaneRecord, StoreDayRecord, StoreView, TableError};
+use model::{BusinessDay, LaneAtClose, LaneDayStatus, LocalTime, Sum, Tally};
+use sale::StoreQueries as _;
+
+use crate::Lane;
+use crate::peripherals::reprint_log::ReprintLog;
+use crate::replies::unavailable;
+
+/// The store's data for one business day, as far as this lane knows.
+pub struct StoreDay {
+    pub day: BusinessDay,
+    pub closed: Option<StoreDayRecord>,
+    pub lanes: Vec<LaneDayData>,
+    /// The totals of all lanes.
+    pub sum: Arc<Tally>,
+    /// The number of receipts from this day that the store has not committed yet.
+    pub unreplicated_receipts: u64,
+}
+
+/// One lane's part of a [`StoreDay`].
+pub struct LaneDayData {
+    pub record: LaneRecord,
+    pub state: LaneDayRecord,
+    /// The current status, or `None` if the lane has been retired.
+    pub status: Option<LaneDayStatus>,
+    pub report: Option<Tally>,
+}
+
+fn find_status(lanes: &[LaneAtClose], number: u32) -> Option<LaneDayStatus> {
+    let lane = lanes.iter().find(|lane| lane.number == number);
+    lane.map(|lane| lane.status)
+}
+
+impl StoreDay {
+    pub(crate) fn read(
+        store: &StoreView<'_>,
+        day: BusinessDay,
+        statuses: &[LaneAtClose],
+        unreplicated_receipts: u64,
+    ) -> Result<StoreDay, TableError> {
+        let mut tallies = BTreeMap::from_iter(store.tallies(&day)?);
+        let mut sum = Tally::default();
+        tallies.values().for_each(|tally| sum.merge(tally));
+        let mut lanes = Vec::new();
+        for record in store.lanes()? {
+            lanes.push(LaneDayData {
+                state: store.lane_day(record.lane)?,
+                status: find_status(statuses, record.number),
+                report: tallies.remove(&record.lane),
+                record,
+            });
+        }
+        Ok(StoreDay {
+            day,
+            closed: store.store_day(&day)?,
+            lanes,
+            sum: Arc::new(sum),
+            unreplicated_receipts,
+        })
+    }
+
+    /// Returns the lane's receipts that arrived after the day was closed.
+    pub fn late(&self, lane: &LaneDayData) -> Option<Sum> {
+        self.closed.as_ref()?.late.get(&lane.record.lane).copied()
+    }
+
+    pub fn title(&self, locale: Locale) -> String {
+        let title = match self.closed {
+            Some(_) => DocumentTitle::StoreReportZ(&self.day),
+            None => DocumentTitle::StoreReportX(&self.day),
+        };
+        title.localize(locale)
+    }
+
+    /// Lays out the report for printing. It is marked as a reprint if it was printed before.
+    pub(crate) fn lay_out(
+        &self,
+        settings: &Settings,
+        names: &ReportNames,
+        at: LocalTime,
+        reprint_log: &ReprintLog,
+    ) -> Document {
+        let lanes = self.lanes.iter().filter(|lane| {
+            lane.report.is_some() || lane.status.is_some_and(|s| s != LaneDayStatus::Closed)
+        });
+        let lanes = Vec::from_iter(lanes.map(|lane| StoreReportLane {
+            name: &lane.record.name,
+            status: self.status_at_close(lane),
+            receipts: lane.report.as_ref().map_or(Sum::default(), |r| r.receipts),
+            late: self.late(lane).unwrap_or_default(),
+        }));
+        let closed = self.closed.as_ref();
+        let head = StoreReportHeader {
+            store_name: &settings.store_name,
+            day: &self.day,
+            closed: closed.map(|closed| (&closed.by, closed.at)),
+            at,
+            locale: settings.locale(),
+            reprint: reprint_log.record_day(&self.day, closed.is_some(), &self.sum),
+            unreplicated_receipts: self.unreplicated_receipts,
+            names,
+        };
+        devices::store_report_document(&head, &lanes, &self.sum, settings.currency)
+    }
+
+    /// Returns a lane's status when the day was closed, or its current status if the day is still open.
+    fn status_at_close(&self, lane: &LaneDayData) -> LaneDayStatus {
+        let status = match &self.closed {
+            Some(closed) => find_status(&closed.lanes, lane.record.number),
+            None => lane.status,
+        };
+        status.unwrap_or(LaneDayStatus::Closed)
+    }
+}
+
+impl Lane {
+    /// Returns the store's report for `day`, which defaults to this lane's current business day. An open day
+    /// needs the permission for X reports, and a closed day also the one for Z reports.
+    pub fn store_day(&self, day: Option<BusinessDay>) -> Result<StoreDay, LaneProblem> {
+        let settings = self.require_permission(Permission::ReportX)?;
+        let day = day.unwrap_or_else(|| self.current_business_day(&settings));
+        let found = self.query(|queries| {
+            let statuses = queries.lane_day_statuses(&day);
+            StoreDay::read(
+                &queries.store,
+                day,
+                &statuses,
+                queries.count_unreplicated(&day)?,
+            )
+        });
+        let found = found.map_err(unavailable)?;
+        if found.closed.is_some() {
+            self.require_permission(Permission::ReportZ)?;
+        }
+        Ok(found)
+    }
+
+    /// Lays out the store's report for printing.
+    pub fn store_day_document(&self, report: &StoreDay) -> Document {
+        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
+        let (names, now) = (
+            self.report_names(&report.sum),
+            self.shared.view.borrow().now,
+        );
+        let reprint_log = &self.shared.peripherals.reprint_log;
+        report.lay_out(&settings.unwrap_or_default(), &names, now, reprint_log)
+    }
+
+    pub(crate) fn current_business_day(&self, settings: &Settings) -> BusinessDay {
+        let now = self.shared.view.borrow().now;
+        let open = self.working_register().day;
+        open.unwrap_or_else(|| now.business_day_starting_at(settings.day_starts_at_hour))
+    }
+}

@@ -1,0 +1,247 @@
+//! Sets up a new store, and reads and edits the store details.
+
+use api::{LaneProblem, NewStore, QueryReply, RecoveryCode, SetupFault, StoreDetails, StoreTax};
+use catalog::{Employee, Locale, Record, Reference, Role, Settings, TaxCategory, TaxId};
+use ledger::{Edit, StoreView};
+use money::Rate;
+
+use crate::replies::unavailable;
+use crate::{Authorization, EditError, Lane, sample_data};
+
+pub(crate) const STANDARD_TAX: &str = "standard";
+pub(crate) const NO_TAX: &str = "none";
+/// The employee number of the person who sets up the store.
+const OWNER_ID: &str = "1";
+/// A new store's promotion file. Without these limits, no employee could give a discount.
+pub(crate) const INITIAL_PROMOTIONS: &str =
+    "schema = 1\nmanual_max = { cashier = 5, supervisor = 20, manager = 100 }\n";
+/// The countries where stores commonly accept checks.
+const CHECK_COUNTRIES: [&str; 2] = ["US", "FR"];
+
+impl Lane {
+    /// Sets up a store that has no employees, in a single change set. `pin_hash` is the hash of the owner's PIN.
+    pub async fn set_up_store(
+        &self,
+        new: NewStore,
+        pin_hash: String,
+    ) -> Result<QueryReply, SetupFault> {
+        let country = validate_new_store(&new)?;
+        // An empty employee list does not prove that the store is new: a lane that lost its state has no
+        // employees until it catches up. Authorizing without credentials succeeds only if there really are none.
+        let authorized = self.authorize(&Authorization::None).await;
+        authorized.map_err(|_| SetupFault::AlreadySetUp)?;
+        let current = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            Ok((store.settings(), store.promotions_at(store.version())?))
+        });
+        let (current, promotions) = current.map_err(not_saved)?;
+        let mut settings = Settings {
+            store_name: new.name,
+            address: new.address,
+            tax_number: new.tax_number,
+            country: country.code.parse().ok(),
+            currency: country.currency,
+            time_zone: new.time_zone,
+            language: new.language,
+            receipt_footer: default_footer(new.language).to_owned(),
+            cash_rounding_minor: country.cash_rounding_minor(),
+            ..Settings::clone(&current)
+        };
+        if !CHECK_COUNTRIES.contains(&country.code) {
+            settings.disabled_tenders.insert("check".to_owned());
+        }
+        let taxes = new_taxes(&new.tax_rates, new.tax_included, settings.locale());
+        let mut records = vec![Record::Settings(settings)];
+        records.extend(taxes.iter().cloned().map(Record::Tax));
+        if new.with_sample_data {
+            records.extend(sample_data::records(country, new.language, &taxes));
+        } else if promotions.is_none() {
+            records.push(Record::Promotions(INITIAL_PROMOTIONS.to_owned()));
+        }
+        records.push(Record::Employee(Employee {
+            id: OWNER_ID.into(),
+            name: new.owner_name,
+            role: Role::Manager,
+            pin_hash,
+            left: false,
+        }));
+        let edited = self.edit(Edit::new(OWNER_ID, records)).await;
+        edited.map_err(|error| match error {
+            // The input is valid, so only the rule that a store has one currency can refuse it.
+            EditError::Refused(_) => SetupFault::Currency,
+            EditError::Failed(_) => not_saved(error),
+        })?;
+        // The store exists now, so setup has succeeded even without a code. A manager can issue one later.
+        let recovery_code = self.issue_recovery_code(OWNER_ID).await.ok();
+        Ok(QueryReply::SetUp {
+            employee: OWNER_ID.into(),
+            recovery_code: recovery_code.map(RecoveryCode),
+        })
+    }
+
+    /// Returns the store details to a manager.
+    pub(crate) fn store_details(&self) -> Result<QueryReply, LaneProblem> {
+        self.require_role(Role::Manager)?;
+        let name = self.shared.view.borrow().store_name.clone();
+        let read = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            let (settings, mut taxes) = (store.settings(), store.taxes()?);
+            taxes.retain(|tax| tax.id.0 != NO_TAX);
+            taxes.sort_by_key(|tax| (tax.id.0 != STANDARD_TAX, std::cmp::Reverse(tax.rate)));
+            let taxes = taxes.into_iter().map(|tax| StoreTax {
+                id: Some(tax.id),
+                name: tax.name,
+                rate: tax.rate,
+                is_combined: !tax.parts.is_empty(),
+            });
+            let details = StoreDetails {
+                name,
+                address: settings.address.clone(),
+                tax_number: settings.tax_number.clone(),
+                receipt_footer: settings.receipt_footer.clone(),
+                time_zone: settings.time_zone.clone(),
+                language: settings.language,
+                lock_after_minutes: settings.lock_after_minutes,
+                taxes: taxes.collect(),
+            };
+            Ok(QueryReply::StoreDetails {
+                details: Box::new(details),
+                has_sample_data: sample_data::is_present(&store),
+            })
+        });
+        read.map_err(unavailable)
+    }
+
+    /// Saves the store details on behalf of a manager.
+    pub(crate) async fn save_store_details(
+        &self,
+        details: StoreDetails,
+    ) -> Result<QueryReply, LaneProblem> {
+        let manager = self.require_role(Role::Manager)?.employee;
+        if let Err(fault) = details
+            .validate()
+            .and(validate_time_zone(&details.time_zone))
+        {
+            return Ok(QueryReply::SetupFailed(fault));
+        }
+        let read = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            Ok((store.settings(), store.taxes()?))
+        });
+        let (old, taxes) = read.map_err(unavailable)?;
+        let has_default_footer = details.receipt_footer == default_footer(old.language);
+        let settings = Settings {
+            store_name: details.name,
+            address: details.address,
+            tax_number: details.tax_number,
+            receipt_footer: if has_default_footer {
+                default_footer(details.language).to_owned()
+            } else {
+                details.receipt_footer
+            },
+            time_zone: details.time_zone,
+            language: details.language,
+            lock_after_minutes: details.lock_after_minutes,
+            ..Settings::clone(&old)
+        };
+        let Some(taxes) = changed_taxes(taxes, details.taxes, &settings) else {
+            return Ok(QueryReply::SetupFailed(SetupFault::TaxRates));
+        };
+        let mut records = vec![Record::Settings(settings)];
+        records.extend(taxes.into_iter().map(Record::Tax));
+        Ok(match self.edit(Edit::new(manager.0, records)).await {
+            Ok(_) => QueryReply::StoreDetailsSaved,
+            Err(error) => QueryReply::SetupFailed(not_saved(error)),
+        })
+    }
+}
+
+/// Checks the input for a new store, and returns its country.
+pub fn validate_new_store(new: &NewStore) -> Result<catalog::Country, SetupFault> {
+    validate_time_zone(&new.time_zone)?;
+    new.validate()
+}
+
+fn validate_time_zone(name: &str) -> Result<(), SetupFault> {
+    let zone = jiff::tz::TimeZone::get(name);
+    zone.map(drop).map_err(|_| SetupFault::TimeZone)
+}
+
+fn not_saved(error: impl std::fmt::Display) -> SetupFault {
+    tracing::error!(%error, "cannot save the store's details");
+    SetupFault::NotSaved
+}
+
+fn default_footer(language: catalog::Language) -> &'static str {
+    i18n::store::RECEIPT_FOOTER.localize(language)
+}
+
+/// Returns a tax category that is named after its rate.
+fn new_tax(id: TaxId, rate: Rate, included: bool, locale: Locale) -> TaxCategory {
+    TaxCategory {
+        id,
+        name: locale.format_percent(rate),
+        rate,
+        included,
+        parts: Vec::new(),
+    }
+}
+
+/// Returns the first of `standard`, `reduced`, `reduced-2` and so on that none of `taxes` has as its id.
+fn unused_tax_id(taxes: &[TaxCategory]) -> TaxId {
+    let id = |index| match index {
+        0 => STANDARD_TAX.into(),
+        1 => "reduced".into(),
+        _ => TaxId(format!("reduced-{index}")),
+    };
+    let is_unused = |id: &TaxId| taxes.iter().all(|tax| tax.id != *id);
+    let earlier = (0..taxes.len()).map(id).find(is_unused);
+    earlier.unwrap_or_else(|| id(taxes.len()))
+}
+
+/// Returns a new store's tax categories: one for each distinct rate, and one for untaxed items.
+pub(crate) fn new_taxes(rates: &[Rate], included: bool, locale: Locale) -> Vec<TaxCategory> {
+    let mut taxes: Vec<TaxCategory> = Vec::new();
+    for rate in rates {
+        let is_new = *rate != Rate::ZERO && taxes.iter().all(|tax| tax.rate != *rate);
+        if taxes.is_empty() || is_new {
+            taxes.push(new_tax(unused_tax_id(&taxes), *rate, included, locale));
+        }
+    }
+    taxes.push(new_tax(NO_TAX.into(), Rate::ZERO, included, locale));
+    taxes
+}
+
+/// Returns the categories that `edited` adds to `taxes` or changes. Returns `None` if it changes a category that
+/// is unknown or has several authorities.
+fn changed_taxes(
+    mut taxes: Vec<TaxCategory>,
+    edited: Vec<StoreTax>,
+    settings: &Settings,
+) -> Option<Vec<TaxCategory>> {
+    let standard = taxes.iter().find(|tax| tax.id.0 == STANDARD_TAX);
+    let included = standard.or(taxes.first()).is_some_and(|tax| tax.included);
+    let mut changed = Vec::new();
+    for StoreTax { id, rate, .. } in edited {
+        let Some(id) = id else {
+            let added = new_tax(unused_tax_id(&taxes), rate, included, settings.locale());
+            taxes.push(added.clone());
+            changed.push(added);
+            continue;
+        };
+        let old = taxes.iter().find(|tax| tax.id == id)?;
+        if old.rate == rate {
+            continue;
+        }
+        if !old.parts.is_empty() {
+            return None;
+        }
+        let mut tax = new_tax(id, rate, old.included, settings.locale());
+        // A name that is only the old rate would now be wrong.
+        if old.name.chars().any(char::is_alphabetic) {
+            tax.name.clone_from(&old.name);
+        }
+        changed.push(tax);
+    }
+    Some(changed)
+}

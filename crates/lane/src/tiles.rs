@@ -1,0 +1,151 @@
+//! The tiles that sell an item with one touch.
+//!
+//! By default, a department shows its items that have no barcode. A manager can replace that list, and can
+//! choose favorites. Those lists are settings, so every register shows the same tiles.
+
+use std::collections::BTreeMap;
+
+use api::{DepartmentTiles, ItemMatch, LaneProblem, QueryReply, TileCatalog};
+use catalog::{DepartmentId, Item, ItemCode, ItemId, Permission, Record, Reference, TaxId};
+use ledger::{Edit, StoreView};
+
+use crate::register::search::{PAGE_SIZE, to_item_match};
+use crate::replies::unavailable;
+use crate::{Lane, LaneError};
+
+/// The name of the setting that holds the tiles.
+pub(crate) const SETTING: &str = "tiles";
+/// The maximum number of catalog pages to read for default tiles, taxes and age limits.
+const CATALOG_PAGES_MAX: usize = 20;
+
+/// A summary of the items in one department.
+#[derive(Default)]
+struct Survey {
+    taxes: BTreeMap<TaxId, usize>,
+    ages: BTreeMap<Option<u8>, usize>,
+    /// The number of tiles so far whose names start with each word.
+    kinds: BTreeMap<String, usize>,
+    /// The default tiles, each with its position among the items of its kind.
+    tiles: Vec<(usize, ItemId)>,
+}
+
+impl Survey {
+    fn add(&mut self, item: Item) {
+        *self.taxes.entry(item.tax.clone()).or_default() += 1;
+        *self.ages.entry(item.age_min).or_default() += 1;
+        if has_no_barcode(&item) {
+            let kind = item.description.split([' ', ',']).next().unwrap_or("");
+            let alike = self.kinds.entry(kind.to_owned()).or_default();
+            self.tiles.push((*alike, item.id));
+            *alike += 1;
+        }
+    }
+
+    /// Returns the default tiles. The first item of each kind comes before the second of any kind.
+    fn default_tiles(&mut self) -> Vec<ItemId> {
+        self.tiles.sort_by_key(|(place, _)| *place);
+        self.tiles.drain(..).map(|(_, item)| item).collect()
+    }
+}
+
+fn most_common<T>(counts: BTreeMap<T, usize>) -> Option<T> {
+    let most = counts.into_iter().max_by_key(|(_, count)| *count);
+    most.map(|(value, _)| value)
+}
+
+pub(crate) fn has_no_barcode(item: &Item) -> bool {
+    let is_barcode = |code: &ItemCode| matches!(code, ItemCode::Gtin(_));
+    !item.codes.iter().any(is_barcode)
+}
+
+fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
+    let ids = ids.iter().take(TileCatalog::TILES_MAX);
+    let items = ids.filter_map(|id| store.item(id).filter(|item| !item.archived));
+    items.map(|item| to_item_match(&item, store)).collect()
+}
+
+impl Lane {
+    pub(crate) async fn tiles(&self) -> Result<QueryReply, LaneProblem> {
+        let mut surveys = self.survey_departments().await.map_err(unavailable)?;
+        let catalog = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            let settings = store.settings();
+            let departments = store.departments()?.into_iter().map(|department| {
+                let mut survey = surveys.remove(&department.id).unwrap_or_default();
+                let arranged = settings.tiles.get(&department.id).cloned();
+                DepartmentTiles {
+                    tiles: to_tiles(&arranged.unwrap_or_else(|| survey.default_tiles()), &store),
+                    tax: most_common(survey.taxes),
+                    age_min: most_common(survey.ages).flatten(),
+                    id: department.id,
+                    name: department.name,
+                }
+            });
+            let favorites = settings
+                .tiles
+                .get(&DepartmentId::from(TileCatalog::FAVORITES));
+            Ok(TileCatalog {
+                departments: departments.collect(),
+                favorites: favorites.map_or_else(Vec::new, |ids| to_tiles(ids, &store)),
+                default_tax: Some(sale::default_tax(&store)),
+            })
+        });
+        catalog.map(QueryReply::Tiles).map_err(unavailable)
+    }
+
+    async fn survey_departments(&self) -> Result<BTreeMap<DepartmentId, Survey>, LaneError> {
+        let mut surveys: BTreeMap<DepartmentId, Survey> = BTreeMap::new();
+        let mut after: Option<ItemId> = None;
+        for _ in 0..CATALOG_PAGES_MAX {
+            let page = self.read_tentative(|tables| {
+                StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE)
+            })?;
+            let Some(last) = page.last() else {
+                break;
+            };
+            after = Some(last.id.clone());
+            for item in page.into_iter().filter(|item| !item.archived) {
+                surveys
+                    .entry(item.department.clone())
+                    .or_default()
+                    .add(item);
+            }
+            tokio::task::yield_now().await;
+        }
+        Ok(surveys)
+    }
+
+    pub(crate) async fn set_tiles(
+        &self,
+        page: DepartmentId,
+        codes: Option<Vec<String>>,
+    ) -> Result<QueryReply, LaneProblem> {
+        let turn = self.shared.items.editing.lock().await;
+        let author = self.permitted_author(Permission::EditItem)?;
+        let settings = self.try_with_context(|ctx| {
+            if page.0 != TileCatalog::FAVORITES && ctx.reference.department(&page).is_none() {
+                return Err(model::Refusal::UnknownDepartment);
+            }
+            let mut settings = ctx.reference.settings().as_ref().clone();
+            settings.tiles.remove(&page);
+            if let Some(codes) = codes {
+                let ids = settings.tiles.entry(page).or_default();
+                for code in codes.iter().take(TileCatalog::TILES_MAX) {
+                    let (item, ..) = sale::look_up_item(code, ctx)?;
+                    if !ids.contains(&item.id) {
+                        ids.push(item.id);
+                    }
+                }
+            }
+            Ok(settings)
+        })?;
+        let edit = Edit {
+            stated: [SETTING.to_owned()].into(),
+            only_stated: true,
+            ..Edit::new(author, vec![Record::Settings(settings)])
+        };
+        self.edit(edit).await.map_err(unavailable)?;
+        drop(turn);
+        self.tiles().await
+    }
+}
