@@ -16,8 +16,8 @@ pub enum CustomerScreen {
     Window,
     /// On the second monitor, whose bounds are given in pixels.
     Monitor(Rect),
-    /// Not shown, because it would cover the cashier's screen and could not be moved.
-    Missing,
+    /// In a small window on the only monitor. Without a window manager it cannot be moved, so a touch closes it.
+    Inset,
 }
 
 /// If there is no window manager, resizes the window to fill the first monitor and gives the window keyboard
@@ -66,5 +66,5 @@ pub fn claim_screen(window: &Window) -> Option<CustomerScreen> {
     let focus = connection.set_input_focus(InputFocus::PARENT, window, x11rb::CURRENT_TIME);
     focus.ok()?.check().ok()?;
     tracing::info!("no window manager: the window has filled the screen and taken keyboard focus");
-    second.or(Some(CustomerScreen::Missing))
+    second.or(Some(CustomerScreen::Inset))
 }

@@ -10,7 +10,6 @@ use egui::{Context, Ui, ViewportCommand};
 use crate::DemoEmployee;
 use crate::keys;
 use crate::message::{Effect, Message};
-use crate::saved_state::SavedScreenState;
 use crate::sound::Speaker;
 use crate::state::{Appearance, Model, RETRY_DELAY_MS, SLOW_COMMAND_MS};
 use crate::update::update;
@@ -42,13 +41,13 @@ impl Checkout {
         }
     }
 
-    pub(crate) fn with_saved_state(mut self, saved: SavedScreenState) -> Checkout {
-        (self.model.appearance, self.model.locked) = (saved.appearance, saved.locked);
-        self
-    }
-
     pub fn set_appearance(&mut self, appearance: Appearance) {
         self.model.appearance = appearance;
+    }
+
+    /// Sets whether the last input counts as a touch, which brings up the on-screen keyboard.
+    pub fn set_by_touch(&mut self, by_touch: bool) {
+        self.model.by_touch = by_touch;
     }
 
     pub fn set_demo_employees(&mut self, employees: Vec<DemoEmployee>) {
@@ -159,8 +158,19 @@ impl Checkout {
         if self.model.in_flight.is_some() && !self.model.is_lane_slow() {
             later(SLOW_COMMAND_MS);
         }
+        for at_ms in self
+            .model
+            .sheets
+            .iter()
+            .filter_map(|open| open.timer_at_ms())
+        {
+            later(at_ms.saturating_sub(self.model.clock_ms));
+        }
         let retries = self.model.lane_down.is_some() && !self.model.outbox.is_empty();
-        if retries || self.model.tiles_version_to_load().is_some() {
+        if retries
+            || self.model.tiles_version_to_load().is_some()
+            || crate::update::takeover::needs_refresh(&self.model)
+        {
             later(RETRY_DELAY_MS);
         }
     }

@@ -16,6 +16,10 @@ pub enum Key {
     Backspace,
     Delete,
     Insert,
+    Tab,
+    ShiftTab,
+    Left,
+    Right,
     Up,
     Down,
     PageUp,
@@ -38,6 +42,10 @@ impl Key {
             Key::Backspace => "Backspace",
             Key::Delete => "Del",
             Key::Insert => "Ins",
+            Key::Tab => "Tab",
+            Key::ShiftTab => "Shift+Tab",
+            Key::Left => "Left",
+            Key::Right => "Right",
             Key::Up => "Up",
             Key::Down => "Down",
             Key::PageUp => "PgUp",
@@ -66,6 +74,11 @@ pub enum Action {
     PageDown,
     First,
     Last,
+    /// Moves the focus on a sheet. Elsewhere it acts as Enter, because some scanners end a code with Tab.
+    NextControl,
+    PreviousControl,
+    Left,
+    Right,
     Help,
     Find,
     Quantity,
@@ -79,7 +92,7 @@ pub enum Action {
     More,
     PriceCheck,
     Card,
-    /// Shows the total. Repeating the action tenders the exact amount in cash.
+    /// Tenders the typed amount in cash, or else shows the keypad. Repeating the action tenders the exact amount.
     Total,
     OtherTenders,
     Lock,
@@ -87,6 +100,9 @@ pub enum Action {
     GiftReceipt,
     Email,
     Approvals,
+    DeclineApproval,
+    ForgotPin,
+    Employees,
     /// Shows the status of the lanes, head office and the devices.
     Status,
     /// Voids the most recent tender, discount or coupon.
@@ -101,8 +117,10 @@ pub enum Action {
     SaveQuote,
     SaveOrder,
     VoidSale,
+    SaleOptions,
+    Manager,
+    DisplaySettings,
     Drawer,
-    Day,
     Training,
     RedirectPrinting,
     CustomerDisplay,
@@ -119,18 +137,22 @@ pub enum Action {
     CountDrawer,
     OpenDay,
     ConfirmDate,
-    ReportX,
-    ReportZ,
-    CloseDay,
-    CloseStore,
+    Reports,
+    EndOfDay,
     Stock,
     Exceptions,
+    StoreDetails,
     Invite,
     ImportItems,
     /// Continues without the lanes that the store is waiting for. It is offered only during that wait.
     ContinueWithoutLanes,
     /// Adds a scanned item that is not in the catalog yet.
     AddItem,
+    /// Edits the scanned or selected item.
+    EditItem,
+    Items,
+    ArrangeTiles,
+    CustomAmount,
     GiftCard,
     Points,
     Voucher,
@@ -139,10 +161,13 @@ pub enum Action {
     Check,
     Ebt,
     ForeignCash,
+    /// Turns tenders on and off, and adds custom ones.
+    PaymentTypes,
     /// Shows the price for a different tender type.
     PriceForTender,
     RefundToOtherTender,
     TakeOver,
+    Devices,
     CancelPayment,
     CancelCard,
     AbandonCardPayment,
@@ -155,7 +180,8 @@ pub enum Action {
     MergeCustomer,
     EraseCustomer,
     LastReceipt,
-    ReceiptByNumber,
+    /// Lists and searches the store's receipts.
+    Receipts,
     ReturnWithoutReceipt,
     BottleReturn,
     VoidReceipt,
@@ -167,7 +193,7 @@ pub enum Action {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScreenState {
     Starting,
-    /// The store has not been set up yet.
+    /// A panel is open on top of first-time setup.
     FirstRun,
     SignIn,
     Locked,
@@ -175,6 +201,8 @@ pub enum ScreenState {
     Prompt,
     /// A panel is open in place of the item tiles.
     Panel,
+    /// A sheet fills the window, with nothing on top of it.
+    Sheet,
     Sale,
     Paying,
     /// The sale is paid, and the change due is shown.
@@ -187,6 +215,7 @@ const EVERYWHERE: &[ScreenState] = &[
     ScreenState::SignIn,
     ScreenState::Locked,
     ScreenState::Prompt,
+    ScreenState::Sheet,
     ScreenState::Panel,
     ScreenState::Sale,
     ScreenState::Paying,
@@ -206,8 +235,12 @@ pub enum Menu {
     /// Actions on a line of the sale.
     Line,
     More,
+    /// Less common actions on the whole sale.
+    Sale,
     Drawer,
-    Day,
+    Manager,
+    /// The preferences of this screen.
+    Display,
     Pay,
     Customer,
     Returns,
@@ -217,13 +250,26 @@ impl Menu {
     /// Returns the message id of the menu's title.
     pub fn title_id(self) -> &'static str {
         match self {
-            Menu::Line => "do-line",
-            Menu::More => "do-more",
-            Menu::Drawer => "do-drawer",
-            Menu::Day => "do-day",
-            Menu::Pay => "do-other-ways",
-            Menu::Customer => "do-customer",
-            Menu::Returns => "do-returns",
+            Menu::Line => "action-line",
+            Menu::More => "action-more",
+            Menu::Sale => "menu-sale",
+            Menu::Drawer => "action-drawer",
+            Menu::Manager => "menu-manager",
+            Menu::Display => "menu-display",
+            Menu::Pay => "action-other-tenders",
+            Menu::Customer => "action-customer",
+            Menu::Returns => "action-returns",
+        }
+    }
+
+    /// Returns the action that opens the menu from another menu, or `None` if the menu is not a submenu.
+    pub fn submenu_action(self) -> Option<Action> {
+        match self {
+            Menu::Sale => Some(Action::SaleOptions),
+            Menu::Drawer => Some(Action::Drawer),
+            Menu::Manager => Some(Action::Manager),
+            Menu::Display => Some(Action::DisplaySettings),
+            Menu::Line | Menu::More | Menu::Pay | Menu::Customer | Menu::Returns => None,
         }
     }
 
@@ -248,9 +294,6 @@ pub struct CommandInfo {
     pub help_id: Option<&'static str>,
     /// The minimum role required under the default store settings.
     pub role: Role,
-    /// Whether the action is hidden from employees whose role is below `role`. This is set for actions that
-    /// such employees cannot perform even with approval from a higher role.
-    pub is_restricted: bool,
     /// The names of the lane commands and queries that this action can send.
     pub sends: &'static [&'static str],
 }
@@ -265,7 +308,6 @@ const fn row(action: Action, label_id: &'static str, icon: Icon) -> CommandInfo 
         menus: &[],
         help_id: None,
         role: Role::Cashier,
-        is_restricted: false,
         sends: &[],
     }
 }
@@ -304,132 +346,143 @@ impl CommandInfo {
         CommandInfo { role, ..self }
     }
 
-    const fn managers_only(self) -> CommandInfo {
-        CommandInfo {
-            is_restricted: true,
-            ..self.requires(Role::Manager)
-        }
-    }
-
     const fn sends(self, sends: &'static [&'static str]) -> CommandInfo {
         CommandInfo { sends, ..self }
     }
 }
 
-/// All actions, in the order in which menus and the help screen list them.
+/// All actions, in the order in which menus and the help screen list them. Entries that are sometimes hidden
+/// come last in their menu, so that the others never move.
 #[rustfmt::skip]
 pub const COMMANDS: &[CommandInfo] = &[
-    row(Action::Submit, "do-submit", Icon::CornerDownLeft).key(Key::Enter).everywhere().help_id("do-submit-digits")
-        .sends(&["scan", "sell", "set-up", "join", "sign-in", "confirm-age", "confirm-birth-date", "coupon", "unlock"]),
-    row(Action::Help, "do-help", Icon::CircleQuestionMark).function_key(1).everywhere(),
-    row(Action::Find, "do-find", Icon::Search).function_key(2).help_id("do-find-digits").sends(&["items", "tiles"]),
-    row(Action::Quantity, "do-quantity", Icon::Hash).function_key(3).help_id("do-quantity-digits").in_menus(&[Menu::Line]).sends(&["set-quantity"]),
-    row(Action::VoidLine, "do-strike", Icon::Trash2).function_key(4).help_id("do-strike-digits").in_menus(&[Menu::Line]).sends(&["void-line"]),
-    row(Action::Customer, "do-customer", Icon::User).function_key(5).help_id("do-customer-digits")
+    row(Action::Submit, "action-submit", Icon::CornerDownLeft).key(Key::Enter).everywhere().help_id("action-submit-help")
+        .sends(&["scan", "sell", "record-refused-scan", "set-up", "machine-time-zone", "join", "sign-in", "confirm-age", "confirm-birth-date", "coupon"]),
+    row(Action::Help, "action-help", Icon::CircleQuestionMark).function_key(1).everywhere().in_menus(&[Menu::Display]),
+    row(Action::Find, "action-find", Icon::Search).function_key(2).help_id("action-find-help").sends(&["items", "tiles"]),
+    row(Action::Quantity, "action-quantity", Icon::Hash).function_key(3).help_id("action-quantity-help").in_menus(&[Menu::Line]).sends(&["set-quantity"]),
+    row(Action::VoidLine, "action-void-line", Icon::Trash2).function_key(4).help_id("action-void-line-help").in_menus(&[Menu::Line]).sends(&["void-line"]),
+    row(Action::Customer, "action-customer", Icon::User).function_key(5).help_id("action-customer-help")
         .sends(&["set-customer", "customers", "customer"]),
-    row(Action::Price, "do-price", Icon::Percent).function_key(6).help_id("do-price-digits").in_menus(&[Menu::Line])
+    row(Action::Price, "action-price", Icon::Percent).function_key(6).help_id("action-price-help").in_menus(&[Menu::Line])
         .sends(&["override-price", "discount"]),
-    row(Action::SuspendOrResume, "do-hold", Icon::Layers).function_key(7).help_id("do-hold-digits").sends(&["suspend", "resume", "suspended-sales"]),
-    row(Action::Returns, "do-returns", Icon::Undo2).function_key(8).help_id("do-returns-digits").sends(&["receipt"]),
-    row(Action::More, "do-more", Icon::Ellipsis).function_key(9),
-    row(Action::PriceCheck, "do-price-check", Icon::Tag).function_key(10).help_id("do-price-check-digits").sends(&["price"]),
-    row(Action::Card, "do-card", Icon::CreditCard).function_key(11).help_id("do-card-digits").sends(&["tender"]),
-    row(Action::Total, "do-total", Icon::Banknote).function_key(12).help_id("do-total-digits").sends(&["tender-cash"]),
-    row(Action::OtherTenders, "do-other-ways", Icon::Wallet).key(Key::Insert),
-    row(Action::Back, "do-back", Icon::ArrowLeft).key(Key::Escape).everywhere(),
-    row(Action::VoidLast, "do-take-back", Icon::X).key(Key::CtrlDelete)
-        .sends(&["void-tender", "void-coupon", "void-discount"]),
-    row(Action::Print, "do-print", Icon::Printer).key(Key::Ctrl('P')).sends(&["print"]),
-    row(Action::Email, "do-email", Icon::Mail).key(Key::Ctrl('M')).sends(&["email"]),
-    row(Action::GiftReceipt, "do-gift-receipt", Icon::Gift).key(Key::Ctrl('G')).sends(&["print"]),
-    row(Action::Approvals, "do-approvals", Icon::MessageSquare).key(Key::Ctrl('A')).sends(&["approve", "ask-approval", "approved", "at-risk"]),
-    row(Action::Up, "do-up", Icon::ArrowUp).key(Key::Up).everywhere(),
-    row(Action::Down, "do-down", Icon::ArrowDown).key(Key::Down).everywhere(),
-    row(Action::PageUp, "do-up", Icon::ArrowUp).key(Key::PageUp).everywhere(),
-    row(Action::PageDown, "do-down", Icon::ArrowDown).key(Key::PageDown).everywhere(),
-    row(Action::First, "do-up", Icon::ArrowUp).key(Key::Home).everywhere(),
-    row(Action::Last, "do-down", Icon::ArrowDown).key(Key::End).everywhere(),
-    row(Action::Erase, "do-erase", Icon::Delete).key(Key::Backspace).everywhere(),
-    row(Action::Clear, "do-clear", Icon::Eraser).key(Key::Delete).everywhere(),
+    row(Action::SuspendOrResume, "action-hold", Icon::Layers).function_key(7).help_id("action-hold-help").sends(&["suspend", "resume", "suspended-sales"]),
+    row(Action::Returns, "action-returns", Icon::Undo2).function_key(8).help_id("action-returns-help").sends(&["receipt"]),
+    row(Action::More, "action-more", Icon::Ellipsis).function_key(9),
+    row(Action::PriceCheck, "action-price-check", Icon::Tag).function_key(10).help_id("action-price-check-help").sends(&["price"]),
+    row(Action::Card, "action-card", Icon::CreditCard).function_key(11).help_id("action-card-help").sends(&["tender"]),
+    row(Action::Total, "action-total", Icon::Banknote).function_key(12).help_id("action-total-help").sends(&["tender-cash", "refund-options"]),
+    row(Action::OtherTenders, "action-other-tenders", Icon::Wallet).key(Key::Insert),
+    row(Action::Back, "action-back", Icon::ArrowLeft).key(Key::Escape).everywhere(),
+    row(Action::VoidLast, "action-void-last", Icon::X).key(Key::CtrlDelete)
+        .sends(&["void-tender", "dismiss-scan", "void-coupon", "void-discount"]),
+    row(Action::Print, "action-print", Icon::Printer).key(Key::Ctrl('P')).sends(&["print"]),
+    row(Action::Email, "action-email", Icon::Mail).key(Key::Ctrl('M')).sends(&["email"]),
+    row(Action::GiftReceipt, "action-gift-receipt", Icon::Gift).key(Key::Ctrl('G')).sends(&["print"]),
+    row(Action::Approvals, "action-approvals", Icon::MessageSquare).key(Key::Ctrl('A')).sends(&["approve", "ask-approval", "approved", "at-risk", "withdraw-approval"]),
+    row(Action::DeclineApproval, "approval-decline", Icon::Ban).key(Key::Ctrl('D')).everywhere().sends(&["decline"]),
+    row(Action::ForgotPin, "staff-forgot-pin", Icon::KeyRound).key(Key::Ctrl('R')).everywhere().sends(&["recover-pin"]),
+    row(Action::Up, "action-up", Icon::ArrowUp).key(Key::Up).everywhere(),
+    row(Action::Down, "action-down", Icon::ArrowDown).key(Key::Down).everywhere(),
+    row(Action::PageUp, "action-up", Icon::ArrowUp).key(Key::PageUp).everywhere(),
+    row(Action::PageDown, "action-down", Icon::ArrowDown).key(Key::PageDown).everywhere(),
+    row(Action::First, "action-up", Icon::ArrowUp).key(Key::Home).everywhere(),
+    row(Action::Last, "action-down", Icon::ArrowDown).key(Key::End).everywhere(),
+    row(Action::NextControl, "action-next-control", Icon::ArrowRight).key(Key::Tab).everywhere(),
+    row(Action::PreviousControl, "action-previous-control", Icon::ArrowLeft).key(Key::ShiftTab).everywhere(),
+    row(Action::Left, "action-left", Icon::ArrowLeft).key(Key::Left).everywhere(),
+    row(Action::Right, "action-right", Icon::ArrowRight).key(Key::Right).everywhere(),
+    row(Action::Erase, "action-erase", Icon::Delete).key(Key::Backspace).everywhere(),
+    row(Action::Clear, "action-clear", Icon::Eraser).key(Key::Delete).everywhere(),
 
-    row(Action::Drawer, "do-drawer", Icon::Vault).in_menus(&[Menu::More]),
-    row(Action::Day, "do-day", Icon::CalendarDays).in_menus(&[Menu::More]),
-    row(Action::Note, "do-note", Icon::StickyNote).in_menus(&[Menu::More, Menu::Line]).sends(&["note"]),
-    row(Action::Reference, "do-reference", Icon::FileText).in_menus(&[Menu::More]).sends(&["open-cart"]),
-    row(Action::Tax, "do-tax", Icon::Landmark).in_menus(&[Menu::More, Menu::Line]).requires(Role::Supervisor).sends(&["override-tax"]),
-    row(Action::ExplainPrice, "do-why", Icon::BadgePercent).in_menus(&[Menu::More, Menu::Line]).sends(&["explain-price"]),
-    row(Action::Reprice, "do-newest-prices", Icon::RefreshCw).in_menus(&[Menu::More]).sends(&["reprice"]),
-    row(Action::SaveQuote, "do-keep-quote", Icon::ScrollText).in_menus(&[Menu::More]).sends(&["save-document"]),
-    row(Action::SaveOrder, "do-keep-order", Icon::Package).in_menus(&[Menu::More]).sends(&["save-document"]),
-    row(Action::TakeOver, "do-take-over", Icon::MonitorUp).in_menus(&[Menu::More]).sends(&["open-sales", "take-over"]),
-    row(Action::VoidSale, "do-void-sale", Icon::Ban).in_menus(&[Menu::More]).sends(&["void-cart"]),
-    row(Action::RedirectPrinting, "do-print-elsewhere", Icon::Printer).in_menus(&[Menu::More]).sends(&["redirect-print-jobs"]),
-    row(Action::Status, "do-state", Icon::Network).in_menus(&[Menu::More]),
-    row(Action::Training, "do-training", Icon::GraduationCap).in_menus(&[Menu::More]).requires(Role::Supervisor)
-        .sends(&["begin-training", "end-training"]),
-    row(Action::CustomerDisplay, "do-customer-display", Icon::Monitor).in_menus(&[Menu::More]),
-    row(Action::ColorScheme, "do-look", Icon::Contrast).in_menus(&[Menu::More]),
-    row(Action::TextSize, "do-letters", Icon::ALargeSmall).in_menus(&[Menu::More]),
-    row(Action::Fullscreen, "do-fullscreen", Icon::Maximize).key(Key::Ctrl('F')).everywhere().in_menus(&[Menu::More]),
-    row(Action::Lock, "do-lock", Icon::Lock).key(Key::Ctrl('L')).in_menus(&[Menu::More]).sends(&["unlock"]),
-    row(Action::SignOut, "do-sign-out", Icon::LogOut).in_menus(&[Menu::More]).sends(&["sign-out"]),
-    row(Action::Calibrate, "do-calibrate", Icon::Ruler).everywhere().in_menus(&[Menu::More]),
+    row(Action::Drawer, "action-drawer", Icon::Vault).in_menus(&[Menu::More]),
+    row(Action::Manager, "menu-manager", Icon::BriefcaseBusiness).in_menus(&[Menu::More]),
+    row(Action::SaleOptions, "menu-sale", Icon::ShoppingCart).in_menus(&[Menu::More]),
+    row(Action::VoidSale, "action-void-sale", Icon::Ban).in_menus(&[Menu::More]).sends(&["void-cart"]),
+    row(Action::Status, "action-registers", Icon::Network).in_menus(&[Menu::More]),
+    row(Action::DisplaySettings, "menu-display", Icon::Settings).in_menus(&[Menu::More]),
+    row(Action::Lock, "action-lock", Icon::Lock).key(Key::Ctrl('L')).in_menus(&[Menu::More]).sends(&["lock", "activity"]),
+    row(Action::SignOut, "action-sign-out", Icon::LogOut).in_menus(&[Menu::More]).sends(&["sign-out"]),
+    row(Action::TakeOver, "action-take-over", Icon::MonitorUp).in_menus(&[Menu::More]).sends(&["open-sales", "take-over"]),
+    row(Action::RedirectPrinting, "action-redirect-printing", Icon::Printer).in_menus(&[Menu::More]).sends(&["redirect-print-jobs"]),
 
-    row(Action::NoSale, "do-no-sale", Icon::PackageOpen).in_menus(&[Menu::Drawer]).sends(&["no-sale"]),
-    row(Action::CashDrop, "do-drop", Icon::ArrowDownToLine).in_menus(&[Menu::Drawer]).sends(&["cash-drop"]),
-    row(Action::PayIn, "do-pay-in", Icon::Plus).in_menus(&[Menu::Drawer]).sends(&["pay-in"]),
-    row(Action::PayOut, "do-pay-out", Icon::Minus).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["pay-out"]),
-    row(Action::OpenDrawer, "do-open-drawer", Icon::Coins).in_menus(&[Menu::Drawer]).sends(&["open-drawer"]),
-    row(Action::AssignDrawer, "do-assign-drawer", Icon::Users).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["assign-drawer"]),
-    row(Action::CountDrawer, "do-count-drawer", Icon::Calculator).in_menus(&[Menu::Drawer]).sends(&["count-drawer"]),
+    row(Action::Note, "action-note", Icon::StickyNote).in_menus(&[Menu::Sale, Menu::Line]).sends(&["note"]),
+    row(Action::Reference, "action-reference", Icon::FileText).in_menus(&[Menu::Sale]).sends(&["open-cart"]),
+    row(Action::Tax, "action-tax", Icon::Landmark).in_menus(&[Menu::Sale, Menu::Line]).requires(Role::Supervisor).sends(&["override-tax"]),
+    row(Action::ExplainPrice, "action-price-details", Icon::BadgePercent).in_menus(&[Menu::Sale, Menu::Line]).sends(&["explain-price"]),
+    row(Action::Reprice, "action-reprice", Icon::RefreshCw).in_menus(&[Menu::Sale]).sends(&["reprice"]),
+    row(Action::SaveQuote, "action-save-quote", Icon::ScrollText).in_menus(&[Menu::Sale]).sends(&["save-document"]),
+    row(Action::SaveOrder, "action-save-order", Icon::Package).in_menus(&[Menu::Sale]).sends(&["save-document"]),
 
-    row(Action::OpenDay, "do-open-day", Icon::Sun).in_menus(&[Menu::Day]).sends(&["open-day"]),
-    row(Action::ReportX, "do-report-x", Icon::FileText).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["report-x"]),
-    row(Action::ReportZ, "do-report-z", Icon::ScrollText).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["report-z"]),
-    row(Action::CloseDay, "do-close-day", Icon::Moon).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["close-day"]),
-    row(Action::CloseStore, "do-close-store", Icon::Store).in_menus(&[Menu::Day]).requires(Role::Manager).sends(&["close-store"]),
-    row(Action::Stock, "do-stock", Icon::Package).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["stock"]),
+    row(Action::ColorScheme, "action-color-scheme", Icon::Contrast).in_menus(&[Menu::Display]),
+    row(Action::TextSize, "action-text-size", Icon::ALargeSmall).in_menus(&[Menu::Display]),
+    row(Action::Fullscreen, "action-fullscreen", Icon::Maximize).key(Key::Ctrl('F')).everywhere().in_menus(&[Menu::Display]),
+    row(Action::CustomerDisplay, "action-customer-display", Icon::Monitor).in_menus(&[Menu::Display]),
+    row(Action::Calibrate, "action-calibrate", Icon::Ruler).everywhere().in_menus(&[Menu::Display]),
 
-    row(Action::AddItem, "do-name-item", Icon::PackagePlus).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["add-item"]),
-    row(Action::ConfirmDate, "do-confirm-date", Icon::Sun).in_menus(&[Menu::Day]).sends(&["confirm-date"]),
-    row(Action::Exceptions, "do-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Day]).managers_only().sends(&["exceptions", "settle"]),
-    row(Action::Invite, "do-invite", Icon::MonitorUp).in_menus(&[Menu::Day]).managers_only().sends(&["invite"]),
-    row(Action::ImportItems, "do-import", Icon::FileInput).in_menus(&[Menu::Day]).managers_only()
+    row(Action::NoSale, "action-no-sale", Icon::PackageOpen).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["no-sale"]),
+    row(Action::CashDrop, "action-cash-drop", Icon::ArrowDownToLine).in_menus(&[Menu::Drawer]).sends(&["cash-drop"]),
+    row(Action::PayIn, "action-pay-in", Icon::Plus).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["pay-in"]),
+    row(Action::PayOut, "action-pay-out", Icon::Minus).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["pay-out"]),
+    row(Action::OpenDrawer, "action-starting-cash", Icon::Coins).in_menus(&[Menu::Drawer]).sends(&["open-drawer"]),
+    row(Action::AssignDrawer, "action-assign-drawer", Icon::Users).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["assign-drawer"]),
+    row(Action::CountDrawer, "action-count-drawer", Icon::Calculator).in_menus(&[Menu::Drawer]).sends(&["count-drawer"]),
+    row(Action::OpenDay, "action-open-day", Icon::Sun).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["open-day"]),
+    row(Action::ConfirmDate, "action-confirm-date", Icon::Sun).in_menus(&[Menu::Drawer]).requires(Role::Manager).sends(&["confirm-date"]),
+
+    row(Action::Reports, "action-reports", Icon::ChartColumn).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["store-sales", "report-x", "print-report"]),
+    row(Action::Items, "action-items", Icon::Tags).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["catalog-items", "unknown-codes"]),
+    row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["stock"]),
+    row(Action::EndOfDay, "action-close-day", Icon::Moon).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["end-of-day", "close-day", "report-z", "close-store"]),
+    row(Action::Employees, "action-employees", Icon::Users).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["employees", "save-employee", "new-recovery-code", "print-recovery-code", "begin-manager-access", "end-manager-access"]),
+    row(Action::Devices, "action-devices", Icon::Printer).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["devices"]),
+    row(Action::Invite, "action-invite", Icon::MonitorUp).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["invite"]),
+    row(Action::StoreDetails, "action-store-details", Icon::Store).in_menus(&[Menu::Manager]).requires(Role::Manager)
+        .sends(&["store-details", "save-store-details", "remove-sample-data"]),
+    row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["exceptions", "settle"]),
+    row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["add-item"]),
+    row(Action::ImportItems, "action-import", Icon::FileInput).in_menus(&[Menu::Manager]).requires(Role::Manager)
         .sends(&["item-files", "import-items"]),
-    row(Action::ContinueWithoutLanes, "do-continue", Icon::Unplug).in_menus(&[Menu::Day]).requires(Role::Manager)
+    row(Action::ArrangeTiles, "action-arrange-tiles", Icon::LayoutGrid).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["set-tiles"]),
+    row(Action::PaymentTypes, "action-payment-types", Icon::Wallet).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["set-payment-types"]),
+    row(Action::Training, "action-training", Icon::GraduationCap).in_menus(&[Menu::Manager]).requires(Role::Supervisor)
+        .sends(&["begin-training", "end-training"]),
+    row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug).in_menus(&[Menu::Manager]).requires(Role::Manager)
         .sends(&["continue-without-lanes"]),
 
-    row(Action::GiftCard, "do-gift-card", Icon::Gift).in_menus(&[Menu::Pay]).sends(&["tender", "gift-card"]),
-    row(Action::Points, "do-points", Icon::Star).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::Voucher, "do-voucher", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::StoreCredit, "do-credit-note", Icon::Receipt).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::Account, "do-account", Icon::UserCheck).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::Check, "do-check", Icon::PenLine).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::ForeignCash, "do-foreign-cash", Icon::Globe).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::Ebt, "do-food-stamps", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::PriceForTender, "do-price-with", Icon::Tag).in_menus(&[Menu::Pay]).sends(&["quote"]),
-    row(Action::RefundToOtherTender, "do-refund-otherwise", Icon::Undo2).in_menus(&[Menu::Pay]).requires(Role::Manager)
+    row(Action::EditItem, "action-edit-item", Icon::Pencil).key(Key::Ctrl('E')).in_menus(&[Menu::Line]).requires(Role::Manager).sends(&["item", "edit-item"]),
+    row(Action::CustomAmount, "action-custom-amount", Icon::CirclePlus).key(Key::Ctrl('K')).sends(&["custom-amount"]),
+
+    row(Action::GiftCard, "action-gift-card", Icon::Gift).in_menus(&[Menu::Pay]).sends(&["tender", "gift-card"]),
+    row(Action::Points, "action-points", Icon::Star).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::Voucher, "action-voucher", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::StoreCredit, "action-store-credit", Icon::Receipt).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::Account, "action-account", Icon::UserCheck).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::Check, "action-check", Icon::PenLine).in_menus(&[Menu::Pay]).requires(Role::Supervisor).sends(&["tender"]),
+    row(Action::ForeignCash, "action-foreign-cash", Icon::Globe).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::Ebt, "action-ebt", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::PriceForTender, "action-price-by-tender", Icon::Tag).in_menus(&[Menu::Pay]).sends(&["quote"]),
+    row(Action::RefundToOtherTender, "action-refund-to-other-tender", Icon::Undo2).in_menus(&[Menu::Pay]).requires(Role::Manager)
         .sends(&["override-refund-method"]),
-    row(Action::CancelPayment, "do-give-all-back", Icon::Undo2).in_menus(&[Menu::Pay]).sends(&["cancel-tender"]),
-    row(Action::CancelCard, "do-cancel-card", Icon::Ban).sends(&["cancel-card"]),
-    row(Action::AbandonCardPayment, "do-leave-card", Icon::UserCheck).in_menus(&[Menu::Pay]).requires(Role::Supervisor).sends(&["defer-card"]),
+    row(Action::CancelPayment, "action-cancel-payments", Icon::Undo2).in_menus(&[Menu::Pay]).sends(&["cancel-tender"]),
+    row(Action::CancelCard, "action-cancel-card", Icon::Ban).sends(&["cancel-card"]),
+    row(Action::AbandonCardPayment, "action-resolve-card-later", Icon::UserCheck).in_menus(&[Menu::Pay]).requires(Role::Supervisor).sends(&["defer-card"]),
 
-    row(Action::ChangeCustomer, "do-other-customer", Icon::Users).in_menus(&[Menu::Customer]).sends(&["customers"]),
-    row(Action::UnsetCustomer, "do-unset-customer", Icon::X).in_menus(&[Menu::Customer]).sends(&["unset-customer"]),
-    row(Action::PayAccount, "do-pay-account", Icon::Coins).in_menus(&[Menu::Customer]).sends(&["pay-account"]),
-    row(Action::Purchases, "do-purchases", Icon::History).in_menus(&[Menu::Customer]).sends(&["purchases"]),
-    row(Action::EditCustomer, "do-edit-customer", Icon::Pencil).in_menus(&[Menu::Customer]).sends(&["edit-customer"]),
-    row(Action::MergeCustomer, "do-merge-customer", Icon::Merge).in_menus(&[Menu::Customer]).requires(Role::Manager).sends(&["merge-customers"]),
-    row(Action::EraseCustomer, "do-erase-customer", Icon::UserX).in_menus(&[Menu::Customer]).requires(Role::Manager).sends(&["erase-customer"]),
-    row(Action::NewCustomer, "do-new-customer", Icon::UserPlus).sends(&["create-customer"]),
+    row(Action::ChangeCustomer, "action-change-customer", Icon::Users).in_menus(&[Menu::Customer]).sends(&["customers"]),
+    row(Action::UnsetCustomer, "action-unset-customer", Icon::X).in_menus(&[Menu::Customer]).sends(&["unset-customer"]),
+    row(Action::PayAccount, "action-pay-account", Icon::Coins).in_menus(&[Menu::Customer]).sends(&["pay-account"]),
+    row(Action::Purchases, "action-purchases", Icon::History).in_menus(&[Menu::Customer]).sends(&["purchases"]),
+    row(Action::EditCustomer, "action-edit-customer", Icon::Pencil).in_menus(&[Menu::Customer]).sends(&["edit-customer"]),
+    row(Action::MergeCustomer, "action-merge-customer", Icon::Merge).in_menus(&[Menu::Customer]).requires(Role::Supervisor).sends(&["merge-customers"]),
+    row(Action::EraseCustomer, "action-erase-customer", Icon::UserX).in_menus(&[Menu::Customer]).requires(Role::Manager).sends(&["erase-customer"]),
+    row(Action::NewCustomer, "action-new-customer", Icon::UserPlus).sends(&["create-customer"]),
 
-    row(Action::LastReceipt, "do-last-receipt", Icon::Receipt).in_menus(&[Menu::Returns]).sends(&["receipt"]),
-    row(Action::ReturnWithoutReceipt, "do-return-loose", Icon::PackageOpen).in_menus(&[Menu::Returns]).requires(Role::Supervisor)
+    row(Action::LastReceipt, "action-last-receipt", Icon::Receipt).in_menus(&[Menu::Returns]).sends(&["receipt"]),
+    row(Action::ReturnWithoutReceipt, "action-return-without-receipt", Icon::PackageOpen).in_menus(&[Menu::Returns]).requires(Role::Manager)
         .sends(&["return-unreceipted"]),
-    row(Action::BottleReturn, "do-empties", Icon::Recycle).in_menus(&[Menu::Returns]).sends(&["bottle-return"]),
-    row(Action::ReceiptByNumber, "do-receipt-number", Icon::Hash).in_menus(&[Menu::Returns]).sends(&["receipt"]),
-    row(Action::VoidReceipt, "do-void-receipt", Icon::Ban).requires(Role::Supervisor).sends(&["void-receipt"]),
-    row(Action::ReturnItems, "do-take-goods-back", Icon::Undo2).sends(&["return"]),
+    row(Action::BottleReturn, "action-bottle-return", Icon::Recycle).in_menus(&[Menu::Returns]).sends(&["bottle-return"]),
+    row(Action::Receipts, "action-receipts", Icon::Search).in_menus(&[Menu::Returns]).sends(&["receipts", "receipt"]),
+    row(Action::VoidReceipt, "action-void-receipt", Icon::Ban).key(Key::Ctrl('U')).requires(Role::Supervisor).sends(&["void-receipt"]),
+    row(Action::ReturnItems, "action-return-items", Icon::Undo2).sends(&["return", "return-lines"]),
 ];
 
 /// Returns the command table row for an action.

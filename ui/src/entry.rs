@@ -6,8 +6,6 @@
 
 use std::fmt;
 
-use crate::numbers::normalize_number;
-
 /// The maximum length of the input, in characters. The limit is longer than any valid code, so truncating
 /// overlong input can never produce a valid code.
 pub const ENTRY_CHARS_MAX: usize = 200;
@@ -93,7 +91,7 @@ fn split_quantity(text: &str) -> Option<(String, &str)> {
     let digits_end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | ','))?;
     let (quantity, rest) = text.split_at(digits_end);
     let signs = quantity.bytes().filter(|b| !b.is_ascii_digit()).count();
-    let quantity = normalize_number(quantity).filter(|_| signs <= 1)?;
+    let quantity = i18n::parse_decimal(quantity).filter(|_| signs <= 1)?;
     let bare = rest.trim_start();
     if let Some(code) = bare.strip_prefix(['*', '×']) {
         return Some((quantity, code.trim_start()));

@@ -29,12 +29,7 @@ pub fn zoom_for_size(size: Vec2, appearance: Appearance) -> f32 {
         )
     };
     let largest = (size / least).min_elem();
-    let preferred = match appearance.scale {
-        TextScale::Normal => 1.0,
-        TextScale::Large => 1.12,
-        TextScale::Largest => 1.25,
-    };
-    let preferred = preferred
+    let preferred = scale_factor(appearance.scale)
         * match appearance.card_width {
             Some(width) => f32::from(width) / BANK_CARD_SIZE_MM.x * POINT_SIZE_MM,
             None => (size / most).min_elem().max(1.0),
@@ -44,6 +39,26 @@ pub fn zoom_for_size(size: Vec2, appearance: Appearance) -> f32 {
     } else {
         // A minimized window has no size.
         1.0
+    }
+}
+
+/// Returns how much text must grow within the layout, because the window is too small to reach the chosen
+/// text size by zooming. `points` is the size of the zoomed window.
+pub fn text_scale(points: Vec2, scale: TextScale) -> f32 {
+    let least = if points.x >= points.y {
+        LAYOUT_SIZE_MIN
+    } else {
+        PORTRAIT_SIZE_MIN
+    };
+    let can_zoom = (points / least).min_elem() > 1.01;
+    if can_zoom { 1.0 } else { scale_factor(scale) }
+}
+
+fn scale_factor(scale: TextScale) -> f32 {
+    match scale {
+        TextScale::Normal => 1.0,
+        TextScale::Large => 1.12,
+        TextScale::Largest => 1.25,
     }
 }
 

@@ -38,6 +38,8 @@ pub fn decode_event(event: &Event) -> Vec<KeyInput> {
         } if !modifiers.alt => {
             let key = if modifiers.command {
                 control_key(*key)
+            } else if modifiers.shift && *key == egui::Key::Tab {
+                Some(Key::ShiftTab)
             } else {
                 plain_key(*key)
             };
@@ -72,21 +74,17 @@ fn split_pasted_text(text: &str) -> Vec<KeyInput> {
 fn may_repeat(key: Key) -> bool {
     matches!(
         key,
-        Key::Backspace | Key::Up | Key::Down | Key::PageUp | Key::PageDown
+        Key::Backspace | Key::Left | Key::Right | Key::Up | Key::Down | Key::PageUp | Key::PageDown
     )
 }
 
+/// Returns the key for a combination with Ctrl, if the command table has one.
 fn control_key(key: egui::Key) -> Option<Key> {
-    Some(match key {
-        egui::Key::A => Key::Ctrl('A'),
-        egui::Key::F => Key::Ctrl('F'),
-        egui::Key::G => Key::Ctrl('G'),
-        egui::Key::L => Key::Ctrl('L'),
-        egui::Key::M => Key::Ctrl('M'),
-        egui::Key::P => Key::Ctrl('P'),
+    let key = match key {
         egui::Key::Delete => Key::CtrlDelete,
-        _ => return None,
-    })
+        letter => Key::Ctrl(letter.name().parse().ok()?),
+    };
+    action_for_key(key).map(|_| key)
 }
 
 fn plain_key(key: egui::Key) -> Option<Key> {
@@ -105,8 +103,10 @@ fn plain_key(key: egui::Key) -> Option<Key> {
         egui::Key::F12,
     ];
     Some(match key {
-        // Some scanners end a code with Tab.
-        egui::Key::Enter | egui::Key::Tab => Key::Enter,
+        egui::Key::Enter => Key::Enter,
+        egui::Key::Tab => Key::Tab,
+        egui::Key::ArrowLeft => Key::Left,
+        egui::Key::ArrowRight => Key::Right,
         egui::Key::Escape => Key::Escape,
         egui::Key::Backspace => Key::Backspace,
         egui::Key::Delete => Key::Delete,

@@ -4,16 +4,19 @@
 //! response to messages, and [`view`](mod@view) draws the state without changing it. Of the three, only the
 //! view depends on egui.
 //!
-//! A single command table ([`commands`]) drives buttons, keys and help. Any action that needs further input
-//! uses a [`form`]. All colors and sizes are defined in [`theme`], and all localized text is looked up
-//! through [`texts`].
+//! A single command table ([`commands`]) drives buttons, keys and help. A quick question during a sale
+//! uses a [`form`], and other work uses one of the full-window [`sheets`], which the [`sheet`] framework
+//! runs. All colors and sizes are defined in [`theme`], and all localized text is looked up through
+//! [`texts`].
 //!
 //! The sale is owned by the lane, which the window reaches through [`api::LanePort`]. This crate never reads
-//! the wall clock or uses the network. The only file it reads holds this screen's display settings.
+//! the wall clock or uses the network. The only file it reads holds this screen's display settings. For tests
+//! and scripts, it can also write the screen's [`contents`] to a file.
 
 mod bare_x11;
 pub mod checkout;
 pub mod commands;
+pub mod contents;
 pub mod entry;
 pub mod fit;
 pub mod form;
@@ -22,13 +25,21 @@ pub mod keys;
 pub mod message;
 pub mod numbers;
 pub mod panel;
+pub mod payment;
+mod price_details;
+pub mod receipt_code;
+pub mod registers;
 mod saved_state;
 mod screen;
+pub mod sheet;
+pub mod sheets;
 pub mod sound;
+pub mod staff;
 pub mod state;
 pub mod status;
 pub mod texts;
 pub mod theme;
+pub mod tiles;
 pub mod update;
 pub mod view;
 mod window;

@@ -29,24 +29,37 @@ pub enum Message {
     ReturnItems(usize),
     /// Adds the unknown item with this code to the catalog.
     AddItem(String),
+    /// Sells the unknown item with this code as a custom amount.
+    CustomAmount(String),
     /// The tile of the item with this code was touched.
     Sell(String),
-    /// Switches to a page of item tiles, or to the keypad if `None`.
-    Page(Option<usize>),
+    /// Switches to a page of item tiles, or to the keypad.
+    Page(crate::tiles::TileView),
     /// A cash button was touched. The value is the amount as text, or `None` for the exact amount due.
     Cash(Option<String>),
     /// The × next to a tender, coupon or discount was touched.
     Void(VoidTarget),
     /// Shows the next page of tenders.
     NextTenderPage,
-    /// Dismisses the refused scan at this index.
-    Dismiss(usize),
-    /// Starts signing in an employee from the list of recent sign-ins.
-    SignInAs(String),
+    /// Dismisses the refused scan with this code.
+    Dismiss(String),
+    /// Shows the next page of refused scans.
+    NextRefusedPage,
+    /// The tile of the employee with this id was touched.
+    ChooseEmployee(String),
+    /// Shows the next page of employees.
+    NextEmployeePage,
+    /// Returns to the sale while the cashier's approval request stays open.
+    KeepSelling,
+    /// A control of the open sheet was touched.
+    Sheet(crate::sheet::SheetInput),
     /// The user asked to close the window.
     CloseRequested,
-    /// There is no screen to show the customer display on.
-    NoSecondScreen,
+    /// Takes over the sale that is offered, or hides the offer.
+    AcceptTakeover,
+    DismissTakeover,
+    /// The customer display could not be opened.
+    CustomerDisplayFailed,
     CustomerDisplayClosed,
     /// An update from the lane.
     Lane(Update),

@@ -1,73 +1,20 @@
-//! Parses and formats numbers and amounts for the user. This module does not depend on egui.
+//! Formats amounts, and breaks them down into bills and coins. This module does not depend on egui.
 
-use catalog::Language;
+use catalog::Locale;
 use model::{Receipt, Tender};
 use money::{Currency, Money};
 
 /// The typographic minus sign, shown before amounts owed to the customer.
-const MINUS: char = '\u{2212}';
-
-/// Normalizes a typed number so that its decimal separator is `.`. Returns `None` if the text is not a
-/// number.
-///
-/// Both `,` and `.` are accepted as the decimal separator. If the text has several separators, the last is
-/// the decimal separator and the rest are thousands separators.
-pub fn normalize_number(text: &str) -> Option<String> {
-    let text = text.trim();
-    let is_separator = |c: char| matches!(c, '.' | ',');
-    if !text.contains(|c: char| c.is_ascii_digit())
-        || !text.chars().all(|c| c.is_ascii_digit() || is_separator(c))
-    {
-        return None;
-    }
-    let Some(at) = text.rfind(is_separator) else {
-        return Some(text.to_owned());
-    };
-    let whole: String = text[..at].chars().filter(char::is_ascii_digit).collect();
-    let part = &text[at + 1..];
-    let whole = if whole.is_empty() { "0" } else { &whole };
-    if part.is_empty() {
-        Some(whole.to_owned())
-    } else {
-        Some(format!("{whole}.{part}"))
-    }
-}
+const MINUS: &str = "\u{2212}";
 
 /// Formats an amount without a currency symbol, as on a sale line: `1,234.50`.
-pub fn format_amount(money: Money, language: Language) -> String {
-    let formatted = language.format_decimal(&money.to_string());
-    match formatted.strip_prefix('-') {
-        Some(rest) => format!("{MINUS}{rest}"),
-        None => formatted,
-    }
+pub fn format_amount(money: Money, locale: Locale) -> String {
+    locale.format_amount(money).replace('-', MINUS)
 }
 
 /// Formats an amount with its currency symbol, as used for totals: `$21.24` or `21,24 €`.
-pub fn format_total(money: Money, language: Language) -> String {
-    let formatted = format_amount(money, language);
-    let sign = currency_symbol(money.currency());
-    let (minus, digits) = match formatted.strip_prefix(MINUS) {
-        Some(rest) => ("\u{2212}", rest),
-        None => ("", formatted.as_str()),
-    };
-    match (language, sign.chars().count()) {
-        (Language::English, 1) => format!("{minus}{sign}{digits}"),
-        (Language::English, _) => format!("{minus}{sign} {digits}"),
-        _ => format!("{minus}{digits} {sign}"),
-    }
-}
-
-fn currency_symbol(currency: Currency) -> String {
-    let sign = match currency.code() {
-        "USD" | "CAD" | "AUD" | "NZD" | "MXN" => "$",
-        "EUR" => "€",
-        "GBP" => "£",
-        "JPY" | "CNY" => "¥",
-        "INR" => "₹",
-        "KRW" => "₩",
-        other => other,
-    };
-    sign.to_owned()
+pub fn format_total(money: Money, locale: Locale) -> String {
+    locale.format_money(money).replace('-', MINUS)
 }
 
 /// Returns the cash amounts that a customer is likely to hand over, in ascending order and without
@@ -142,29 +89,10 @@ pub fn change_breakdown(amount: Money) -> Vec<(i64, Money)> {
     breakdown
 }
 
-/// Parses a date typed as `31.12.1999`, `12/31/1999` or `1999-12-31` and returns it in ISO 8601 format.
-pub fn parse_date(text: &str, language: Language) -> Option<String> {
-    let parts: Vec<&str> = text
-        .trim()
-        .split(['-', '.', '/', ' '])
-        .filter(|part| !part.is_empty())
-        .collect();
-    let [first, second, third] = parts[..] else {
-        return None;
-    };
-    let (year, month, day) = match (first.len(), language) {
-        (4, _) => (first, second, third),
-        (_, Language::English) if text.contains('/') => (third, first, second),
-        _ => (third, second, first),
-    };
-    let (month, day): (u8, u8) = (month.parse().ok()?, day.parse().ok()?);
-    let is_day = year.len() == 4 && year.bytes().all(|b| b.is_ascii_digit());
-    (is_day && (1..=12).contains(&month) && (1..=31).contains(&day))
-        .then(|| format!("{year}-{month:02}-{day:02}"))
-}
-
 #[cfg(test)]
 mod tests {
+    use catalog::Language;
+
     use super::*;
 
     fn money(text: &str, code: &str) -> Money {
@@ -172,27 +100,9 @@ mod tests {
     }
 
     #[test]
-    fn comma_and_point_are_both_decimal_separators() {
-        let check = |text: &str, expected: Option<&str>| {
-            assert_eq!(normalize_number(text).as_deref(), expected, "{text}")
-        };
-        check("5,00", Some("5.00"));
-        check("5.00", Some("5.00"));
-        check("1.234,50", Some("1234.50"));
-        check("1,234.50", Some("1234.50"));
-        check("1,35", Some("1.35"));
-        check(",5", Some("0.5"));
-        check("12", Some("12"));
-        check("12,", Some("12"));
-        check("10%", None);
-        check("", None);
-        check("abc", None);
-    }
-
-    #[test]
     fn totals_include_the_currency_symbol() {
-        let check = |text: &str, code: &str, language, expected: &str| {
-            assert_eq!(format_total(money(text, code), language), expected);
+        let check = |text: &str, code: &str, language: Language, expected: &str| {
+            assert_eq!(format_total(money(text, code), language.into()), expected);
         };
         check("21.24", "USD", Language::English, "$21.24");
         check("-0.41", "USD", Language::English, "\u{2212}$0.41");
@@ -237,18 +147,5 @@ mod tests {
             .map(|(count, value)| format!("{count} x {value}"))
             .collect();
         assert_eq!(given, ["1 x 5.00", "3 x 1.00", "3 x 0.25", "1 x 0.01"]);
-    }
-
-    #[test]
-    fn parses_dates_in_local_formats() {
-        let check = |text: &str, language, expected: Option<&str>| {
-            assert_eq!(parse_date(text, language).as_deref(), expected, "{text}");
-        };
-        check("1999-12-31", Language::German, Some("1999-12-31"));
-        check("31.12.1999", Language::German, Some("1999-12-31"));
-        check("31/12/1999", Language::French, Some("1999-12-31"));
-        check("12/31/1999", Language::English, Some("1999-12-31"));
-        check("12/31/99", Language::English, None);
-        check("1234", Language::English, None);
     }
 }

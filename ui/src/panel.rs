@@ -1,4 +1,4 @@
-//! The panels that open in place of the item tiles: menus, forms, lists, receipts and text. This module does
+//! The panels that open in place of the item tiles: menus, forms, lists and receipts. This module does
 //! not depend on egui.
 
 use std::collections::BTreeMap;
@@ -7,49 +7,50 @@ use api::{ReceiptLookup, RequestId};
 use catalog::CustomerId;
 
 use crate::commands::{Action, Menu};
-use crate::form::{Form, FormKind};
+use crate::form::Form;
+use crate::staff::PinPrompt;
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Panel {
     Menu(Menu),
     Form(Form),
+    /// Employees and a PIN pad, which fill the window.
+    Pin(PinPrompt),
     List(ListPanel),
+    Payment(crate::payment::PaymentPanel),
     Receipt(Box<ReturnSelection>),
-    /// Read-only text, with the message id of its title.
-    Text {
-        title: &'static str,
-        text: String,
-    },
-    /// A code and an explanation of it. The code is shown in large type for the user to copy.
-    Code {
-        code: String,
-        explanation: String,
-    },
     /// A frame that the user resizes to match a bank card. The width is in points at zoom 1.
     Calibration {
         width: u16,
     },
-    /// The keyboard reference.
-    Help,
 }
 
 impl Panel {
-    /// Returns the command awaiting approval, if this panel is an approval form.
-    pub fn command_to_approve(&self) -> Option<&model::Command> {
+    /// Returns the purpose of the search, if this panel is an item search.
+    pub fn item_purpose(&self) -> Option<ItemPurpose> {
         match self {
-            Panel::Form(Form {
-                kind: FormKind::Approval { command },
+            Panel::List(ListPanel {
+                kind: ListKind::Items { purpose, .. },
                 ..
-            }) => Some(command),
+            }) => Some(*purpose),
             _ => None,
         }
     }
+}
+
+/// What happens to the item that is picked from a search.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ItemPurpose {
+    Sell,
+    PriceCheck,
+    BottleReturn,
 }
 
 /// The kind of content in a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ListKind {
     Items {
+        purpose: ItemPurpose,
         /// The quantity typed before the search, as in `3*`.
         quantity: Option<String>,
         /// Whether the list opened automatically while the cashier was typing. If so, the typed text may
@@ -59,30 +60,26 @@ pub enum ListKind {
     Customers,
     SuspendedSales,
     OpenSales,
-    ItemImport,
     Purchases,
-    Approvals,
     Price,
     PriceExplanation,
-    Exceptions,
-    Status,
 }
 
 impl ListKind {
     /// Returns the message id of the list's title.
     pub fn title_id(&self) -> &'static str {
         match self {
-            ListKind::Items { .. } => "do-find",
-            ListKind::Customers => "do-customer",
-            ListKind::ItemImport => "do-import",
-            ListKind::OpenSales => "do-take-over",
-            ListKind::SuspendedSales => "do-hold-list",
-            ListKind::Purchases => "do-purchases",
-            ListKind::Approvals => "do-approvals",
-            ListKind::Price => "do-price-check",
-            ListKind::PriceExplanation => "do-why",
-            ListKind::Exceptions => "do-exceptions",
-            ListKind::Status => "do-state",
+            ListKind::Items { purpose, .. } => match purpose {
+                ItemPurpose::Sell => "action-find",
+                ItemPurpose::PriceCheck => "action-price-check",
+                ItemPurpose::BottleReturn => "action-bottle-return",
+            },
+            ListKind::Customers => "action-customer",
+            ListKind::OpenSales => "action-take-over",
+            ListKind::SuspendedSales => "action-hold-list",
+            ListKind::Purchases => "action-purchases",
+            ListKind::Price => "action-price-check",
+            ListKind::PriceExplanation => "action-price-details",
         }
     }
 
@@ -104,6 +101,8 @@ pub struct ListPanel {
     pub selected: usize,
     /// Whether to pick the result automatically if there is only one.
     pub auto_pick_single: bool,
+    /// Whether Enter was pressed while the results were on their way.
+    pub picks_first: bool,
 }
 
 impl ListPanel {
@@ -115,6 +114,7 @@ impl ListPanel {
             rows: Vec::new(),
             selected: 0,
             auto_pick_single: false,
+            picks_first: false,
         }
     }
 }
@@ -136,17 +136,7 @@ pub enum RowAction {
     Resume(String),
     OpenSale(api::OpenSaleLocation),
     Receipt(String),
-    Approve {
-        id: String,
-        summary: String,
-    },
-    ResolveException(api::OpenException),
     Do(Action),
-    /// Runs the next step of an item import.
-    Import(Box<api::Query>),
-    /// Opens a list of the fields that an import column can be mapped to.
-    OpenList(Vec<ListRow>),
-    ShowText(String),
 }
 
 /// A receipt and the items on it that have been selected for return.
@@ -155,6 +145,8 @@ pub struct ReturnSelection {
     pub found: ReceiptLookup,
     /// The quantity to return for each line, in thousandths.
     pub quantities: BTreeMap<u32, i64>,
+    /// The index of the reason that Enter applies.
+    pub reason: usize,
     pub selected: usize,
 }
 
@@ -173,6 +165,7 @@ impl ReturnSelection {
         };
         ReturnSelection {
             quantities: only.into_iter().collect(),
+            reason: 0,
             found,
             selected: 0,
         }

@@ -1,6 +1,7 @@
 //! An OS window with its egui context. It takes input events and presents the pixels that changed.
 
 use std::num::NonZeroU32;
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
@@ -15,6 +16,7 @@ use egui_winit::winit::window::Window;
 use raster::{PixelArea, Raster};
 use softbuffer::{SoftBufferError, Surface};
 
+use crate::contents::{ContentsFile, elements};
 use crate::{WindowError, theme};
 
 /// An event that wakes the event loop from another thread.
@@ -42,6 +44,8 @@ pub(crate) struct Screen {
     /// Whether the window system has discarded the window's contents, so that a full redraw is needed.
     is_exposed: bool,
     pub window: Rc<Window>,
+    /// The file that describes what is on screen, if one was requested.
+    contents: Option<ContentsFile>,
 }
 
 impl Screen {
@@ -75,8 +79,15 @@ impl Screen {
             raster: Raster::default(),
             surface,
             is_exposed: true,
+            contents: None,
             window,
         })
+    }
+
+    /// Keeps a file up to date with the texts and touch targets on screen.
+    pub fn describe_in(&mut self, path: PathBuf) {
+        self.context.enable_accesskit();
+        self.contents = Some(ContentsFile::new(path));
     }
 
     pub fn handle_event(&mut self, event: &WindowEvent) {
@@ -118,6 +129,11 @@ impl Screen {
         let size = window.inner_size();
         let mut output = context.run_ui(input, show);
         self.raster.update_textures(&mut output.textures_delta);
+        if let (Some(file), Some(tree)) =
+            (&mut self.contents, &output.platform_output.accesskit_update)
+        {
+            file.update(elements(tree, output.pixels_per_point));
+        }
         self.input
             .handle_platform_output(window, output.platform_output);
         if let Some(root) = output.viewport_output.remove(&ViewportId::ROOT) {

@@ -4,31 +4,25 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use api::{CustomerProfile, FirstRun, ItemMatch, LaneView, Mode, Query, RequestId};
+use api::{CustomerProfile, LaneView, Mode, Query, RequestId};
 use catalog::Language;
 use devices::{PrintKind, ReceiptStyle, receipt_document, render_text};
 use model::{
     ApprovalRequest, Cart, CartPhase, Command, ItemCommand, Line, LocalTime, PendingCardRequest,
-    Pin, Receipt,
+    Receipt,
 };
 use money::{Money, Unit};
 use serde::{Deserialize, Serialize};
 
 use crate::commands::{Action, ScreenState};
 use crate::entry::EntryText;
-use crate::form::Form;
 use crate::message::{Effect, Message};
 use crate::panel::{ListKind, Panel};
+use crate::staff::{PendingApproval, StaffState};
 use crate::texts::localize;
 
 /// The maximum number of jobs waiting for the lane. Further scans are refused with an error notice.
 pub const OUTBOX_JOBS_MAX: usize = 500;
-
-/// The maximum number of refused scans that are kept on screen.
-pub const REFUSED_SCANS_MAX: usize = 20;
-
-/// The maximum number of recent employees offered on the sign-in screen.
-pub const RECENT_EMPLOYEES_MAX: usize = 8;
 
 /// How long a command may go unanswered before the window shows that the lane is slow, in milliseconds.
 pub const SLOW_COMMAND_MS: u64 = 400;
@@ -64,15 +58,6 @@ pub struct Notice {
     pub input_seq: u64,
 }
 
-/// A scanned code that was not sold. It stays on screen until it is sold or dismissed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RefusedScan {
-    pub code: String,
-    pub reason: String,
-    /// Whether the code is missing from the catalog.
-    pub is_unknown: bool,
-}
-
 /// A unit of work that waits in the outbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Job {
@@ -92,6 +77,26 @@ pub enum Job {
     Cash {
         amount: Option<String>,
     },
+    /// An implausible answer to the open prompt, which the cashier has confirmed.
+    Answer(String),
+}
+
+impl Job {
+    /// Returns whether the job can take or return money.
+    pub fn may_move_money(&self) -> bool {
+        match self {
+            Job::Send(command) => matches!(
+                command,
+                Command::Tender(_) | Command::Return(_) | Command::Drawer(_)
+            ),
+            Job::Press { action, .. } => matches!(
+                action,
+                Action::Total | Action::Card | Action::Submit | Action::VoidLast
+            ),
+            Job::Cash { .. } => true,
+            _ => false,
+        }
+    }
 }
 
 /// A job with the sequence number of the input that created it.
@@ -99,6 +104,8 @@ pub enum Job {
 pub struct QueuedJob {
     pub job: Job,
     pub input_seq: u64,
+    /// The cart and the balance that were on screen when the job was entered.
+    pub shown: Option<model::ExpectedSale>,
 }
 
 /// The command that the lane is currently processing.
@@ -151,20 +158,6 @@ pub enum MissingInput {
     },
 }
 
-/// A command that is waiting for approval.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PendingApproval {
-    pub command: Command,
-    pub reason: String,
-    /// The id of the approval request, or `None` until the lane has assigned one.
-    pub id: Option<String>,
-    /// Whether the approval request must be sent again. This can happen because the lane withdraws the
-    /// request when it receives any other command.
-    pub needs_resend: bool,
-    /// Whether the command is being approved at this lane.
-    pub approved_locally: bool,
-}
-
 /// A color scheme.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ColorScheme {
@@ -195,24 +188,10 @@ pub struct Appearance {
     pub customer_display: bool,
 }
 
-/// The state of first-time setup.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SetupState {
-    pub kind: FirstRun,
-    /// The language chosen by the person doing the setup.
-    pub language: Language,
-    /// The most recently submitted form, which is reopened if the request fails.
-    pub form: Option<Form>,
-    /// The PIN used to sign in the new manager once setup completes.
-    pub pin: Option<Pin>,
-    /// Whether the initial items will be imported from a file.
-    pub imports_file: bool,
-}
-
 #[derive(Clone, Debug, Default)]
 pub struct Model {
-    /// Present until first-time setup is complete.
-    pub setup: Option<SetupState>,
+    /// The locale that was chosen in first-time setup. It is present until the store exists.
+    pub setup_locale: Option<catalog::Locale>,
     /// The lane's latest view, or `None` until the lane has started.
     pub view: Option<Arc<LaneView>>,
     /// When `view` was received, in milliseconds since the window opened.
@@ -220,13 +199,9 @@ pub struct Model {
     /// Milliseconds since the window opened.
     pub clock_ms: u64,
     pub entry: EntryText,
-    /// The employee number entered during sign-in. While it is set, the input line takes the PIN.
-    pub signing_in: Option<String>,
-    /// The number and name of each employee who has signed in since the window opened, most recent first.
-    pub recent_employees: Vec<(String, String)>,
+    pub staff: StaffState,
     /// The employees to list on the sign-in screen, along with their IDs and PINs. Empty except in the demo.
     pub demo_employees: Vec<DemoEmployee>,
-    pub locked: bool,
     /// Whether the payment screen is shown.
     pub paying: bool,
     /// The receipt of the sale that was just paid, kept until the next sale begins.
@@ -234,11 +209,12 @@ pub struct Model {
     pub prompt: Option<ItemPrompt>,
     /// The stack of panels shown in place of the item tiles. The last one is on top.
     pub panels: Vec<Panel>,
+    /// The stack of full-window sheets. The last one is on top.
+    pub sheets: Vec<crate::sheet::OpenSheet>,
     pub notice: Option<Notice>,
-    pub refused_scans: Vec<RefusedScan>,
-    /// Whether the cashier has been warned about refused scans. Once warned, the cashier's next attempt to
-    /// pay proceeds.
-    pub warned: bool,
+    /// When `notice` last changed, in milliseconds since the window opened.
+    pub notice_shown_ms: u64,
+    pub payment: crate::payment::PaymentScreen,
     /// A job awaiting confirmation, and the action that confirms it. The job is queued only if that action is
     /// the next input.
     pub confirm: Option<(Action, Job)>,
@@ -247,10 +223,6 @@ pub struct Model {
     /// When a tender, coupon or discount was last voided, in milliseconds since the window opened.
     pub last_void_ms: u64,
     pub pending_approval: Option<PendingApproval>,
-    /// The cash to hand back to the customer once the lane has voided the payment.
-    pub cash_to_return: Option<Money>,
-    /// The code of the item being added to the catalog. The item is sold once it has been added.
-    pub new_item_code: Option<String>,
     /// The search text that was typed, and the code of the item that it matched.
     pub name_match: Option<(String, String)>,
     /// The line selected by the cashier. If `None`, line actions apply to the newest line.
@@ -265,15 +237,14 @@ pub struct Model {
     pub customer: Option<Box<CustomerProfile>>,
     /// The discount that resulted from adding the customer to the sale. It is cleared once it has been shown.
     pub customer_saving: Option<Money>,
-    /// The items without a barcode, grouped by department.
-    pub tiles: Vec<(String, Vec<ItemMatch>)>,
+    pub tiles: api::TileCatalog,
     /// The price book version that the tiles were requested for.
     pub tiles_version: Option<u64>,
     /// The earliest time to request the tiles again, in milliseconds since the window opened.
     pub tiles_refresh_at_ms: u64,
-    /// The page of tiles that is shown, or `None` for the keypad.
-    pub page: Option<usize>,
+    pub tile_view: crate::tiles::TileView,
     pub appearance: Appearance,
+    pub takeover: crate::registers::TakeoverState,
     /// When the current panel appeared, in milliseconds since the window opened. Likewise, `field_shown_ms`
     /// is when the current form field appeared.
     pub panel_shown_ms: u64,
@@ -291,7 +262,11 @@ pub struct Model {
     pub awaited_reply: Option<RequestId>,
     /// Set while the lane is unavailable.
     pub lane_down: Option<LaneDown>,
+    /// Whether the lane's process is gone. `view` is then out of date.
+    pub disconnected: bool,
     pub next_ticket: RequestId,
+    /// The action that the user triggered last.
+    pub last_action: Option<Action>,
     /// The sequence number of the cashier's latest input.
     pub input_seq: u64,
     /// Effects that `update` has not yet returned to its caller.
@@ -311,7 +286,6 @@ impl Model {
     pub fn new() -> Model {
         Model {
             next_ticket: 1,
-            page: Some(0),
             ..Model::default()
         }
     }
@@ -334,6 +308,26 @@ impl Model {
     pub fn is_waiting_for_lanes(&self) -> bool {
         let view = self.view.as_ref();
         view.is_some_and(|view| !view.status.waiting_for.is_empty())
+    }
+
+    /// Returns whether an action applies to this store at the moment. Menus hide the actions that do not.
+    pub fn is_offered(&self, action: Action) -> bool {
+        let Some(status) = self.view.as_ref().map(|view| &view.status) else {
+            return false;
+        };
+        let has_peers = status.lanes.len() > 1;
+        match action {
+            Action::ContinueWithoutLanes => self.is_waiting_for_lanes(),
+            Action::TakeOver => has_peers,
+            Action::RedirectPrinting => {
+                has_peers
+                    && status
+                        .printer
+                        .as_ref()
+                        .is_some_and(|printer| printer.waiting > 0)
+            }
+            _ => true,
+        }
     }
 
     /// Returns whether the lane is stopped and must not sell.
@@ -376,8 +370,19 @@ impl Model {
             self.selected.is_none()
                 && is_plain(one)
                 && is_plain(next)
-                && (&one.code, one.unit_price, &one.detail)
-                    == (&next.code, next.unit_price, &next.detail)
+                && (
+                    &one.code,
+                    &one.description,
+                    one.unit_price,
+                    &one.tax,
+                    &one.detail,
+                ) == (
+                    &next.code,
+                    &next.description,
+                    next.unit_price,
+                    &next.tax,
+                    &next.detail,
+                )
         };
         self.lines().chunk_by(alike).map(<[_]>::to_vec).collect()
     }
@@ -426,12 +431,14 @@ impl Model {
 
     /// Returns the screen state, which is determined by the topmost element that takes input.
     pub fn screen_state(&self) -> ScreenState {
+        if self.sheet().is_some() && self.panels.is_empty() && self.prompt.is_none() {
+            return ScreenState::Sheet;
+        }
         match &self.view {
-            _ if self.setup.is_some() && !self.panels.is_empty() => ScreenState::FirstRun,
-            _ if self.setup.is_some() => ScreenState::Starting,
+            _ if self.setup_locale.is_some() => ScreenState::FirstRun,
             None => ScreenState::Starting,
             Some(_) if !self.is_signed_in() => ScreenState::SignIn,
-            Some(_) if self.locked => ScreenState::Locked,
+            Some(_) if self.is_locked() => ScreenState::Locked,
             Some(_) if self.prompt.is_some() => ScreenState::Prompt,
             Some(_) if !self.panels.is_empty() => ScreenState::Panel,
             Some(_) if self.receipt.is_some() => ScreenState::ChangeDue,
@@ -445,8 +452,10 @@ impl Model {
     pub fn is_intentional_touch(&self, message: &Message) -> bool {
         let since_ms = match message {
             Message::Pick(_) | Message::ReturnItems(_) => self.field_shown_ms,
-            Message::Void(_) => self.last_void_ms,
+            Message::Void(_) | Message::Dismiss(_) => self.last_void_ms,
             Message::Typed(_)
+            | Message::ChooseEmployee(_)
+            | Message::Sheet(_)
             | Message::Sell(_)
             | Message::Page(_)
             | Message::Do(Action::Submit | Action::Erase | Action::Back) => self.panel_shown_ms,
@@ -495,15 +504,22 @@ impl Model {
 
     /// Returns the language of the window, which the lane also uses for messages and printing.
     pub fn language(&self) -> Language {
-        if let Some(setup) = &self.setup {
-            return setup.language;
+        if let Some(locale) = self.setup_locale {
+            return locale.language;
         }
         let view = self.view.as_ref();
         view.map(|view| view.language).unwrap_or_default()
     }
 
+    /// Returns the locale for dates, times, amounts and regional terms.
+    pub fn locale(&self) -> catalog::Locale {
+        let country = self.view.as_ref().and_then(|view| view.country);
+        let store = catalog::Locale::new(self.language(), country);
+        self.setup_locale.unwrap_or(store)
+    }
+
     pub fn localize(&self, id: &'static str) -> &'static str {
-        localize(self.language(), id)
+        localize(self.locale(), id)
     }
 
     /// Renders a receipt as plain text, laid out as it is printed.
@@ -514,7 +530,7 @@ impl Model {
             footer: view
                 .map(|view| view.receipt_footer.clone())
                 .unwrap_or_default(),
-            language: self.language(),
+            locale: self.locale(),
             kind: PrintKind::Original,
             // Images are omitted on screen.
             ..ReceiptStyle::default()

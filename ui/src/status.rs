@@ -4,6 +4,7 @@ use api::{LaneView, Mode, PrinterStatus};
 use model::ApprovalRequest;
 
 use crate::texts::{localize, localize_with_args};
+use crate::update::capitalize;
 
 /// The maximum length of the register names in the status bar. Longer lists are shown as a count.
 const NAMES_CHARS_MAX: usize = 24;
@@ -28,13 +29,13 @@ pub struct StatusText {
 }
 
 pub fn status_text(view: &LaneView) -> StatusText {
-    let language = view.language;
+    let locale = view.locale();
     let make_text = |level, headline, detail| StatusText {
         level,
         headline,
         detail,
     };
-    let plain = |id| localize(language, id).to_owned();
+    let plain = |id| localize(locale, id).to_owned();
     match &view.status.mode {
         Mode::Partial { .. } | Mode::Offline { .. } if !view.status.waiting_for.is_empty() => {
             let detail = plain("state-waiting-detail");
@@ -51,7 +52,7 @@ pub fn status_text(view: &LaneView) -> StatusText {
             let with = [("reachable", reachable.as_str()), ("lanes", lanes.as_str())];
             make_text(
                 StatusLevel::Notice,
-                localize_with_args(language, "state-partial", &with),
+                localize_with_args(locale, "state-partial", &with),
                 String::new(),
             )
         }
@@ -59,14 +60,14 @@ pub fn status_text(view: &LaneView) -> StatusText {
             unreplicated,
             since,
         } => {
-            let since = since.map_or_else(String::new, |at| at.format_time());
-            let headline = localize_with_args(language, "state-alone", &[("since", &since)]);
+            let since = since.map_or_else(String::new, |at| locale.format_time(at));
+            let headline = localize_with_args(locale, "state-alone", &[("since", &since)]);
             let count = unreplicated.to_string();
-            let detail = localize_with_args(language, "state-alone-detail", &[("count", &count)]);
+            let detail = localize_with_args(locale, "state-alone-detail", &[("count", &count)]);
             make_text(StatusLevel::Offline, headline, detail)
         }
         Mode::Stopped { reason } => {
-            let detail = format!("{reason} {}", localize(language, "stop-hint"));
+            let detail = format!("{reason} {}", localize(locale, "stop-hint"));
             make_text(StatusLevel::Stopped, plain("state-stop"), detail)
         }
     }
@@ -77,78 +78,47 @@ fn waiting_headline(view: &LaneView) -> String {
     let awaited = view.status.awaited_lane_names();
     let (names, count) = (awaited.join(", "), awaited.len().to_string());
     if awaited.len() > 1 && names.chars().count() > NAMES_CHARS_MAX {
-        localize_with_args(view.language, "state-waiting-many", &[("count", &count)])
+        localize_with_args(view.locale(), "state-waiting-many", &[("count", &count)])
     } else {
-        localize_with_args(view.language, "state-waiting", &[("names", &names)])
+        localize_with_args(view.locale(), "state-waiting", &[("names", &names)])
     }
 }
 
 /// Returns the printer warning for the cashier, or `None` if the printer is working.
 pub fn printer_warning(view: &LaneView, printer: &PrinterStatus) -> Option<String> {
     let count = printer.waiting.to_string();
-    let waiting = localize_with_args(view.language, "print-jobs-waiting", &[("count", &count)]);
+    let waiting = localize_with_args(view.locale(), "print-jobs-waiting", &[("count", &count)]);
     match (&printer.error, &printer.name) {
+        // Without waiting jobs, the error begins with what matters, such as a drawer that did not open.
+        (Some(fault), _) if printer.waiting == 0 => Some(capitalize(fault)),
         // Show the remedy first, because the cause only matters to support staff.
         (Some(fault), _) => Some(format!("{waiting} {}", move_remedy_to_front(fault))),
         (None, None) if printer.waiting > 0 => Some(format!(
             "{waiting} {}",
-            localize(view.language, "no-printer")
+            localize(view.locale(), "no-printer")
         )),
         (None, _) => None,
     }
 }
 
-/// Returns the status rows as pairs of label and text. There is a row for each warning and each lane, plus
-/// rows for head office and the printer.
-pub fn status_rows(view: &LaneView) -> Vec<(String, String)> {
-    let language = view.language;
-    let plain = |id| localize(language, id).to_owned();
-    let warnings = view.status.warnings.iter();
-    let mut rows: Vec<_> = warnings
-        .map(|warning| (plain("warning"), warning.clone()))
-        .collect();
-    for lane in &view.status.lanes {
-        let description = if lane.this_lane {
-            "lane-this"
-        } else if lane.reachable {
-            "lane-reached"
-        } else if view.status.waiting_for.contains(&lane.number) {
-            "lane-awaited"
-        } else if lane.switched_off {
-            "lane-switched-off"
-        } else {
-            "lane-away"
-        };
-        rows.push((lane.name.clone(), plain(description)));
-    }
-    if view.status.hq.configured {
-        rows.push((plain("head-office"), head_office_text(view)));
-    }
-    let printer = view.status.printer.as_ref();
-    if let Some(words) = printer.and_then(|printer| printer_warning(view, printer)) {
-        rows.push((plain("printer"), words));
-    }
-    rows
-}
-
 /// Describes what head office lacks, since when and why, and which register is syncing.
-fn head_office_text(view: &LaneView) -> String {
+pub fn head_office_text(view: &LaneView) -> String {
     let hq = &view.status.hq;
-    let text = |id, name, value: &str| localize_with_args(view.language, id, &[(name, value)]);
+    let text = |id, name, value: &str| localize_with_args(view.locale(), id, &[(name, value)]);
     let mut parts = Vec::new();
     if hq.lag_sales > 0 {
         parts.push(text("hq-sales", "count", &hq.lag_sales.to_string()));
     } else if hq.lag_entries > 0 {
         parts.push(text("hq-behind", "count", &hq.lag_entries.to_string()));
     } else if hq.problem.is_none() {
-        parts.push(localize(view.language, "hq-up-to-date").to_owned());
+        parts.push(localize(view.locale(), "hq-up-to-date").to_owned());
     }
     parts.extend(hq.lag_since.map(|since| {
         let is_today = since.business_day() == view.now.business_day();
         let time = if is_today {
-            since.format_time()
+            view.locale().format_time(since)
         } else {
-            since.to_string()
+            view.locale().format_date_time(since)
         };
         text("hq-since", "time", &time)
     }));
@@ -170,9 +140,7 @@ fn head_office_text(view: &LaneView) -> String {
 /// in `…: put a new roll in`.
 fn move_remedy_to_front(fault: &str) -> String {
     let (before, remedy) = fault.rsplit_once(": ").unwrap_or(("", fault));
-    let mut chars = remedy.chars();
-    let first = chars.next().into_iter().flat_map(char::to_uppercase);
-    let remedy: String = first.chain(chars).collect();
+    let remedy = capitalize(remedy);
     match before {
         "" => remedy,
         before => format!("{remedy} ({before})"),
@@ -180,12 +148,43 @@ fn move_remedy_to_front(fault: &str) -> String {
 }
 
 /// Returns a one-line summary of an approval request.
-pub fn approval_summary(request: &ApprovalRequest) -> String {
-    let about = match request.summary.as_str() {
-        "" => request.command.replace('-', " "),
-        about => about.to_owned(),
+pub fn approval_summary(request: &ApprovalRequest, locale: catalog::Locale) -> String {
+    let subject = approval_subject(request, locale);
+    format!(
+        "{} · {} · {subject}",
+        request.lane_name, request.cashier_name
+    )
+}
+
+/// Returns a request's action, its item or the number of items, and its amount.
+pub fn approval_subject(request: &ApprovalRequest, locale: catalog::Locale) -> String {
+    let summary = &request.summary;
+    let items = match &summary.items[..] {
+        [] => None,
+        [only] => Some(approval_item_name(only, locale)),
+        all => Some(crate::texts::localize_with_args(
+            locale,
+            "approval-items",
+            &[("count", &all.len().to_string())],
+        )),
     };
-    format!("{}, {}: {about}", request.lane_name, request.cashier_name)
+    let amount = summary
+        .amount
+        .map(|amount| crate::numbers::format_total(amount, locale));
+    let parts = [Some(summary.action.clone()), items, amount];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(" · ")
+}
+
+/// Returns an item's name, preceded by its quantity unless that is one piece.
+pub fn approval_item_name(item: &model::ApprovalItem, locale: catalog::Locale) -> String {
+    match item.quantity.pieces() {
+        Some(1) => item.description.clone(),
+        _ => format!(
+            "{} × {}",
+            locale.format_decimal(item.quantity),
+            item.description
+        ),
+    }
 }
 
 #[cfg(test)]

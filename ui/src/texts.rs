@@ -1,6 +1,6 @@
 //! Looks up the window's localized text by message id, using the store's language.
 
-use catalog::Language;
+use catalog::Locale;
 use i18n::Texts;
 
 /// The window's localized texts.
@@ -15,13 +15,13 @@ pub static TEXTS: Texts = Texts::new([
 const COUNT_ARG: &str = "count";
 
 /// Returns the text for a message id, or the id itself if there is no such message.
-pub fn localize(language: Language, id: &'static str) -> &'static str {
-    TEXTS.find(language, id).unwrap_or(id)
+pub fn localize(locale: impl Into<Locale>, id: &'static str) -> &'static str {
+    TEXTS.find(locale, id).unwrap_or(id)
 }
 
 /// Returns the text for a message id with its arguments filled in.
 pub fn localize_with_args(
-    language: Language,
+    locale: impl Into<Locale>,
     id: &'static str,
     args: &[(&'static str, &str)],
 ) -> String {
@@ -30,5 +30,5 @@ pub fn localize_with_args(
         let value = number.map_or_else(|| i18n::text(value), i18n::number);
         (*name, value)
     });
-    TEXTS.format(language, id, args)
+    TEXTS.format(locale, id, args)
 }

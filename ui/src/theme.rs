@@ -12,6 +12,16 @@ const fn rgb(hex: u32) -> Color32 {
     Color32::from_rgb((hex >> 16) as u8, (hex >> 8) as u8, hex as u8)
 }
 
+/// Returns the color of the department at this position, or gray for none. White text has a contrast ratio of
+/// at least 7:1 on each of them.
+pub fn department_color(position: Option<usize>) -> Color32 {
+    const COLORS: [u32; 12] = [
+        0x7A_3E00, 0x7A_1F4B, 0x0A_4DB3, 0x5C_5200, 0x00_5C66, 0x3B_3F9E, 0x8A_2A6E, 0x1F_5673,
+        0x9B_2C18, 0x5E_4630, 0x1E_6123, 0x5B_2E91,
+    ];
+    rgb(position.map_or(0x45_4D59, |position| COLORS[position % COLORS.len()]))
+}
+
 /// The colors of a scheme. Text has a contrast ratio of at least 7:1 against its background. Control borders
 /// have a ratio of at least 3:1.
 #[derive(Debug)]
@@ -41,8 +51,16 @@ pub struct Palette {
     pub newest_bar: Color32,
     pub warn: Color32,
     pub warn_bg: Color32,
+    /// The colors of a warning and an error that are written directly on a surface.
+    pub warn_text: Color32,
+    pub error_text: Color32,
     pub stop: Color32,
     pub on_stop: Color32,
+    /// Reserved for returns and refunds.
+    pub refund: Color32,
+    pub on_refund: Color32,
+    pub refund_text: Color32,
+    pub refund_bg: Color32,
     pub training: Color32,
     pub on_training: Color32,
     /// The width of control borders, in points.
@@ -69,8 +87,14 @@ static LIGHT: Palette = Palette {
     newest_bar: rgb(0xE5_A800),
     warn: rgb(0x5A_3800),
     warn_bg: rgb(0xFF_E7B3),
+    warn_text: rgb(0x75_4400),
+    error_text: rgb(0x9B_1118),
     stop: rgb(0x9B_1118),
     on_stop: rgb(0xFF_FFFF),
+    refund: rgb(0x86_1A5C),
+    on_refund: rgb(0xFF_FFFF),
+    refund_text: rgb(0x86_1A5C),
+    refund_bg: rgb(0xFB_E9F3),
     training: rgb(0x5B_1A8F),
     on_training: rgb(0xFF_FFFF),
     border_width: 1.0,
@@ -96,8 +120,14 @@ static DARK: Palette = Palette {
     newest_bar: rgb(0xE5_A800),
     warn: rgb(0xFF_D98A),
     warn_bg: rgb(0x3D_2C08),
+    warn_text: rgb(0xFF_D98A),
+    error_text: rgb(0xFF_9C9C),
     stop: rgb(0x9B_1118),
     on_stop: rgb(0xFF_FFFF),
+    refund: rgb(0xF5_A3D0),
+    on_refund: rgb(0x24_0818),
+    refund_text: rgb(0xF5_A3D0),
+    refund_bg: rgb(0x38_1429),
     training: rgb(0x5B_1A8F),
     on_training: rgb(0xFF_FFFF),
     border_width: 1.0,
@@ -105,6 +135,7 @@ static DARK: Palette = Palette {
 
 const BLACK: Color32 = rgb(0x00_0000);
 const WHITE: Color32 = rgb(0xFF_FFFF);
+const CYAN: Color32 = rgb(0x00_FFFF);
 const YELLOW: Color32 = rgb(0xFF_FF00);
 
 static CONTRAST: Palette = Palette {
@@ -127,8 +158,14 @@ static CONTRAST: Palette = Palette {
     newest_bar: YELLOW,
     warn: BLACK,
     warn_bg: YELLOW,
+    warn_text: YELLOW,
+    error_text: YELLOW,
     stop: YELLOW,
     on_stop: BLACK,
+    refund: CYAN,
+    on_refund: BLACK,
+    refund_text: CYAN,
+    refund_bg: BLACK,
     training: WHITE,
     on_training: BLACK,
     border_width: 3.0,
@@ -270,7 +307,12 @@ mod tests {
                 (p.on_accent, p.accent),
                 (p.accent_text, p.accent_bg),
                 (p.warn, p.warn_bg),
+                (p.warn_text, p.surface),
+                (p.error_text, p.surface),
                 (p.on_stop, p.stop),
+                (p.on_refund, p.refund),
+                (p.refund_text, p.refund_bg),
+                (p.refund_text, p.surface),
                 (p.on_training, p.training),
             ];
             for (ink, under) in color_pairs {

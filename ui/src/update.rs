@@ -2,16 +2,29 @@
 //!
 //! Invariant: the cashier's input reaches the lane in the order it was entered, one command at a time. If a
 //! scan needs more input, such as an age or a weight, everything entered after it waits. This ensures that
-//! nothing is lost or reordered.
+//! nothing is lost or reordered. Payments never wait for a lane that is down: see `connection`.
 
 mod actions;
+pub(crate) mod approvals;
+mod connection;
+mod day;
 mod enter;
 mod first_run;
-mod item_import;
+mod items;
 mod lane_updates;
 mod lists;
+pub(crate) mod manager;
+mod notices;
 mod pay;
+mod payment_panels;
+mod refused_scans;
 mod replies;
+mod sheet_input;
+mod sheets;
+pub(crate) mod sign_in;
+
+pub(crate) use sheets::open_sheet;
+pub(crate) mod takeover;
 
 use api::{Query, RequestId};
 use model::{Command, ItemCommand, Refusal, SessionCommand, TenderCommand};
@@ -20,9 +33,9 @@ use crate::commands::{Action, ScreenState, command_info};
 use crate::form::{FieldKind, Form, FormKind};
 use crate::message::{Effect, Message, Sound};
 use crate::panel::Panel;
+use crate::payment::PaymentPanel;
 use crate::state::{
-    InFlightCommand, Job, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob,
-    RECENT_EMPLOYEES_MAX, RETRY_DELAY_MS,
+    InFlightCommand, Job, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob, RETRY_DELAY_MS,
 };
 use crate::texts::localize_with_args;
 
@@ -35,12 +48,43 @@ const CARD_WIDTH_MIN: u16 = 200;
 const CARD_WIDTH_DEFAULT: u16 = 324;
 const CARD_WIDTH_MAX: u16 = 910;
 
-/// The scroll distance for one row of text, in points.
-const ROW_POINTS: f32 = 20.0;
-
 /// Applies one message. This is the only function that changes the model.
 pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     let before = panel_fingerprint(model);
+    let notice = notices::NoticeContext::of(model);
+    let is_input = !matches!(message, Message::Lane(_) | Message::Clock(_));
+    handle_message(model, message);
+    // Rate-limit tile requests, because a large import changes the items many times per second.
+    if let Some(book) = model
+        .tiles_version_to_load()
+        .filter(|_| model.clock_ms >= model.tiles_refresh_at_ms && !model.disconnected)
+    {
+        (model.tiles_version, model.tiles_refresh_at_ms) =
+            (Some(book), model.clock_ms + RETRY_DELAY_MS);
+        send_query(model, Query::Tiles);
+    }
+    sheets::settle(model);
+    notice.clear_if_stale(model, is_input);
+    if is_input {
+        sign_in::report_activity(model);
+    }
+    run_queued_jobs(model);
+    approvals::sync_pending(model);
+    manager::end_unused_access(model);
+    run_queued_jobs(model);
+    sign_in::load_employees(model);
+    takeover::refresh(model);
+    let now = panel_fingerprint(model);
+    if now != before {
+        model.field_shown_ms = model.clock_ms;
+    }
+    if now.0 != before.0 {
+        model.panel_shown_ms = model.clock_ms;
+    }
+    std::mem::take(&mut model.effects)
+}
+
+fn handle_message(model: &mut Model, message: Message) {
     if matches!(
         message,
         Message::SelectLine(_)
@@ -51,7 +95,15 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     ) {
         model.just_voided_line = None;
     }
+    let is_on_sheet = model.screen_state() == ScreenState::Sheet;
     match message {
+        Message::Typed(text) if is_on_sheet => sheet_input::handle_text(model, &text),
+        Message::Do(action) if is_on_sheet => sheet_input::handle_action(model, action),
+        Message::Sheet(input) if is_on_sheet => sheet_input::handle_touch(model, input),
+        Message::Do(Action::NextControl) => handle_action(model, Action::Submit),
+        Message::Do(Action::Left) => enter::move_return_reason(model, -1),
+        Message::Do(Action::Right) => enter::move_return_reason(model, 1),
+        Message::Sheet(_) | Message::Do(Action::PreviousControl) => {}
         Message::Typed(text) => handle_text(model, &text),
         Message::Do(action) => handle_action(model, action),
         Message::SelectLine(line) => actions::select_line(model, line),
@@ -61,48 +113,31 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
         }
         Message::Scroll(by) => model.scroll_offset = (model.scroll_offset + by).max(0.0),
         Message::Pick(place) => enter::pick_option(model, place),
-        Message::ReturnItems(reason) => {
-            enter::return_items(model);
-            if matches!(model.panels.last(), Some(Panel::Form(_))) {
-                enter::pick_option(model, reason);
-            }
-        }
+        Message::ReturnItems(reason) => enter::return_with_reason(model, reason),
         Message::Sell(code) => enter::sell_tile(model, code),
-        Message::Page(page) => model.page = page,
-        Message::AddItem(code) => actions::open_add_item_form(model, code),
+        Message::Page(page) => model.tile_view = page,
+        Message::AddItem(code) => items::add_item(model, &code),
+        Message::CustomAmount(code) => items::open_custom_amount(model, code),
         Message::Cash(amount) => pay::handle_cash_button(model, amount),
         Message::Void(part) => pay::void_target(model, part),
         Message::Shift => model.shifted = !model.shifted,
         Message::NextTenderPage => model.tender_page += 1,
-        Message::Dismiss(place) => dismiss_refused_scan(model, place),
-        Message::SignInAs(number) => model.signing_in = Some(number),
+        Message::Dismiss(code) => refused_scans::dismiss(model, code),
+        Message::NextRefusedPage => model.payment.refused_page += 1,
+        Message::ChooseEmployee(id) => sign_in::choose(model, id),
+        Message::NextEmployeePage => model.staff.page += 1,
+        Message::KeepSelling => approvals::close_own_panel(model),
         Message::CloseRequested => open_form(model, FormKind::CloseWindow),
+        Message::AcceptTakeover => takeover::accept(model),
+        Message::DismissTakeover => takeover::dismiss(model),
         Message::CustomerDisplayClosed => model.appearance.customer_display = false,
-        Message::NoSecondScreen => {
+        Message::CustomerDisplayFailed => {
             model.appearance.customer_display = false;
-            show_info(model, "told-no-second-screen", &[], "");
+            show_info(model, "customer-display-failed", &[], "");
         }
         Message::Lane(update) => handle_lane_update(model, update),
         Message::Clock(ms) => model.clock_ms = ms,
     }
-    // Rate-limit tile requests, because a large import changes the items many times per second.
-    if let Some(book) = model
-        .tiles_version_to_load()
-        .filter(|_| model.clock_ms >= model.tiles_refresh_at_ms)
-    {
-        (model.tiles_version, model.tiles_refresh_at_ms) =
-            (Some(book), model.clock_ms + RETRY_DELAY_MS);
-        send_query(model, Query::Tiles);
-    }
-    run_queued_jobs(model);
-    let now = panel_fingerprint(model);
-    if now != before {
-        model.field_shown_ms = model.clock_ms;
-    }
-    if now.0 != before.0 {
-        model.panel_shown_ms = model.clock_ms;
-    }
-    std::mem::take(&mut model.effects)
 }
 
 /// Returns a value that identifies the open panel and the number of fields filled in. It is used to detect
@@ -117,39 +152,51 @@ fn panel_fingerprint(model: &Model) -> ((ScreenState, usize), usize) {
 
 /// Runs queued jobs for as long as the lane is idle and no prompt is open.
 fn run_queued_jobs(model: &mut Model) {
-    while model.in_flight.is_none() && model.prompt.is_none() && model.view.is_some() {
+    while model.in_flight.is_none() && model.view.is_some() && !model.disconnected {
+        if sign_in::waits_for_unlock(model) || (model.prompt.is_some() && !model.is_locked()) {
+            return;
+        }
         let down = model.lane_down.as_ref();
         if down.is_some_and(|down| model.clock_ms < down.retry_at_ms) || waits_for_card(model) {
             return;
         }
-        let Some(QueuedJob { job, input_seq }) = model.outbox.pop_front() else {
+        let Some(QueuedJob {
+            job,
+            input_seq,
+            shown,
+        }) = model.outbox.pop_front()
+        else {
             return;
         };
         model.insert_at = Some(0);
+        model.payment.is_balance_unseen = shown != model.shown_sale();
         match job {
             Job::Send(command) => submit(model, command, input_seq),
             Job::Query(query) => {
                 send_query(model, query);
             }
             Job::Restore { line } => actions::restore_line(model, line),
-            Job::Cash { amount } => pay::tender_cash(model, amount, true),
+            Job::Cash { amount } => pay::request(model, None, amount),
+            Job::Answer(text) => enter::retry_with_input(model, Some(text)),
             Job::Press { action, typed } => run_queued_press(model, action, &typed),
         }
-        model.insert_at = None;
+        (model.insert_at, model.payment.is_balance_unseen) = (None, false);
     }
 }
 
 /// Returns whether the next job is a scan that must wait for a card payment to finish. The sale must not
-/// change during the payment.
+/// change during the payment. All jobs also wait while a scan is being looked up as a gift card.
 fn waits_for_card(model: &Model) -> bool {
     let next = model.outbox.front().map(|queued| &queued.job);
     let is_scan = matches!(
         next,
-        Some(Job::Send(
-            Command::Item(ItemCommand::Scan { .. }) | Command::Item(ItemCommand::Sell { .. })
-        ))
+        Some(Job::Send(Command::Item(
+            ItemCommand::Scan { .. } | ItemCommand::Sell { .. } | ItemCommand::CustomAmount { .. }
+        )))
     );
-    is_scan && model.pending_card_request().is_some()
+    let is_on_terminal = model.pending_card_request().is_some()
+        || matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. }));
+    (is_scan && is_on_terminal) || model.payment.gift_card_lookup.is_some()
 }
 
 /// Returns whether a command ends a card payment. Such commands skip ahead of the queued scans.
@@ -175,7 +222,7 @@ fn is_typed_ahead(model: &Model) -> bool {
     expects_input
         && model.prompt.is_none()
         && model.panels.is_empty()
-        && !model.locked
+        && !model.is_locked()
         && !crate::entry::is_barcode(model.entry.text())
 }
 
@@ -198,7 +245,7 @@ fn handle_lane_update(model: &mut Model, update: api::Update) {
         ScreenState::Sale | ScreenState::Paying | ScreenState::ChangeDue
     );
     let typing = sells.then(|| model.entry.clone());
-    lane_updates::apply_update(model, update);
+    sheets::apply_update(model, update);
     if let Some(typing) = typing.filter(|_| model.is_signed_in()) {
         model.entry = typing;
     }
@@ -221,18 +268,8 @@ fn run_queued_press(model: &mut Model, action: Action, typed: &str) {
 
 fn submit(model: &mut Model, command: Command, input_seq: u64) {
     let ticket = allocate_ticket(model);
-    match (&mut model.pending_approval, &command) {
-        (Some(pending), Command::Session(SessionCommand::Approved { command, .. }))
-            if **command == pending.command =>
-        {
-            pending.approved_locally = true;
-        }
-        (Some(pending), _) => pending.needs_resend = true,
-        (None, _) => {}
-    }
-    if let Some(cash) = pay::cash_to_return(model, &command) {
-        model.cash_to_return = Some(cash);
-    }
+    approvals::withdraw_before(model, &command);
+    pay::before_submit(model, &command);
     model.effects.push(Effect::Submit {
         ticket,
         command: command.clone(),
@@ -261,10 +298,13 @@ fn send_query(model: &mut Model, query: Query) -> RequestId {
 /// Queues a job after everything that was entered before it.
 fn queue(model: &mut Model, job: Job) {
     model.input_seq += 1;
+    if !connection::admit(model, &job) {
+        return;
+    }
     if model.outbox.len() >= OUTBOX_JOBS_MAX {
         let (message, hint) = (
-            model.localize("told-full"),
-            model.localize("told-full-hint"),
+            model.localize("notice-busy"),
+            model.localize("notice-busy-hint"),
         );
         return notify(model, NoticeKind::Failed, message, hint);
     }
@@ -272,6 +312,7 @@ fn queue(model: &mut Model, job: Job) {
     let queued = QueuedJob {
         job,
         input_seq: model.input_seq,
+        shown: model.shown_sale(),
     };
     if is_urgent {
         return model.outbox.push_front(queued);
@@ -312,7 +353,7 @@ fn show_info(
     args: &[(&'static str, &str)],
     hint: &'static str,
 ) {
-    let message = localize_with_args(model.language(), message, args);
+    let message = localize_with_args(model.locale(), message, args);
     let hint = if hint.is_empty() {
         ""
     } else {
@@ -322,7 +363,7 @@ fn show_info(
 }
 
 /// Capitalizes the first letter, because error messages from other crates start in lowercase.
-fn capitalize(text: &str) -> String {
+pub(crate) fn capitalize(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or(String::new(), |first| {
         first.to_uppercase().chain(chars).collect()
@@ -331,7 +372,7 @@ fn capitalize(text: &str) -> String {
 
 /// Shows a refusal that came from the window instead of the lane. Both kinds of refusal use the same text.
 fn refuse(model: &mut Model, refusal: &Refusal) {
-    let (message, hint) = refusal.localize(model.language());
+    let (message, hint) = refusal.localize(model.locale());
     notify(model, NoticeKind::Refused, &message, hint);
     play_sound(model, Sound::Refused);
 }
@@ -349,13 +390,20 @@ fn handle_text(model: &mut Model, text: &str) {
 
 /// Handles a key or button press. If the action is not available, shows the reason.
 fn handle_action(model: &mut Model, action: Action) {
+    model.last_action = Some(action);
+    if model.is_asking_for_pin() && sign_in::handle_action(model, action) {
+        return;
+    }
     let confirmed = model
         .confirm
         .take()
         .filter(|(of, _)| *of == action && model.entry.is_empty());
     let voided_line = model.just_voided_line.take();
-    if let Some((_, job)) = confirmed {
-        return queue(model, job);
+    match confirmed {
+        // The queue does not move while the prompt is open.
+        Some((_, Job::Answer(text))) => return enter::retry_with_input(model, Some(text)),
+        Some((_, job)) => return queue(model, job),
+        None => {}
     }
     let screen = model.screen_state();
     if !command_info(action).available_in.contains(&screen) {
@@ -413,17 +461,6 @@ fn open_form(model: &mut Model, kind: FormKind) {
     open_panel(model, Panel::Form(Form::new(kind)));
 }
 
-/// Closes the approval form for the given command. Other approval forms stay open, such as the forms for the
-/// remaining lines of a return.
-fn close_approval(model: &mut Model, approved: &Command) {
-    model.entry.clear();
-    model.panels.retain(|panel| {
-        panel
-            .command_to_approve()
-            .is_some_and(|command| command != approved)
-    });
-}
-
 /// Closes all panels, returning to the item tiles.
 fn close_panels(model: &mut Model) {
     model.panels.clear();
@@ -438,14 +475,9 @@ fn go_back(model: &mut Model) {
         return lists::refresh_search(model);
     }
     match screen {
-        ScreenState::Starting => {}
-        // On the lock screen, toggle between asking for the cashier's PIN and asking for a supervisor's
-        // employee number.
-        ScreenState::Locked => model.signing_in = model.signing_in.is_none().then(String::new),
-        ScreenState::FirstRun => first_run::go_back(model),
-        ScreenState::SignIn => model.signing_in = None,
+        ScreenState::Starting | ScreenState::SignIn | ScreenState::Locked | ScreenState::Sheet => {}
         ScreenState::Prompt => skip_item(model),
-        ScreenState::Panel => {
+        ScreenState::Panel | ScreenState::FirstRun => {
             if let Some(Panel::Form(form)) = model.panels.last_mut()
                 && form.values.pop().is_some()
             {
@@ -456,20 +488,23 @@ fn go_back(model: &mut Model) {
         }
         ScreenState::ChangeDue => enter::start_next_sale(model),
         ScreenState::Paying => pay::go_back(model),
+        ScreenState::Sale if model.takeover_offer().is_some() => takeover::dismiss(model),
         ScreenState::Sale => back_in_sale(model),
     }
 }
 
 fn back_in_sale(model: &mut Model) {
-    if model.lane_down.is_some() && !model.outbox.is_empty() {
+    if connection::is_down(model) && !model.outbox.is_empty() {
         let count = model.outbox.len().to_string();
         model.outbox.clear();
         show_info(
             model,
-            "told-dropped",
+            "notice-dropped",
             &[("count", &count)],
-            "told-dropped-hint",
+            "notice-dropped-hint",
         );
+    } else if model.pending_approval.is_some() {
+        approvals::withdraw(model);
     } else if model.selected.is_some() {
         model.selected = None;
     } else {
@@ -481,43 +516,47 @@ fn back_in_sale(model: &mut Model) {
 fn skip_item(model: &mut Model) {
     if let Some(prompt) = model.prompt.take() {
         discard_line_actions(model);
-        show_info(model, "told-left-out", &[("item", &prompt.description)], "");
+        show_info(
+            model,
+            "notice-item-skipped",
+            &[("item", &prompt.description)],
+            "",
+        );
     }
 }
 
-fn dismiss_refused_scan(model: &mut Model, place: usize) {
-    if place < model.refused_scans.len() {
-        model.refused_scans.remove(place);
-    }
-    model.warned = false;
-}
-
-/// Moves the selection in the topmost list, or scrolls the topmost text panel.
+/// Moves the selection in the topmost list.
 fn move_selection(model: &mut Model, by: isize) {
     let moved =
         |from: usize, count: usize| from.saturating_add_signed(by).min(count.saturating_sub(1));
-    let language = model.language();
+    let locale = model.locale();
     match model.panels.last_mut() {
-        Some(Panel::List(list)) => list.selected = moved(list.selected, list.rows.len()),
+        Some(Panel::List(list)) => {
+            // Five rows fit above the on-screen keyboard, and turning the page must not skip any.
+            let by = if by.unsigned_abs() == PAGE_ROWS.unsigned_abs() {
+                by - by.signum()
+            } else {
+                by
+            };
+            let last = list.rows.len().saturating_sub(1);
+            list.selected = list.selected.saturating_add_signed(by).min(last);
+        }
         Some(Panel::Receipt(of)) => of.selected = moved(of.selected, of.found.returns.len()),
         Some(Panel::Form(form)) => {
             if let Some(FieldKind::Choice(choices)) =
-                form.current_field(language).map(|field| field.kind)
+                form.current_field(locale).map(|field| field.kind)
             {
                 form.selected = moved(form.selected, choices.len());
             }
         }
-        Some(Panel::Text { .. } | Panel::Help) => {
-            let by = by.clamp(-1_000, 1_000) as f32 * ROW_POINTS;
-            model.scroll_offset = (model.scroll_offset + by).max(0.0);
-        }
+        Some(Panel::Payment(_)) => model.payment.refused_page += 1,
         Some(Panel::Calibration { width }) => {
             let by = by.clamp(-PAGE_ROWS, PAGE_ROWS) as i16 * -2;
             *width = width
                 .saturating_add_signed(by)
                 .clamp(CARD_WIDTH_MIN, CARD_WIDTH_MAX);
         }
-        Some(Panel::Menu(_) | Panel::Code { .. }) => {}
+        Some(Panel::Menu(_) | Panel::Pin(_)) => {}
         None => {
             let lines: Vec<u32> = model.lines().iter().map(|line| line.number).collect();
             let marked = model.current_line().map(|line| line.number);
@@ -527,13 +566,4 @@ fn move_selection(model: &mut Model, by: isize) {
             }
         }
     }
-}
-
-/// Records an employee so that the sign-in screen can offer them next time.
-fn remember_employee(model: &mut Model, number: &str, name: &str) {
-    model.recent_employees.retain(|(known, _)| known != number);
-    model
-        .recent_employees
-        .insert(0, (number.to_owned(), name.to_owned()));
-    model.recent_employees.truncate(RECENT_EMPLOYEES_MAX);
 }

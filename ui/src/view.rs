@@ -3,18 +3,29 @@
 //! The layout depends only on the window size, so the screen never shifts and every button stays where the
 //! cashier expects it.
 
+mod approval;
+mod banner;
 mod bar;
 mod canvas;
 mod cart;
 mod change;
 mod customer;
-mod first_run;
 mod keypad;
 mod keys;
 mod layout;
+mod notice;
 mod panel;
+mod payment_keys;
+mod payment_panels;
+mod receipt_code;
+mod refused_scans;
+mod register_dots;
+mod scroll;
+mod sheet;
 mod sign_in;
+mod takeover;
 mod tender;
+mod tiles;
 
 pub use customer::view as customer_view;
 
@@ -40,7 +51,11 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
     let layout = ScreenLayout::new(full);
     bar::show(c, &layout);
     match model.screen_state() {
-        _ if model.setup.is_some() => first_run::show(c, layout.body),
+        _ if model.is_asking_for_pin() => sign_in::show(c, layout.body),
+        _ if model.sheet().is_some() && model.view.is_none() => {
+            sheet::show(c, layout.body.with_min_y(full.top() + theme::SPACE_M));
+        }
+        _ if model.sheet().is_some() => sheet::show(c, layout.body),
         ScreenState::Starting => {
             let text = c.localize("starting");
             let color = c.palette.text_muted;
@@ -52,10 +67,12 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
                 color,
             );
         }
-        ScreenState::SignIn | ScreenState::Locked => sign_in::show(c, layout.body),
         ScreenState::ChangeDue => change::show(c, layout.body),
         _ => {
             cart::show(c, &layout);
+            if let Some(offer) = model.takeover_offer() {
+                takeover::show_card(c, layout.lines.union(layout.newest), &offer);
+            }
             keys::show(c, &layout);
         }
     }

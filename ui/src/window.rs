@@ -16,13 +16,17 @@ use crate::checkout::Checkout;
 use crate::fit::fit_zoom_to_window;
 use crate::keys;
 use crate::message::Message;
-use crate::saved_state::SavedScreenState;
+use crate::saved_state::{read_appearance, write_appearance};
 use crate::screen::{Screen, Wake};
 use crate::sound::Speaker;
 use crate::view::customer_view;
 
 /// The size that the customer display is laid out for, in points.
 const CUSTOMER_SIZE: Vec2 = vec2(1024.0, 600.0);
+/// The place of the customer display on a single monitor without a window manager. It covers part of the cart
+/// and none of the keys.
+const INSET_POSITION: [f32; 2] = [16.0, 104.0];
+const INSET_SIZE: [f32; 2] = [410.0, 240.0];
 /// The default and minimum sizes of the window when it is not fullscreen, in points.
 const SIZE: [f32; 2] = [1280.0, 800.0];
 const SIZE_MIN: [f32; 2] = [800.0, 480.0];
@@ -34,6 +38,8 @@ pub struct WindowOptions {
     pub fullscreen: bool,
     /// The directory where the window's appearance and lock state are saved across restarts.
     pub dir: Option<PathBuf>,
+    /// A file in which to list the texts and touch targets on screen, for scripts. See [`crate::contents`].
+    pub contents_file: Option<PathBuf>,
     /// The employees to list on the sign-in screen, along with their IDs and PINs. Empty except in the demo.
     pub demo_employees: Vec<DemoEmployee>,
 }
@@ -44,6 +50,7 @@ impl Default for WindowOptions {
             title: "Lanemesh".to_owned(),
             fullscreen: false,
             dir: None,
+            contents_file: None,
             demo_employees: Vec::new(),
         }
     }
@@ -195,7 +202,7 @@ struct CheckoutWindows {
     waker: EventLoopProxy<Wake>,
     dir: Option<PathBuf>,
     /// The most recently saved state.
-    saved_state: SavedScreenState,
+    saved_state: crate::state::Appearance,
     /// The callback passed to [`run`], or `None` once it has returned `None`.
     on_shown: Option<ShownCallback>,
     /// The number of lines last reported to `on_shown`.
@@ -215,7 +222,10 @@ impl CheckoutWindows {
             .with_app_id("lanemesh")
             .with_min_inner_size(SIZE_MIN)
             .with_fullscreen(options.fullscreen);
-        let cashier = Screen::open(events, &waker, fit_to_monitor(events, viewport))?;
+        let mut cashier = Screen::open(events, &waker, fit_to_monitor(events, viewport))?;
+        if let Some(path) = options.contents_file {
+            cashier.describe_in(path);
+        }
         let wake = waker.clone();
         cashier
             .context
@@ -231,9 +241,10 @@ impl CheckoutWindows {
         let saved_state = options
             .dir
             .as_deref()
-            .map(SavedScreenState::read)
+            .map(read_appearance)
             .unwrap_or_default();
-        let mut checkout = Checkout::new(lane, Speaker::start()).with_saved_state(saved_state);
+        let mut checkout = Checkout::new(lane, Speaker::start());
+        checkout.set_appearance(saved_state);
         checkout.set_demo_employees(options.demo_employees);
         Ok(CheckoutWindows {
             checkout,
@@ -285,14 +296,14 @@ impl CheckoutWindows {
         if let Err(error) = self.run_customer_frame(events) {
             tracing::warn!(%error, "the customer display is unavailable");
             self.checkout
-                .handle_message(&self.cashier.context, Message::NoSecondScreen);
+                .handle_message(&self.cashier.context, Message::CustomerDisplayFailed);
             self.cashier.repaint_at = Some(Instant::now());
         }
-        let saved_state = SavedScreenState::from_model(self.checkout.model());
+        let saved_state = self.checkout.model().appearance;
         if std::mem::replace(&mut self.saved_state, saved_state) != saved_state
             && let Some(dir) = &self.dir
         {
-            saved_state.write(dir);
+            write_appearance(saved_state, dir);
         }
         Ok(())
     }
@@ -312,14 +323,16 @@ impl CheckoutWindows {
     fn run_customer_frame(&mut self, events: &ActiveEventLoop) -> Result<(), WindowError> {
         let (model, open) = (self.checkout.model(), self.customer.take());
         let viewport = ViewportBuilder::default()
-            .with_title(model.localize("do-customer-display"))
+            .with_title(model.localize("action-customer-display"))
             .with_active(false);
         let viewport = match self
             .customer_screen
             .filter(|_| model.appearance.customer_display)
         {
             None => return Ok(()),
-            Some(CustomerScreen::Missing) => return Err(WindowError::failed("no second monitor")),
+            Some(CustomerScreen::Inset) => viewport
+                .with_position(INSET_POSITION)
+                .with_inner_size(INSET_SIZE),
             Some(CustomerScreen::Window) => viewport.with_inner_size(CUSTOMER_SIZE),
             Some(CustomerScreen::Monitor(pixels)) => {
                 let at = pixels / self.cashier.window.scale_factor() as f32;
@@ -339,6 +352,13 @@ impl CheckoutWindows {
                 ui.ctx().set_zoom_factor(ui.ctx().zoom_factor() * surplus);
             }
         })?;
+        let is_touched =
+            |event: &Event| matches!(event, Event::PointerButton { pressed: false, .. });
+        if self.customer_screen == Some(CustomerScreen::Inset) && typed.iter().any(is_touched) {
+            self.checkout
+                .handle_message(&self.cashier.context, Message::CustomerDisplayClosed);
+            self.cashier.repaint_at = Some(Instant::now());
+        }
         // Forward keyboard input to the cashier's window. The window manager may have focused the customer
         // display, which would then receive the scanner's input.
         typed.retain(|event| !keys::decode_event(event).is_empty());

@@ -1,8 +1,11 @@
 //! Takes screenshots of the window without a display:
 //!
-//!     cargo run -p ui --example pictures -- DIR [WIDTHxHEIGHT] [SCREEN …] [--dark|--contrast] [de|fr|es] [--customer]
+//!     cargo run -p ui --example pictures -- DIR [WIDTHxHEIGHT] [SCREEN …] [--dark|--contrast] [de|fr|es]
+//!         [--large-text] [--customer] [--all]
 //!
-//! If no screens are named, every scene in `scenes.rs` is rendered.
+//! If no screens are named, every scene in `scenes.rs` is rendered. `--all` renders them at every size, in
+//! every color scheme and in every language, with a folder for each combination. Every folder also gets
+//! contact sheets, which show the screens in the order in which their names are printed.
 
 use std::fs::File;
 use std::io::BufWriter;
@@ -12,15 +15,14 @@ use std::{env, error, fs};
 use catalog::Language;
 use egui::{ColorImage, Context, FullOutput, Pos2, RawInput, Rect, Vec2, vec2};
 use ui::checkout::Checkout;
-use ui::commands::Action;
 use ui::fit::zoom_for_size;
-use ui::message::Message;
-use ui::state::Appearance;
+use ui::state::{Appearance, ColorScheme, TextScale};
 use ui::theme;
 
 use raster::Raster;
-use scenes::SCENES;
+use scenes::{SCENES, SIZES};
 
+mod contact;
 mod scenes;
 #[path = "../support/mod.rs"]
 mod support;
@@ -38,10 +40,10 @@ struct OffscreenWindow {
 }
 
 impl OffscreenWindow {
-    fn new(size: Vec2, for_customer: bool) -> OffscreenWindow {
+    fn new(size: Vec2, appearance: Appearance, for_customer: bool) -> OffscreenWindow {
         let context = Context::default();
         theme::install(&context);
-        let zoom = zoom_for_size(size, Appearance::default());
+        let zoom = zoom_for_size(size, appearance);
         context.set_zoom_factor(zoom);
         OffscreenWindow {
             context,
@@ -85,38 +87,77 @@ impl OffscreenWindow {
     }
 }
 
+/// The conditions under which a set of screenshots is taken.
+#[derive(Clone, Copy)]
+struct Variant {
+    size: Vec2,
+    language: Language,
+    appearance: Appearance,
+    for_customer: bool,
+}
+
 fn main() -> Result<(), Box<dyn error::Error>> {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let [dir, options @ ..] = arguments.as_slice() else {
         return Err("specify an output directory for the screenshots".into());
     };
-    let (mut size, mut language, mut scheme_steps) = (vec2(1280.0, 800.0), Language::English, 0);
-    let mut for_customer = false;
-    let mut names = Vec::new();
+    let mut variant = Variant {
+        size: vec2(1280.0, 800.0),
+        language: Language::English,
+        appearance: Appearance::default(),
+        for_customer: false,
+    };
+    let (mut names, mut wants_all) = (Vec::new(), false);
     for word in options {
         let sides = word.split_once('x');
         let sides = sides.and_then(|(x, y)| Some(vec2(x.parse().ok()?, y.parse().ok()?)));
-        let parsed_language = Language::ALL.into_iter().find(|of| of.code() == word);
-        match (word.as_str(), sides, parsed_language) {
-            (_, Some(sides), _) => size = sides,
-            (_, _, Some(parsed_language)) => language = parsed_language,
-            ("--customer", ..) => for_customer = true,
-            ("--dark", ..) => scheme_steps = 1,
-            ("--contrast", ..) => scheme_steps = 2,
+        let language = Language::ALL.into_iter().find(|of| of.code() == word);
+        match (word.as_str(), sides, language) {
+            (_, Some(sides), _) => variant.size = sides,
+            (_, _, Some(language)) => variant.language = language,
+            ("--all", ..) => wants_all = true,
+            ("--customer", ..) => variant.for_customer = true,
+            ("--dark", ..) => variant.appearance.scheme = ColorScheme::Dark,
+            ("--contrast", ..) => variant.appearance.scheme = ColorScheme::Contrast,
+            ("--large-text", ..) => variant.appearance.scale = TextScale::Largest,
             (name, ..) => names.push(name),
         }
     }
-    fs::create_dir_all(dir)?;
-    let mut window = OffscreenWindow::new(size, for_customer);
-    let is_selected = |name: &str| names.is_empty() || names.contains(&name);
-    for (name, steps) in SCENES.iter().filter(|(name, _)| is_selected(name)) {
-        let (mut checkout, _) = scenes::open_scene(&window.context, language, steps);
-        for _ in 0..scheme_steps {
-            checkout.handle_message(&window.context, Message::Do(Action::ColorScheme));
+    if !wants_all {
+        return render(Path::new(dir), variant, &names);
+    }
+    for [width, height] in SIZES {
+        for scheme in [ColorScheme::Light, ColorScheme::Dark, ColorScheme::Contrast] {
+            for language in Language::ALL {
+                (variant.size, variant.language) = (vec2(width, height), language);
+                variant.appearance.scheme = scheme;
+                let folder = format!("{width}x{height}-{scheme:?}-{}", language.code());
+                render(&Path::new(dir).join(folder.to_lowercase()), variant, &names)?;
+            }
         }
-        let picture = window.screenshot(checkout);
-        save(&Path::new(dir).join(format!("{name}.png")), &picture)?;
-        println!("{name}");
+    }
+    Ok(())
+}
+
+/// Saves the named scenes, or all of them, and their contact sheets.
+fn render(dir: &Path, variant: Variant, names: &[&str]) -> Result<(), Box<dyn error::Error>> {
+    fs::create_dir_all(dir)?;
+    let mut window = OffscreenWindow::new(variant.size, variant.appearance, variant.for_customer);
+    let is_selected = |name: &str| names.is_empty() || names.contains(&name);
+    let selected = Vec::from_iter(SCENES.iter().filter(|(name, _)| is_selected(name)));
+    for (number, group) in (1..).zip(selected.chunks(contact::PER_SHEET)) {
+        let mut reduced = Vec::new();
+        for (name, steps) in group {
+            let (mut checkout, _) = scenes::open_scene(&window.context, variant.language, steps);
+            checkout.set_appearance(variant.appearance);
+            let picture = window.screenshot(checkout);
+            save(&dir.join(format!("{name}.png")), &picture)?;
+            reduced.push(contact::reduce(&picture));
+        }
+        let contact_sheet = dir.join(format!("contact-{number:02}.png"));
+        save(&contact_sheet, &contact::arrange(&reduced))?;
+        let names = Vec::from_iter(group.iter().map(|(name, _)| *name));
+        println!("{}: {}", contact_sheet.display(), names.join(" "));
     }
     Ok(())
 }
@@ -125,6 +166,7 @@ fn save(path: &Path, picture: &ColorImage) -> Result<(), Box<dyn error::Error>> 
     let [width, height] = picture.resolution().map(|side| side as u32);
     let mut encoder = png::Encoder::new(BufWriter::new(File::create(path)?), width, height);
     encoder.set_color(png::ColorType::Rgb);
+    encoder.set_compression(png::Compression::Fast);
     encoder.set_depth(png::BitDepth::Eight);
     let pixels = picture
         .pixels()

@@ -4,6 +4,13 @@
 // Each example or test uses only part of this module.
 #![allow(dead_code)]
 
+pub mod devices;
+pub mod items;
+mod reports;
+pub mod setup;
+pub mod staff;
+mod tenders;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -15,7 +22,7 @@ use api::{
 };
 use catalog::{
     BookVersion, Customer, CustomerField, CustomerId, Department, DepartmentId, Employee,
-    EmployeeId, Gtin, Item, ItemCode, ItemId, KitChoice, Language, Reference, Role, SellingOptions,
+    EmployeeId, Gtin, Item, ItemCode, ItemId, KitChoice, Language, Reference, SellingOptions,
     Settings, TaxCategory, TaxId, Tier,
 };
 use model::{
@@ -25,8 +32,8 @@ use model::{
 use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    Context, DecideError, NoOtherLanes, OpenApprovalRequest, Reservations, decide_without_fetching,
-    evolve, handle_card_response, price_cart, price_check,
+    Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, handle_card_response,
+    price_cart, price_check,
 };
 
 /// The fixed time used by the fake lane: a Friday morning.
@@ -139,14 +146,21 @@ fn has_barcode(item: &str) -> bool {
 }
 
 struct Store {
+    staff: staff::FakeStaff,
     items: Vec<Item>,
+    edits: u64,
+    /// The prices that were replaced, each with the version that replaced it, oldest first.
+    old_prices: Vec<(BookVersion, ItemId, Money)>,
     settings: Settings,
 }
 
 impl Store {
     fn new() -> Store {
         Store {
+            staff: Default::default(),
             items: ITEMS.iter().map(item).collect(),
+            edits: 0,
+            old_prices: Vec::new(),
             settings: Settings {
                 store_name: "Harbour Street Market".to_owned(),
                 address: vec!["12 Quay Street".to_owned()],
@@ -181,6 +195,7 @@ fn item((id, description, department, price, unit): &Row) -> Item {
         deposit: (*department == "drinks").then(|| usd("0.25")),
         codes: vec![code.expect("a literal code")],
         selling: selling(id),
+        archived: false,
     }
 }
 
@@ -210,7 +225,13 @@ fn selling(id: &str) -> SellingOptions {
 
 impl Reference for Store {
     fn version(&self) -> BookVersion {
-        BookVersion(3)
+        BookVersion(3 + self.edits)
+    }
+
+    fn price_at(&self, item: &Item, version: BookVersion) -> Money {
+        let mut old = self.old_prices.iter();
+        let old = old.find(|(replaced, id, _)| *replaced > version && *id == item.id);
+        old.map_or(item.price, |(.., price)| *price)
     }
 
     fn item(&self, id: &ItemId) -> Option<Item> {
@@ -218,7 +239,9 @@ impl Reference for Store {
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        let found = self.items.iter().find(|item| item.codes.contains(code));
+        let found = self.items.iter().find(|item| {
+            item.codes.contains(code) || *code == ItemCode::Internal(item.id.0.clone())
+        });
         found.cloned()
     }
 
@@ -251,19 +274,11 @@ impl Reference for Store {
     }
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {
-        let (name, role, pin) = match id.0.as_str() {
-            "101" => ("Ann Miller", Role::Cashier, "1234"),
-            "201" => ("Sam Ortega", Role::Supervisor, "2222"),
-            "401" => ("Mia Novak", Role::Manager, "4444"),
-            _ => return None,
-        };
-        Some(Employee {
-            id: id.clone(),
-            name: name.to_owned(),
-            role,
-            pin_hash: pin.to_owned(),
-            left: false,
-        })
+        self.staff
+            .employees
+            .iter()
+            .find(|one| one.id == *id)
+            .cloned()
     }
 
     fn customer(&self, id: &CustomerId) -> Option<Customer> {
@@ -286,9 +301,15 @@ pub struct FakeLaneState {
     store: Store,
     book: CompiledBook,
     pub register: Register,
+    pub day: reports::FakeDay,
     pub mode: Mode,
     pub hq: HqStatus,
     pub printer: Option<PrinterStatus>,
+    pub devices: api::DeviceSetup,
+    pub lane_count: u32,
+    /// The lanes that are unreachable, in addition to those that `mode` implies.
+    pub down_lanes: Vec<u32>,
+    pub open_sales: Vec<SuspendedSaleSummary>,
     /// The receipts that were printed on request.
     pub printed: Vec<String>,
     pub warnings: Vec<String>,
@@ -305,6 +326,8 @@ pub struct FakeLaneState {
     updates: Vec<Update>,
     /// The commands that were executed, in order.
     pub executed: Vec<Command>,
+    /// The input with which the store was set up.
+    pub new_store: Option<api::NewStore>,
     /// The names of all commands and queries received, regardless of their outcome.
     pub received: Vec<&'static str>,
     /// Completed receipts and suspended sales, used to answer queries.
@@ -313,8 +336,8 @@ pub struct FakeLaneState {
     /// Whether the card terminal approves immediately. Otherwise, a card payment waits until the test answers
     /// it.
     pub auto_approve_cards: bool,
-    /// This cashier's pending approval request.
-    pending_approval: Option<OpenApprovalRequest>,
+    /// Whether the lane has an integrated card terminal.
+    pub has_terminal: bool,
     /// Pending approval requests from other lanes.
     pub peer_approval_requests: Vec<ApprovalRequest>,
 }
@@ -330,9 +353,11 @@ fn as_open_on_dead_lane(suspended: &SuspendedSaleSummary) -> SuspendedSaleSummar
         cart,
         lane_name: "Lane 2".to_owned(),
         is_reachable: false,
+        items: 7,
     };
     SuspendedSaleSummary {
         open_at: Some(at),
+        due: Some(money::Money::from_minor(1874, money::Currency::USD)),
         ..suspended.clone()
     }
 }
@@ -350,12 +375,17 @@ pub fn fake_lane() -> (Box<dyn LanePort>, Handle) {
         store: Store::new(),
         book: CompiledBook::compile(&file, Currency::USD).expect("the amounts above are valid"),
         register: Register::default(),
+        day: reports::FakeDay::default(),
         mode: Mode::Connected,
         hq: HqStatus {
             configured: true,
             ..HqStatus::default()
         },
         printer: None,
+        devices: api::DeviceSetup::default(),
+        lane_count: 3,
+        down_lanes: Vec::new(),
+        open_sales: Vec::new(),
         printed: Vec::new(),
         warnings: Vec::new(),
         waiting_for: Vec::new(),
@@ -366,11 +396,12 @@ pub fn fake_lane() -> (Box<dyn LanePort>, Handle) {
         deferred: Vec::new(),
         updates: Vec::new(),
         executed: Vec::new(),
+        new_store: None,
         received: Vec::new(),
         receipts: Vec::new(),
         suspended_sales: Vec::new(),
         auto_approve_cards: false,
-        pending_approval: None,
+        has_terminal: true,
         peer_approval_requests: Vec::new(),
     };
     let handle = Handle(Rc::new(RefCell::new(state)));
@@ -432,6 +463,40 @@ impl FakeLaneState {
         };
     }
 
+    /// Makes lane 2 fail in the middle of a sale.
+    pub fn fail_lane_2(&mut self) {
+        self.down_lanes = vec![2];
+        self.open_sales = vec![as_open_on_dead_lane(&SuspendedSaleSummary {
+            ticket: String::new(),
+            kind: None,
+            until: None,
+            due: None,
+            paid: None,
+            customer: None,
+            customer_name: None,
+            lines: 7,
+            first_item: Some("Coffee beans 500 g".to_owned()),
+            opened_at: NOW,
+            open_at: None,
+        })];
+    }
+
+    pub fn attach_printer(&mut self) {
+        self.printer = Some(PrinterStatus {
+            name: Some("192.168.1.50:9100".to_owned()),
+            waiting: 0,
+            error: None,
+        });
+    }
+
+    fn handle_device_request(
+        &mut self,
+        request: api::DeviceRequest,
+    ) -> Result<QueryReply, LaneProblem> {
+        devices::handle(&mut self.devices, request, self.store.settings.language)
+            .map(QueryReply::Devices)
+    }
+
     fn continue_as(&mut self, employee: &EmployeeId, pin: &str) -> Result<QueryReply, Refusal> {
         let known = self.store.employee(employee);
         let known = known.filter(|known| known.pin_hash == pin);
@@ -480,6 +545,7 @@ impl FakeLaneState {
     fn apply(&mut self, events: &[Event]) {
         for event in events {
             evolve(&mut self.register, event);
+            self.day.add(event);
             match event {
                 Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                     self.receipts.push(receipt.as_ref().clone())
@@ -490,6 +556,7 @@ impl FakeLaneState {
                 _ => {}
             }
         }
+        self.expire_request();
         if self.auto_approve_cards && self.register.cards.in_flight.is_some() {
             self.answer_card(true);
         }
@@ -563,11 +630,29 @@ impl FakeLaneState {
             message: message.to_owned(),
         };
         match query {
-            Query::Items { text } => Ok(QueryReply::Items(self.search(&text))),
-            Query::Tiles => {
-                let mut items = self.search("");
-                items.retain(|item| !has_barcode(&item.code));
-                Ok(QueryReply::Tiles(items))
+            Query::Items { .. }
+            | Query::CatalogItems { .. }
+            | Query::Item { .. }
+            | Query::AddItem(_)
+            | Query::EditItem { .. }
+            | Query::UnknownCodes
+            | Query::SetTiles { .. }
+            | Query::Tiles => {
+                let is_edit = matches!(query, Query::AddItem(_) | Query::EditItem { .. });
+                let reply = self.handle_item_query(query).map_err(refused);
+                if is_edit {
+                    self.apply(&[]);
+                }
+                reply
+            }
+            // A duplicate of Eva Lind, whose name was misspelled.
+            Query::Customers { text } if text == "lund" => {
+                let mut found = eva_lind();
+                found.customer = "900018".into();
+                found
+                    .fields
+                    .insert(CustomerField::Name, "Eva Lund".to_owned());
+                Ok(QueryReply::Customers(vec![found]))
             }
             Query::Customers { text } => {
                 let eva = "Eva Lind 900017 5550123"
@@ -598,11 +683,13 @@ impl FakeLaneState {
                 let sold = SoldReceipt::new(found.clone());
                 Ok(QueryReply::Receipt(Box::new(ReceiptLookup::from(&sold))))
             }
+            Query::Receipts(search) => Ok(self.search_receipts(&search)),
             Query::SuspendedSales => Ok(QueryReply::SuspendedSales(self.suspended_sales.clone())),
             Query::OpenSales => Ok(QueryReply::SuspendedSales(
                 self.suspended_sales
                     .iter()
                     .map(as_open_on_dead_lane)
+                    .chain(self.open_sales.clone())
                     .collect(),
             )),
             Query::GiftCard { number } => Err(refused(Refusal::UnknownGiftCard { number })),
@@ -612,6 +699,8 @@ impl FakeLaneState {
                     .map(|check| QueryReply::Price(Box::new(check)))
                     .map_err(refused)
             }
+            Query::RefundOptions => Ok(self.refund_options()),
+            Query::SetPaymentTypes { types } => Ok(self.set_payment_types(types)),
             Query::ExplainPrice => match &self.register.cart {
                 Some(cart) => Ok(QueryReply::ExplainPrice(sale::explain_promotions(
                     cart,
@@ -621,7 +710,12 @@ impl FakeLaneState {
                 ))),
                 None => Err(refused(Refusal::NoSale)),
             },
-            Query::ReportX => Ok(QueryReply::Report("X report".to_owned())),
+            Query::ReportX => Ok(QueryReply::ReportX(
+                reports::figures(&self.register.period).into(),
+            )),
+            Query::StoreSales { day } => Ok(QueryReply::StoreSales(self.store_sales(day).into())),
+            Query::EndOfDay => Ok(QueryReply::EndOfDay(self.end_of_day().into())),
+            Query::PrintReport { .. } => Ok(QueryReply::Printing),
             Query::Exceptions => Ok(QueryReply::Exceptions(vec![api::OpenException {
                 number: 1,
                 headline: "A balance was overspent".to_owned(),
@@ -641,7 +735,9 @@ impl FakeLaneState {
             Query::ItemFiles => Ok(QueryReply::ItemFiles(vec![
                 "/media/stick/goods.csv".to_owned(),
             ])),
-            Query::ImportItems { .. } => Ok(QueryReply::ItemsImported(Box::default())),
+            Query::ImportItems { file, map, dry_run } => {
+                Ok(setup::import_reply(file, &map, dry_run))
+            }
             Query::RedirectPrintJobs => {
                 if let Some(printer) = &mut self.printer {
                     printer.waiting = 0;
@@ -650,81 +746,44 @@ impl FakeLaneState {
                     "All documents will print at Lane 2.".to_owned(),
                 ))
             }
-            Query::AskApproval { command, reason } => {
-                let id = format!("q{}", self.received.len());
-                let asked = OpenApprovalRequest::new(
-                    &self.register,
-                    id,
-                    &command,
-                    &reason,
-                    &self.context(),
-                );
-                let open = asked.map_err(refused)?;
-                let asked = open.request.clone();
-                self.pending_approval = Some(open);
-                Ok(QueryReply::ApprovalRequested(Box::new(asked)))
-            }
-            Query::Approve { id, employee, pin } => {
-                let open = self
-                    .pending_approval
-                    .as_ref()
-                    .filter(|open| open.request.id == id);
-                let open = open.ok_or_else(|| refused(Refusal::ApprovalWithdrawn))?;
-                let done = open.approve(&self.register, &employee, &pin, &self.context());
-                let events = done.map_err(|error| match error {
-                    DecideError::Refused(refusal) => refused(refusal),
-                    DecideError::Needs(needs) => panic!("the fake lane cannot fetch {needs:?}"),
-                })?;
-                self.apply(&events);
-                self.pending_approval = None;
-                Ok(QueryReply::Approved)
-            }
-            Query::AddItem {
-                code,
-                description,
-                price,
-                ..
-            } => {
-                let row = ("4011", "", "household", "0.00", Unit::Each);
-                self.store.items.push(Item {
-                    id: code.as_str().into(),
-                    description,
-                    price: usd(&price),
-                    codes: ItemCode::parse(&code).into_iter().collect(),
-                    ..item(&row)
-                });
-                Ok(QueryReply::Added)
-            }
+            Query::AskApproval { .. }
+            | Query::Approve { .. }
+            | Query::Decline { .. }
+            | Query::WithdrawApproval { .. }
+            | Query::Activity
+            | Query::Employees
+            | Query::SaveEmployee(_)
+            | Query::NewRecoveryCode
+            | Query::PrintRecoveryCode { .. }
+            | Query::RecoverPin { .. } => self.run_staff_query(query).map_err(refused),
+            Query::Devices { request } => self.handle_device_request(request),
             Query::Invite => Ok(QueryReply::Invited {
-                code: "4F7K-2MPX".to_owned(),
+                code: setup::JOIN_CODE.to_owned(),
                 valid_minutes: 10,
             }),
             Query::ContinueWithoutLanes { employee, pin } => {
                 self.continue_as(&employee, &pin.0).map_err(refused)
             }
-            Query::SetUp { .. } => {
-                self.is_new = false;
-                let employee = "101".into();
-                Ok(QueryReply::SetUp { employee })
-            }
-            Query::Join { .. } => {
-                self.is_new = false;
-                Ok(QueryReply::Joined)
-            }
-            Query::Unlock { employee, pin } => match self
-                .store
-                .badge_holder(&pin.0)
-                .or_else(|| self.store.employee(&employee))
-            {
-                Some(known)
-                    if known.pin_hash == pin.0
-                        || self.store.badge_holder(&pin.0).as_ref() == Some(&known) =>
-                {
-                    Ok(QueryReply::Unlocked(known.name))
-                }
-                _ => Err(refused(Refusal::WrongPin)),
-            },
+            query @ (Query::SetUp(_)
+            | Query::Join { .. }
+            | Query::MachineTimeZone
+            | Query::StoreDetails
+            | Query::SaveStoreDetails(_)
+            | Query::RemoveSampleData) => Ok(self.setup_reply(query)),
         }
+    }
+
+    fn search_receipts(&self, search: &api::ReceiptSearch) -> QueryReply {
+        let locale = self.store.settings.locale();
+        let found = self.receipts.iter().rev().filter(|receipt| {
+            search.day.is_none_or(|day| day == receipt.day) && search.matches(receipt, "", locale)
+        });
+        QueryReply::Receipts(api::ReceiptList {
+            receipts: found
+                .map(|receipt| api::ListedReceipt::new(receipt, false))
+                .collect(),
+            next: None,
+        })
     }
 
     fn context(&self) -> Context<'_> {
@@ -744,7 +803,7 @@ impl FakeLaneState {
                 Mode::Connected => Reservations::UNCONTENDED,
                 _ => Reservations::from_shares(&[], true),
             },
-            terminal: Some("T1"),
+            terminal: self.has_terminal.then_some("T1"),
             keyed_hash: &|_| 0,
             pin_matches: &|employee: &Employee, pin: &Pin| employee.pin_hash == pin.0,
         }
@@ -757,6 +816,7 @@ impl FakeLaneState {
             terms.iter().all(|word| description.contains(word.as_str()))
         });
         let items = items.map(|item| ItemMatch {
+            archived: item.archived,
             code: if has_barcode(&item.id.0) {
                 barcode(&item.id.0)
             } else {
@@ -781,8 +841,10 @@ impl FakeLaneState {
             store_name: self.store.settings.store_name.clone(),
             address: self.store.settings.address.clone(),
             receipt_footer: self.store.settings.receipt_footer.clone(),
+            can_email: true,
             receipt_qr: String::new(),
             language: self.store.settings.language,
+            country: self.store.settings.country,
             lane: LaneId([1; 16]),
             lane_number: 1,
             lane_name: "Lane 1".to_owned(),
@@ -797,12 +859,15 @@ impl FakeLaneState {
                 sale::unavailable_promotions(cart, &self.book, NOW, false)
             }),
             newest_total: None,
+            tenders: api::TenderOptions::new(&self.store.settings, self.has_terminal),
             foreign_cash: vec![Currency::EUR],
+            permissions: self.store.settings.permissions.clone(),
             taxes: [("food", "Food"), ("standard", "Sales tax")]
                 .map(|(id, name)| (id.into(), name.to_owned()))
                 .into(),
+            closed_approval: self.store.staff.closed.clone(),
             approvals: {
-                let own = self.pending_approval.iter();
+                let own = self.store.staff.request.iter();
                 let own = own.filter(|open| open.is_valid_for(&self.register));
                 let own = own.map(|open| open.request.clone());
                 own.chain(self.peer_approval_requests.clone()).collect()
@@ -815,12 +880,13 @@ impl FakeLaneState {
 
     fn status(&self) -> LaneStatus {
         let is_unreachable = |number| match self.mode {
+            _ if self.down_lanes.contains(&number) => true,
             Mode::Connected | Mode::Stopped { .. } => false,
             Mode::Partial { .. } => number == 3,
             Mode::Offline { .. } => number != 1,
         };
         let leader = if is_unreachable(2) { 1 } else { 2 };
-        let lanes = (1..=3).map(|number| PeerStatus {
+        let lanes = (1..=self.lane_count).map(|number| PeerStatus {
             switched_off: number == 3 && !self.waiting_for.is_empty(),
             lane: LaneId([u8::try_from(number).unwrap_or(0); 16]),
             number,
@@ -845,7 +911,7 @@ impl FakeLaneState {
                 _ => 0,
             },
             receipts: self.register.receipts,
-            book_version: 3,
+            book_version: self.store.version().0,
             items: self.store.items.len() as u64,
             exceptions: self.exceptions,
             lanes: lanes.collect(),

@@ -3,18 +3,28 @@
 use api::{Query, ReceiptVariant};
 use model::{
     CartCommand, Command, CustomerCommand, DocumentKind, DrawerCommand, ItemCommand, LineCommand,
-    PaymentMethod, PricingCommand, Refusal, SessionCommand, TenderCommand,
+    PricingCommand, Refusal, SessionCommand, TenderCommand,
 };
 
 use super::{
-    close_panels, enter, lists, open_form, open_panel, pay, refuse, send, send_query, show_info,
+    close_panels, enter, lists, open_form, open_panel, open_sheet, pay, refuse, send, send_query,
+    show_info,
 };
 use crate::commands::{Action, Menu, ScreenState};
 use crate::entry::is_barcode;
 use crate::form::{Choice, FormKind};
 use crate::message::Effect;
-use crate::numbers::normalize_number;
-use crate::panel::{ListKind, Panel};
+use crate::panel::{ItemPurpose, ListKind, Panel};
+use crate::sheets::add_register::AddRegisterSheet;
+use crate::sheets::devices::DevicesSheet;
+use crate::sheets::exceptions::ExceptionsSheet;
+use crate::sheets::help::HelpSheet;
+use crate::sheets::item_import::ItemImportSheet;
+use crate::sheets::payment_types::PaymentTypesSheet;
+use crate::sheets::receipts::ReceiptsSheet;
+use crate::sheets::registers::RegistersSheet;
+use crate::sheets::store_details::StoreDetailsSheet;
+use crate::sheets::{customers, register_forms};
 use crate::state::{ColorScheme, Job, Model, TextScale};
 
 /// Quantities above this limit must be confirmed.
@@ -23,11 +33,8 @@ const GTIN_DIGITS_MAX: usize = 14;
 
 pub(super) fn perform_action(model: &mut Model, action: Action) {
     match action {
-        Action::Help => match model.panels.last() {
-            Some(Panel::Help) => close_panels(model),
-            _ => open_panel(model, Panel::Help),
-        },
-        Action::Find => lists::open_item_search(model),
+        Action::Help if model.prompt.is_none() => open_sheet(model, HelpSheet),
+        Action::Find => lists::find_item(model),
         Action::Quantity => change_quantity(model),
         Action::Customer => choose_customer(model),
         Action::Price => change_price(model),
@@ -37,41 +44,57 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Total | Action::Card => pay::handle_payment_key(model, action),
         Action::VoidLast => pay::void_last(model),
         Action::More => toggle_menu(model, Menu::More),
-        Action::OtherTenders => toggle_menu(model, Menu::Pay),
+        Action::OtherTenders => super::payment_panels::toggle_methods(model),
+        _ if crate::payment::action_tender_kind(action).is_some() => {
+            super::payment_panels::start_method(model, action)
+        }
+        Action::PaymentTypes => open_as_manager(model, action, PaymentTypesSheet::default()),
+        Action::SaleOptions => toggle_menu(model, Menu::Sale),
+        Action::Manager => toggle_menu(model, Menu::Manager),
+        Action::DisplaySettings => toggle_menu(model, Menu::Display),
         Action::Drawer => toggle_menu(model, Menu::Drawer),
-        Action::Day => toggle_menu(model, Menu::Day),
         Action::Print => print(model, ReceiptVariant::Receipt),
         Action::GiftReceipt => print(model, ReceiptVariant::GiftReceipt),
         Action::Email => email(model),
-        Action::Approvals => lists::open_approvals(model),
-        Action::Status => lists::open_status(model),
-        Action::Invite => await_reply(model, Query::Invite),
+        Action::Approvals => super::approvals::show_next_request(model),
+        Action::Employees => open_employees(model),
+        Action::Status => open_registers(model),
+        Action::Devices => open_as_manager(model, action, DevicesSheet::default()),
+        Action::Invite => open_as_manager(model, action, AddRegisterSheet::default()),
+        Action::StoreDetails => open_as_manager(model, action, StoreDetailsSheet::default()),
         Action::ContinueWithoutLanes if model.is_waiting_for_lanes() => {
-            open_form(model, FormKind::ContinueWithoutLanes)
+            open_sheet(model, register_forms::continue_form(model))
         }
-        Action::ContinueWithoutLanes => show_info(model, "told-not-waiting", &[], ""),
-        Action::ImportItems => lists::open_list(model, ListKind::ItemImport, Query::ItemFiles),
-        Action::AddItem => add_last_unknown_item(model),
+        Action::ContinueWithoutLanes => show_info(model, "notice-not-waiting", &[], ""),
+        Action::ImportItems => open_as_manager(model, action, ItemImportSheet::default()),
+        Action::AddItem
+        | Action::EditItem
+        | Action::Items
+        | Action::ArrangeTiles
+        | Action::CustomAmount
+        | Action::Stock => super::items::perform(model, action),
         Action::ExplainPrice => {
             lists::open_list(model, ListKind::PriceExplanation, Query::ExplainPrice)
         }
         Action::TakeOver => lists::open_list(model, ListKind::OpenSales, Query::OpenSales),
-        Action::Exceptions => lists::open_exceptions(model),
+        Action::Exceptions => open_exceptions(model),
         Action::Purchases => match customer_number(model) {
             Some(customer) => {
                 lists::open_list(model, ListKind::Purchases, Query::Purchases { customer })
             }
             None => refuse(model, &Refusal::NoCustomer),
         },
-        Action::ReportX => await_reply(model, Query::ReportX),
+        Action::Reports => super::day::open_reports(model),
+        Action::EndOfDay => super::day::open_end_of_day(model),
+        Action::CountDrawer => super::day::open_drawer_count(model),
         Action::LastReceipt => match model.receipt_lookup_key() {
             Some(receipt) => await_reply(model, Query::Receipt { receipt }),
-            None => show_info(model, "told-no-receipt", &[], ""),
+            None => show_info(model, "notice-no-receipt", &[], ""),
         },
-        Action::ReceiptByNumber => open_form(model, FormKind::Receipt),
+        Action::Receipts => open_sheet(model, ReceiptsSheet::default()),
         Action::VoidReceipt => match model.receipt_lookup_key() {
             Some(receipt) => open_form(model, FormKind::VoidReceipt { receipt }),
-            None => show_info(model, "told-no-receipt", &[], ""),
+            None => show_info(model, "notice-no-receipt", &[], ""),
         },
         Action::RedirectPrinting => await_reply(model, Query::RedirectPrintJobs),
         Action::ReturnItems => enter::return_items(model),
@@ -84,6 +107,8 @@ pub(super) fn must_be_queued(action: Action) -> bool {
     matches!(
         action,
         Action::Quantity
+            | Action::EditItem
+            | Action::CustomAmount
             | Action::VoidLine
             | Action::Price
             | Action::SuspendOrResume
@@ -97,12 +122,6 @@ pub(super) fn must_be_queued(action: Action) -> bool {
 fn perform_other(model: &mut Model, action: Action) {
     match action {
         Action::Fullscreen => model.effects.push(Effect::ToggleFullscreen),
-        Action::Lock => {
-            close_panels(model);
-            model.signing_in = None;
-            model.notice = None;
-            model.locked = true;
-        }
         Action::CustomerDisplay => {
             model.appearance.customer_display = !model.appearance.customer_display
         }
@@ -139,21 +158,13 @@ fn perform_other(model: &mut Model, action: Action) {
 
 /// Returns the command for an action that needs no further input.
 fn immediate_command(model: &Model, action: Action) -> Option<Command> {
-    let tender = |with| Command::Tender(TenderCommand::Tender { with, amount: None });
     Some(match action {
+        Action::Lock => Command::Session(SessionCommand::Lock),
         Action::SignOut => Command::Session(SessionCommand::SignOut),
         Action::Reprice => Command::Pricing(PricingCommand::Reprice),
         Action::UnsetCustomer => Command::Customer(CustomerCommand::UnsetCustomer),
         Action::CancelPayment => Command::Tender(TenderCommand::CancelTender),
         Action::CancelCard => Command::Tender(TenderCommand::CancelCard),
-        Action::Points => tender(PaymentMethod::Points),
-        // When a refund is issued as store credit, the lane assigns the store credit number.
-        Action::StoreCredit if model.balance_due().is_some_and(|rest| rest.is_negative()) => {
-            tender(PaymentMethod::StoreCredit {
-                number: String::new(),
-            })
-        }
-        Action::Account => tender(PaymentMethod::Account),
         Action::Training if model.is_training() => Command::Session(SessionCommand::EndTraining),
         Action::Training => Command::Session(SessionCommand::BeginTraining),
         Action::OpenDay => Command::Drawer(DrawerCommand::OpenDay { day: None }),
@@ -163,14 +174,10 @@ fn immediate_command(model: &Model, action: Action) -> Option<Command> {
 
 /// Opens the form that collects the input for an action.
 fn open_form_for(model: &mut Model, action: Action) {
-    let Some(view) = model.view.clone() else {
-        return;
-    };
     let line = model.current_line().map(|line| line.number);
     let customer = customer_number(model);
     let taxes = tax_choices(model);
     let save_document = |kind| FormKind::SaveDocument { kind };
-    let confirm = |title_id, command| FormKind::Confirm { title_id, command };
     let form_kind = match (action, line, customer) {
         (Action::Tax, Some(line), _) => FormKind::Tax { line, taxes },
         (Action::Tax, None, _) => return refuse(model, &Refusal::NoSale),
@@ -186,55 +193,49 @@ fn open_form_for(model: &mut Model, action: Action) {
         (Action::AssignDrawer, ..) => FormKind::AssignDrawer,
         (Action::NoSale, ..) => FormKind::NoSale,
         (Action::CashDrop, ..) => FormKind::CashDrop,
-        (Action::PayIn, ..) => FormKind::PayIn,
-        (Action::PayOut, ..) => FormKind::PayOut,
-        (Action::CountDrawer, ..) => FormKind::CountDrawer {
-            currency: view.currency,
-            foreign: view.foreign_cash.clone(),
-        },
-        (Action::ReportZ, ..) => confirm("do-report-z", Command::Drawer(DrawerCommand::ReportZ)),
-        (Action::CloseDay, ..) => confirm("do-close-day", Command::Drawer(DrawerCommand::CloseDay)),
-        (Action::CloseStore, ..) => confirm(
-            "do-close-store",
-            Command::Drawer(DrawerCommand::CloseStore { day: None }),
-        ),
-        (Action::Stock, ..) => FormKind::Stock,
-        (Action::GiftCard, ..) => FormKind::GiftCard,
-        (Action::Voucher, ..) => FormKind::Voucher,
-        (Action::StoreCredit, ..) => FormKind::StoreCredit,
-        (Action::Check, ..) => FormKind::Check,
-        (Action::Ebt, ..) => FormKind::Ebt,
-        (Action::ConfirmDate, ..) => FormKind::ConfirmDate,
-        (Action::ForeignCash, ..) if view.foreign_cash.is_empty() => {
-            return show_info(model, "told-no-foreign-cash", &[], "");
+        (Action::PayIn, ..) => return open_sheet(model, register_forms::pay_in_form(model)),
+        (Action::PayOut, ..) => return open_sheet(model, register_forms::pay_out_form(model)),
+        (Action::ConfirmDate, ..) => {
+            return open_sheet(model, register_forms::confirm_date_form(model));
         }
-        (Action::ForeignCash, ..) => FormKind::ForeignCash {
-            currencies: view.foreign_cash.clone(),
-        },
         (Action::PriceForTender, ..) => FormKind::PriceForTender,
         (Action::RefundToOtherTender, ..) => FormKind::RefundToOtherTender,
         (Action::AbandonCardPayment, ..) => FormKind::AbandonCardPayment,
-        (Action::NewCustomer, ..) => FormKind::NewCustomer,
+        (Action::NewCustomer, ..) => return open_sheet(model, customers::new_customer_form(model)),
         (Action::ChangeCustomer, ..) => return lists::open_customer_search(model, "", false),
         (Action::PayAccount, ..) => FormKind::PayAccount,
-        (Action::EditCustomer, _, Some(customer)) => FormKind::EditCustomer { customer },
-        (Action::MergeCustomer, _, Some(customer)) => FormKind::MergeCustomer { customer },
+        (Action::EditCustomer, _, Some(customer)) => {
+            return open_sheet(model, customers::edit_customer_form(model, customer));
+        }
+        (Action::MergeCustomer, _, Some(customer)) => {
+            return open_sheet(model, customers::MergeCustomersSheet::new(customer));
+        }
         (Action::EraseCustomer, _, Some(customer)) => FormKind::EraseCustomer { customer },
         (Action::EditCustomer | Action::MergeCustomer | Action::EraseCustomer, _, None) => {
             return refuse(model, &Refusal::NoCustomer);
         }
-        (Action::ReturnWithoutReceipt, ..) => FormKind::ReturnWithoutReceipt,
-        (Action::BottleReturn, ..) => FormKind::BottleReturn,
+        (Action::ReturnWithoutReceipt, ..) => {
+            return open_sheet(model, register_forms::ReturnWithoutReceiptSheet);
+        }
+        (Action::BottleReturn, ..) => {
+            return lists::open_item_search(model, ItemPurpose::BottleReturn);
+        }
         _ => return,
     };
     open_form(model, form_kind);
+}
+
+fn open_exceptions(model: &mut Model) {
+    if super::manager::require(model, catalog::Role::Manager, Action::Exceptions) {
+        open_sheet(model, ExceptionsSheet::default());
+    }
 }
 
 fn toggle_menu(model: &mut Model, menu: Menu) {
     match model.panels.last() {
         Some(Panel::Menu(open)) if *open == menu => close_panels(model),
         _ => {
-            if menu != Menu::Drawer && menu != Menu::Day {
+            if menu.submenu_action().is_none() {
                 model.panels.clear();
             }
             open_panel(model, Panel::Menu(menu));
@@ -258,24 +259,6 @@ fn tax_choices(model: &Model) -> Vec<Choice> {
         value: id.0.clone(),
     });
     choices.collect()
-}
-
-pub(super) fn open_add_item_form(model: &mut Model, code: String) {
-    let taxes = tax_choices(model);
-    open_form(model, FormKind::NewItem { code, taxes });
-}
-
-/// Opens the form to add the most recently scanned unknown item.
-fn add_last_unknown_item(model: &mut Model) {
-    let unknown = model
-        .refused_scans
-        .iter()
-        .rev()
-        .find(|refused| refused.is_unknown);
-    match unknown.map(|refused| refused.code.clone()) {
-        Some(code) => open_add_item_form(model, code),
-        None => show_info(model, "told-scan-first", &[], ""),
-    }
 }
 
 /// Selects a line and opens its menu. During payment or while a prompt is open, the line is only selected.
@@ -309,7 +292,7 @@ pub(super) fn take_argument(model: &mut Model) -> Option<String> {
 /// Takes the number typed before a key press. Any other text is left in the input line.
 pub(super) fn take_number(model: &mut Model) -> Option<String> {
     let text = model.entry.text().trim();
-    let number = normalize_number(text).filter(|_| !is_barcode(text))?;
+    let number = i18n::parse_decimal(text).filter(|_| !is_barcode(text))?;
     model.entry.clear();
     Some(number)
 }
@@ -360,9 +343,9 @@ pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, confi
     } else {
         show_info(
             model,
-            "sure-quantity",
+            "confirm-quantity",
             &[("count", &quantity)],
-            "sure-again",
+            "confirm-again",
         );
         model.confirm = Some((confirm_action, Job::Send(command)));
     }
@@ -375,7 +358,10 @@ pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) 
         return super::queue(model, Job::Restore { line });
     }
     let Some(line) = model.current_line().cloned() else {
-        return refuse(model, &Refusal::NoSale);
+        if !super::refused_scans::dismiss_newest(model) {
+            refuse(model, &Refusal::NoSale);
+        }
+        return;
     };
     // Move the selection to a neighboring line instead of jumping to the end of the sale.
     let lines: Vec<u32> = model.lines().iter().map(|line| line.number).collect();
@@ -417,10 +403,14 @@ pub(super) fn restore_line(model: &mut Model, number: u32) {
         None => (!is_barcode(&line.code) && line.detail.tare_grams == 0)
             .then(|| line.quantity.to_string()),
     };
-    if quantity.is_none() || line.price_override.is_some() || line.detail.returned.is_some() {
+    if quantity.is_none()
+        || line.is_custom_amount()
+        || line.price_override.is_some()
+        || line.detail.returned.is_some()
+    {
         return show_info(
             model,
-            "told-enter-again",
+            "notice-enter-again",
             &[("item", &line.description)],
             "",
         );
@@ -449,8 +439,11 @@ fn change_price(model: &mut Model) {
     }
     let text = model.entry.text().trim().to_owned();
     let typed = match text.strip_suffix('%') {
-        Some(percent) => normalize_number(percent).map(|percent| format!("{percent}%")),
-        None => normalize_number(&text).filter(|_| !is_barcode(&text)),
+        Some(percent) => i18n::parse_decimal(percent).map(|percent| format!("{percent}%")),
+        None => model
+            .locale()
+            .parse_amount(&text)
+            .filter(|_| !is_barcode(&text)),
     };
     open_form(
         model,
@@ -475,6 +468,7 @@ fn suspend_or_resume(model: &mut Model) {
     close_panels(model);
     match model.cart() {
         Some(_) => send(model, Command::Cart(CartCommand::Suspend)),
+        None if model.takeover_offer().is_some() => super::takeover::accept(model),
         None => lists::open_suspended_sales(model),
     }
 }
@@ -486,16 +480,18 @@ fn start_return(model: &mut Model) {
     }
 }
 
+/// Checks the price of a typed code. A typed name, or nothing, opens the search.
 fn price_check(model: &mut Model) {
-    match take_argument(model) {
-        Some(code) => await_reply(model, Query::Price { code }),
-        None => open_form(model, FormKind::PriceCheck),
+    if model.entry.is_empty() || lists::is_name(model.entry.text()) {
+        lists::open_item_search(model, ItemPurpose::PriceCheck);
+    } else if let Some(code) = take_argument(model) {
+        await_reply(model, Query::Price { code });
     }
 }
 
 fn email(model: &mut Model) {
     let Some((receipt, name)) = model.current_receipt().zip(model.receipt_lookup_key()) else {
-        return show_info(model, "told-no-receipt", &[], "");
+        return show_info(model, "notice-no-receipt", &[], "");
     };
     let form_kind = FormKind::Email {
         receipt: name,
@@ -507,6 +503,27 @@ fn email(model: &mut Model) {
 fn print(model: &mut Model, variant: ReceiptVariant) {
     match model.receipt_lookup_key() {
         Some(receipt) => await_reply(model, Query::Print { receipt, variant }),
-        None => show_info(model, "told-no-receipt", &[], ""),
+        None => show_info(model, "notice-no-receipt", &[], ""),
+    }
+}
+
+/// Opens the sheet of a manager's action, after asking for a PIN if no manager is present.
+fn open_as_manager(model: &mut Model, action: Action, sheet: impl crate::sheet::Sheet + 'static) {
+    if super::manager::require(model, catalog::Role::Manager, action) {
+        super::sheets::open_sheet(model, sheet);
+    }
+}
+
+/// Opens the list of registers, unless the status bar was touched again while it is open.
+fn open_registers(model: &mut Model) {
+    let title = model.sheet_page().map(|page| page.title);
+    if title.as_deref() != Some(model.localize("action-registers")) {
+        open_sheet(model, RegistersSheet::default());
+    }
+}
+
+fn open_employees(model: &mut Model) {
+    if super::manager::require(model, catalog::Role::Manager, Action::Employees) {
+        super::open_sheet(model, crate::sheets::employees::EmployeesSheet::default());
     }
 }

@@ -4,19 +4,26 @@ use api::Query;
 use model::{
     CartCommand, Command, CustomerCommand, ItemCommand, Pin, ReturnCommand, SessionCommand,
 };
+use money::{Money, Unit};
 
 use super::actions::{await_reply, is_plausible_quantity, select_line, set_quantity};
 use super::{
-    close_panels, first_run, handle_action, lane_updates, lists, notify, open_form, pay,
-    play_sound, queue, send, send_query, show_info, skip_item,
+    close_panels, handle_action, lane_updates, lists, notify, open_form, pay, play_sound, queue,
+    send, show_info, skip_item,
 };
 use crate::commands::{Action, Menu, ScreenState};
 use crate::entry::{ItemEntry, is_barcode, parse_item_entry};
-use crate::form::{FieldKind, Form, FormKind, FormResult, has_reason};
+use crate::form::{FieldKind, Form, FormKind, FormResult};
 use crate::message::{Effect, Sound};
-use crate::numbers::{cash_due_to_customer, format_total, normalize_number, parse_date};
-use crate::panel::{ListKind, ListPanel, Panel, RowAction};
+use crate::numbers::{cash_due_to_customer, format_total};
+use crate::panel::{ItemPurpose, ListKind, ListPanel, Panel, RowAction};
 use crate::state::{ItemPrompt, Job, MissingInput, Model, NoticeKind, QueuedJob};
+
+/// A typed weight above this many kilograms must be confirmed. The second limit applies to all other units.
+const PLAUSIBLE_KILOGRAMS_MAX: f64 = 25.0;
+const PLAUSIBLE_MEASURE_MAX: f64 = 50.0;
+/// A typed price above this amount, in US dollars or the local equivalent, must be confirmed.
+const PLAUSIBLE_PRICE_MAX: i64 = 500;
 
 pub(super) fn submit(model: &mut Model) {
     if let Some(down) = &mut model.lane_down {
@@ -26,21 +33,17 @@ pub(super) fn submit(model: &mut Model) {
         return handle_badge(model);
     }
     match model.screen_state() {
-        ScreenState::Starting => {}
-        ScreenState::SignIn => sign_in(model),
-        ScreenState::Locked => unlock(model),
+        ScreenState::Starting | ScreenState::SignIn | ScreenState::Locked | ScreenState::Sheet => {}
         ScreenState::Prompt => submit_to_prompt(model),
         ScreenState::Panel | ScreenState::FirstRun => submit_to_panel(model),
         ScreenState::ChangeDue if model.entry.is_empty() => start_next_sale(model),
-        ScreenState::Paying => {
-            match normalize_number(model.entry.text()).filter(|_| !is_barcode(model.entry.text())) {
-                Some(amount) => {
-                    model.entry.clear();
-                    pay::tender_cash(model, Some(amount), false);
-                }
-                None => submit_item(model),
+        ScreenState::Paying => match model.typed_amount() {
+            Some(amount) => {
+                model.entry.clear();
+                pay::request(model, None, Some(amount));
             }
-        }
+            None => submit_item(model),
+        },
         ScreenState::Sale if model.entry.is_empty() => {
             if let Some(line) = model.selected {
                 select_line(model, line);
@@ -50,82 +53,10 @@ pub(super) fn submit(model: &mut Model) {
     }
 }
 
-/// Handles a scanned badge, which can be used instead of an employee number and PIN. If the screen is not
-/// asking for those, the scan is discarded so that the badge code is never stored.
+/// Discards a badge that was scanned where none is asked for, so that its code is never stored.
 fn handle_badge(model: &mut Model) {
-    if model.screen_state() == ScreenState::Locked {
-        return unlock(model);
-    }
-    let pin = Pin(model.entry.take().trim().to_owned());
-    if model.screen_state() == ScreenState::SignIn {
-        model.signing_in = None;
-        let employee = "".into();
-        return send(
-            model,
-            Command::Session(SessionCommand::SignIn { employee, pin }),
-        );
-    }
-    if let Some(Panel::Form(form)) = model.panels.last_mut() {
-        let reasons = match &form.kind {
-            FormKind::Approval { command } => Some(usize::from(!has_reason(command))),
-            FormKind::RemoteApproval { .. } => Some(0),
-            FormKind::ContinueWithoutLanes => Some(1),
-            _ => None,
-        };
-        if let Some(reasons) = reasons.filter(|count| *count <= form.values.len()) {
-            form.values.truncate(reasons);
-            form.values.push(String::new());
-            return fill_field(model, pin.0);
-        }
-    }
-    show_info(model, "told-no-badge", &[], "");
-}
-
-fn sign_in(model: &mut Model) {
-    // The cashier may start scanning before the lane has confirmed the sign-in.
-    let is_sign_in =
-        |command: &Command| matches!(command, Command::Session(SessionCommand::SignIn { .. }));
-    if model.in_flight.iter().any(|sent| is_sign_in(&sent.command)) {
-        return submit_item(model);
-    }
-    let text = model.entry.take();
-    let text = text.trim();
-    if text.is_empty() {
-        return;
-    }
-    match model.signing_in.take() {
-        None => model.signing_in = Some(text.to_owned()),
-        Some(employee) => send(
-            model,
-            Command::Session(SessionCommand::SignIn {
-                employee: employee.as_str().into(),
-                pin: Pin(text.to_owned()),
-            }),
-        ),
-    }
-}
-
-/// Handles input on the lock screen. The cashier who locked the lane enters only a PIN. A supervisor enters
-/// an employee number and then a PIN.
-fn unlock(model: &mut Model) {
-    let pin = Pin(model.entry.take().trim().to_owned());
-    let cashier = model
-        .view
-        .as_ref()
-        .and_then(|view| view.register.cashier.as_ref());
-    let Some(employee) = cashier.map(|cashier| cashier.employee.clone()) else {
-        return;
-    };
-    if pin.0.is_empty() {
-        return;
-    }
-    match model.signing_in.take() {
-        Some(number) if number.is_empty() && !pin.is_badge() => model.signing_in = Some(pin.0),
-        number => {
-            let employee = number.map_or(employee, catalog::EmployeeId);
-            await_reply(model, Query::Unlock { employee, pin });
-        }
-    }
+    model.entry.clear();
+    show_info(model, "notice-no-badge", &[], "");
 }
 
 /// Handles an item code that was scanned or typed.
@@ -136,9 +67,9 @@ pub(super) fn submit_item(model: &mut Model) {
             model.entry.push(&format!("{quantity}*"));
             show_info(
                 model,
-                "told-quantity",
+                "notice-quantity",
                 &[("count", &quantity)],
-                "told-quantity-hint",
+                "notice-quantity-hint",
             );
         }
         ItemEntry::Code { code, quantity } => scan(model, code, quantity),
@@ -151,7 +82,12 @@ fn scan(model: &mut Model, code: String, quantity: Option<String>) {
         .filter(|quantity| !is_plausible_quantity(quantity));
     let job = Job::Send(Command::Item(ItemCommand::Scan { code, quantity }));
     if let Some(count) = unlikely {
-        show_info(model, "sure-quantity", &[("count", &count)], "sure-again");
+        show_info(
+            model,
+            "confirm-quantity",
+            &[("count", &count)],
+            "confirm-again",
+        );
         model.confirm = Some((Action::Submit, job));
         return;
     }
@@ -164,7 +100,7 @@ pub(super) fn sell_tile(model: &mut Model, code: String) {
     let typed = model.entry.take();
     let quantity = match parse_item_entry(&typed) {
         ItemEntry::QuantityOnly { quantity } => Some(quantity),
-        _ => normalize_number(&typed),
+        _ => i18n::parse_decimal(&typed),
     };
     scan(model, code, quantity);
 }
@@ -181,14 +117,54 @@ fn submit_to_prompt(model: &mut Model) {
         MissingInput::Weight(_) if text.is_empty() => retry_with_input(model, None),
         // If a barcode is entered instead of an amount, treat it as a scan of the next item.
         MissingInput::Price | MissingInput::Weight(_) => {
-            match normalize_number(&text).filter(|_| !is_barcode(&text)) {
-                Some(number) => retry_with_input(model, Some(number)),
+            match parse_answer(model, &text).filter(|_| !is_barcode(&text)) {
+                Some(number) => answer_with_number(model, number),
                 None => submit_item(model),
             }
         }
         _ if text.is_empty() => {}
         _ => retry_with_input(model, Some(text)),
     }
+}
+
+/// Answers the open prompt with a weight or a price. An implausible one must be confirmed, because it is often
+/// the code of the next item.
+fn answer_with_number(model: &mut Model, number: String) {
+    let (Some(prompt), Some(view)) = (&model.prompt, &model.view) else {
+        return;
+    };
+    let question = match prompt.missing {
+        MissingInput::Weight(unit) => {
+            let max = if unit == Unit::Kilogram {
+                PLAUSIBLE_KILOGRAMS_MAX
+            } else {
+                PLAUSIBLE_MEASURE_MAX
+            };
+            let is_large = number.parse::<f64>().is_ok_and(|measure| measure > max);
+            is_large.then(|| {
+                format!(
+                    "{} {}",
+                    model.locale().format_decimal(&number),
+                    unit.symbol()
+                )
+            })
+        }
+        _ => Money::parse(&number, view.currency)
+            .ok()
+            .filter(|price| price.minor() > view.currency.approx_minor_for_usd(PLAUSIBLE_PRICE_MAX))
+            .map(|price| format_total(price, model.locale())),
+    };
+    let Some(value) = question else {
+        return retry_with_input(model, Some(number));
+    };
+    let item = prompt.description.clone();
+    model.entry.clear();
+    play_sound(model, Sound::Prompt);
+    let args = [("value", value.as_str()), ("item", item.as_str())];
+    let message = crate::texts::localize_with_args(model.locale(), "confirm-measure", &args);
+    let hint = model.localize("confirm-measure-hint");
+    notify(model, NoticeKind::Refused, &message, hint);
+    model.confirm = Some((Action::Submit, Job::Answer(number)));
 }
 
 /// Answers the open prompt with a weight or price that was typed before the prompt appeared. The input must
@@ -211,11 +187,19 @@ pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
     else {
         return;
     };
-    if let Some(number) = normalize_number(code).filter(|_| code.contains(['.', ','])) {
+    if let Some(number) = parse_answer(model, code).filter(|_| code.contains(['.', ','])) {
         model.outbox.pop_front();
         let typing = model.entry.take();
-        retry_with_input(model, Some(number));
+        answer_with_number(model, number);
         model.entry.push(&typing);
+    }
+}
+
+/// Parses the price or the weight that the open prompt asks for.
+fn parse_answer(model: &Model, text: &str) -> Option<String> {
+    match model.prompt.as_ref()?.missing {
+        MissingInput::Price => model.locale().parse_amount(text),
+        _ => i18n::parse_decimal(text),
     }
 }
 
@@ -223,7 +207,7 @@ fn submit_age(model: &mut Model, text: &str) {
     match text.parse::<usize>() {
         Ok(choice @ 1..=2) => pick_option(model, choice - 1),
         _ if text.is_empty() => {}
-        _ => match parse_date(text, model.language()) {
+        _ => match model.locale().parse_date(text) {
             Some(born) => confirm_age(model, Command::Item(ItemCommand::ConfirmBirthDate { born })),
             None => submit_item(model),
         },
@@ -247,7 +231,7 @@ fn confirm_age(model: &mut Model, confirmation: Command) {
 }
 
 /// Tries to sell the item again, with the missing input filled in.
-fn retry_with_input(model: &mut Model, text: Option<String>) {
+pub(super) fn retry_with_input(model: &mut Model, text: Option<String>) {
     model.entry.clear();
     model.notice = None;
     let Some(ItemPrompt {
@@ -269,7 +253,7 @@ fn fill_missing_input(command: &mut Command, missing: &MissingInput, text: Optio
             fill_missing_input(command, missing, text)
         }
         Command::Item(ItemCommand::Scan { quantity, .. }) => *quantity = text,
-        Command::Return(ReturnCommand::Return { serial, .. }) => *serial = text,
+        Command::Return(ReturnCommand::ReturnLines { serials, .. }) => serials.extend(text),
         Command::Return(ReturnCommand::ReturnUnreceipted {
             quantity,
             price,
@@ -303,20 +287,13 @@ fn submit_to_panel(model: &mut Model) {
     let text = model.entry.text().trim().to_owned();
     let receipt = model::ReceiptCode::parse(&text);
     match model.panels.last().cloned() {
-        // Even while the receipt form is open, handle a receipt barcode as a normal scan so that the lane
-        // verifies it.
-        Some(Panel::Form(Form {
-            kind: FormKind::Receipt,
-            ..
-        })) if receipt.as_ref().is_some_and(|code| code.secret.is_some()) => {
-            close_panels_and_scan(model)
-        }
         Some(Panel::Menu(Menu::Returns))
             if receipt.as_ref().is_some_and(|code| code.secret.is_none()) =>
         {
             handle_action(model, Action::Returns)
         }
         Some(Panel::Form(form)) => submit_to_form(model, &form, &text),
+        Some(Panel::Payment(panel)) => super::payment_panels::submit(model, panel),
         Some(Panel::List(list)) => submit_to_list(model, &list, &text),
         Some(Panel::Menu(_)) if !text.is_empty() => match text.parse::<usize>() {
             Ok(number @ 1..=99) => pick_option(model, number - 1),
@@ -325,7 +302,7 @@ fn submit_to_panel(model: &mut Model) {
         },
         Some(Panel::Receipt(of)) => match text.parse::<usize>() {
             Ok(number @ 1..=99) => pick_option(model, number - 1),
-            _ if text.is_empty() => return_items(model),
+            _ if text.is_empty() => return_with_reason(model, of.reason),
             _ => match of.selectable_line_index(&text) {
                 Some(place) => pick_option(model, place),
                 None if model::is_receipt_or_ticket(&text) => close_panels_and_scan(model),
@@ -333,7 +310,7 @@ fn submit_to_panel(model: &mut Model) {
                 None => {
                     model.entry.clear();
                     play_sound(model, Sound::Prompt);
-                    show_info(model, "told-not-on-receipt", &[], "");
+                    show_info(model, "notice-not-on-receipt", &[], "");
                 }
             },
         },
@@ -341,10 +318,9 @@ fn submit_to_panel(model: &mut Model) {
             model.appearance.card_width = Some(width);
             model.panels.pop();
         }
-        Some(Panel::Calibration { .. }) if model.setup.is_some() => model.entry.clear(),
+        Some(Panel::Calibration { .. }) if model.setup_locale.is_some() => model.entry.clear(),
         Some(Panel::Calibration { .. }) => close_panels_and_scan(model),
-        Some(Panel::Menu(_)) | None => {}
-        Some(Panel::Text { .. } | Panel::Code { .. } | Panel::Help) => close_panels_and_scan(model),
+        Some(Panel::Menu(_) | Panel::Pin(_)) | None => {}
     }
 }
 
@@ -354,7 +330,68 @@ fn close_panels_and_scan(model: &mut Model) {
     submit_item(model);
 }
 
+/// Sells an item, checks its price or returns its bottle, depending on the search that is open.
+fn use_item(model: &mut Model, code: String, quantity: Option<String>) {
+    let purpose = model.panels.last().and_then(Panel::item_purpose);
+    model.entry.clear();
+    match purpose.unwrap_or(ItemPurpose::Sell) {
+        ItemPurpose::Sell => {
+            close_panels(model);
+            scan(model, code, quantity);
+        }
+        // The search stays open until the price arrives, so that the next scan is not sold by mistake.
+        ItemPurpose::PriceCheck => await_reply(model, Query::Price { code }),
+        ItemPurpose::BottleReturn => {
+            close_panels(model);
+            send(
+                model,
+                Command::Return(ReturnCommand::BottleReturn { code, quantity }),
+            );
+        }
+    }
+}
+
+/// Handles Enter in an item search that the cashier opened.
+pub(super) fn submit_to_item_search(model: &mut Model) {
+    let typed = parse_item_entry(model.entry.text());
+    let (Some(Panel::List(list)), ItemEntry::Code { code, quantity }) =
+        (model.panels.last_mut(), typed)
+    else {
+        return;
+    };
+    let ListKind::Items {
+        purpose,
+        quantity: earlier,
+        ..
+    } = list.kind.clone()
+    else {
+        return;
+    };
+    // A number that is entered before its results arrive was typed from memory, so it is a code.
+    let is_code = is_barcode(&code)
+        || model::is_receipt_or_ticket(&code)
+        || (code.bytes().all(|b| b.is_ascii_digit()) && list.ticket.is_some());
+    let selected = list.selected;
+    if !is_code && list.ticket.is_some() {
+        list.picks_first = true;
+    } else if !is_code && !list.rows.is_empty() {
+        pick_option(model, selected);
+    } else if is_code || purpose != ItemPurpose::Sell || code.contains(|c: char| c.is_ascii_digit())
+    {
+        use_item(model, code, quantity.or(earlier));
+    }
+}
+
 fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
+    if matches!(
+        list.kind,
+        ListKind::Items {
+            auto_opened: false,
+            ..
+        }
+    ) {
+        return submit_to_item_search(model);
+    }
     if list.kind != ListKind::Customers && (is_barcode(text) || model::is_receipt_or_ticket(text)) {
         return close_panels_and_scan(model);
     }
@@ -408,10 +445,10 @@ fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
 }
 
 fn submit_to_form(model: &mut Model, form: &Form, text: &str) {
-    let Some(field) = form.current_field(model.language()) else {
+    let Some(field) = form.current_field(model.locale()) else {
         return;
     };
-    let is_code = is_barcode(text) && field.kind != FieldKind::Secret;
+    let is_code = is_barcode(text);
     if is_code && !form.kind.accepts_scans() {
         return close_panels_and_scan(model);
     }
@@ -425,15 +462,14 @@ fn submit_to_form(model: &mut Model, form: &Form, text: &str) {
             _ => None,
         },
         _ if text.is_empty() => field.optional.then(String::new),
-        FieldKind::Number => normalize_number(text),
-        FieldKind::Count => text.parse::<u32>().ok().map(|count| count.to_string()),
+        FieldKind::Number => i18n::parse_decimal(text),
+        FieldKind::Amount => model.locale().parse_amount(text),
         FieldKind::AmountOrPercent => match text.strip_suffix('%') {
-            Some(percent) => normalize_number(percent).map(|percent| format!("{percent}%")),
-            None => normalize_number(text),
+            Some(percent) => i18n::parse_decimal(percent).map(|percent| format!("{percent}%")),
+            None => model.locale().parse_amount(text),
         },
-        FieldKind::Text | FieldKind::Secret => Some(text.to_owned()),
+        FieldKind::Text => Some(text.to_owned()),
     };
-    let value = value.filter(|value| first_run::is_valid_value(form, value));
     match value {
         Some(value) => fill_field(model, value),
         None if text.is_empty() => {}
@@ -455,26 +491,24 @@ fn fill_field(model: &mut Model, value: String) {
     };
     form.values.push(value);
     form.selected = 0;
-    first_run::apply_partial_input(model);
-    let language = model.language();
+    let locale = model.locale();
     let Some(Panel::Form(form)) = model.panels.last() else {
         return;
     };
-    if form.current_field(language).is_some() {
-        let form = form.clone();
-        return after_first_field(model, &form);
+    if form.current_field(locale).is_some() {
+        return;
     }
     let form = form.clone();
-    match &form.kind {
-        FormKind::Approval { command } => super::close_approval(model, command),
-        _ => close_panels(model),
+    close_panels(model);
+    if let (FormKind::ApprovalReason { command }, [reason]) = (&form.kind, &form.values[..]) {
+        return super::approvals::request(model, command.as_ref().clone(), reason.clone());
     }
     if let FormKind::Quantity { line } = form.kind
         && let Some(quantity) = form.values.first()
     {
         return set_quantity(model, line, quantity.clone(), Action::Submit);
     }
-    match form.kind.build_result(&form.values, language) {
+    match form.kind.build_result(&form.values, locale) {
         Some(FormResult::Commands(commands)) => {
             // A customer cannot be erased while attached to the sale, so detach them first.
             if matches!(form.kind, FormKind::EraseCustomer { .. }) {
@@ -485,30 +519,10 @@ fn fill_field(model: &mut Model, value: String) {
             }
         }
         Some(FormResult::Query(query) | FormResult::Show(query)) => {
-            first_run::save_form(model, &form, &query);
-            if form.kind == FormKind::ContinueWithoutLanes {
-                show_info(model, "first-wait", &[], "");
-            }
             await_reply(model, query);
         }
-        Some(FormResult::Next(form_kind)) => open_form(model, form_kind),
         Some(FormResult::Close) => model.effects.push(Effect::Close),
         None => {}
-    }
-}
-
-/// Called once a form's first field is filled in. Starts any work that does not need the remaining fields.
-fn after_first_field(model: &mut Model, form: &Form) {
-    match (&form.kind, form.values.as_slice()) {
-        (FormKind::Approval { command }, [reason]) if !has_reason(command) => {
-            lane_updates::request_approval(model, command.as_ref().clone(), reason.clone());
-        }
-        (FormKind::NewItem { code, .. }, [_]) => model.new_item_code = Some(code.clone()),
-        (FormKind::GiftCard, [number]) => {
-            let number = number.clone();
-            send_query(model, Query::GiftCard { number });
-        }
-        _ => {}
     }
 }
 
@@ -536,11 +550,15 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
                 handle_action(model, row.action);
             }
         }
+        Some(Panel::Payment(panel)) => {
+            let panel = panel.clone();
+            super::payment_panels::pick(model, panel, place);
+        }
         Some(Panel::Receipt(of)) => of.cycle_quantity(place),
         Some(Panel::Form(form)) => {
             let form = form.clone();
             if let Some(FieldKind::Choice(choices)) =
-                form.current_field(model.language()).map(|field| field.kind)
+                form.current_field(model.locale()).map(|field| field.kind)
                 && let Some(choice) = choices.into_iter().nth(place)
             {
                 fill_field(model, choice.value);
@@ -568,10 +586,7 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
 fn pick_row(model: &mut Model, row_action: RowAction, quantity: Option<String>) {
     match row_action {
         RowAction::Nothing => {}
-        RowAction::Sell(code) => {
-            close_panels(model);
-            scan(model, code, quantity);
-        }
+        RowAction::Sell(code) => use_item(model, code, quantity),
         RowAction::Customer(customer) => {
             close_panels(model);
             send(
@@ -594,29 +609,25 @@ fn pick_row(model: &mut Model, row_action: RowAction, quantity: Option<String>) 
             send(model, Command::Cart(CartCommand::Resume { ticket }));
         }
         RowAction::Receipt(receipt) => await_reply(model, Query::Receipt { receipt }),
-        RowAction::Approve { id, summary } => {
-            open_form(model, FormKind::RemoteApproval { id, about: summary })
-        }
-        RowAction::ResolveException(open) => open_form(model, FormKind::ResolveException(open)),
-        RowAction::Import(query) => {
-            close_panels(model);
-            lists::open_list(model, ListKind::ItemImport, *query);
-        }
-        RowAction::OpenList(rows) => super::open_panel(
-            model,
-            Panel::List(ListPanel {
-                rows,
-                ..ListPanel::new(ListKind::ItemImport)
-            }),
-        ),
-        RowAction::ShowText(text) => super::open_panel(
-            model,
-            Panel::Text {
-                title: "do-import",
-                text,
-            },
-        ),
         RowAction::Do(action) => handle_action(model, action),
+    }
+}
+
+/// Returns the selected receipt lines for the reason with this index.
+pub(super) fn return_with_reason(model: &mut Model, reason: usize) {
+    return_items(model);
+    if matches!(model.panels.last(), Some(Panel::Form(_))) {
+        pick_option(model, reason);
+    }
+}
+
+/// Highlights the next or the previous reason for a return.
+pub(super) fn move_return_reason(model: &mut Model, by: isize) {
+    if let Some(Panel::Receipt(of)) = model.panels.last_mut() {
+        of.reason = of
+            .reason
+            .saturating_add_signed(by)
+            .min(crate::form::RETURN_REASONS.len() - 1);
     }
 }
 
@@ -627,7 +638,7 @@ pub(super) fn return_items(model: &mut Model) {
     };
     let (receipt, lines) = (of.found.name.clone(), of.selected_lines());
     if lines.is_empty() {
-        show_info(model, "told-mark-goods", &[], "")
+        show_info(model, "notice-select-return-items", &[], "")
     } else {
         open_form(model, FormKind::Return { receipt, lines })
     }
@@ -647,7 +658,7 @@ pub(super) fn dismiss_receipt(model: &mut Model) {
         .take()
         .map(|receipt| cash_due_to_customer(&receipt));
     if let Some(change_due) = change_due.filter(|change_due| !change_due.is_zero()) {
-        let change = format_total(change_due, model.language());
-        show_info(model, "told-last-change", &[("change", &change)], "");
+        let change = format_total(change_due, model.locale());
+        show_info(model, "notice-last-change", &[("change", &change)], "");
     }
 }

@@ -4,61 +4,46 @@ use std::sync::Arc;
 
 use api::{CommandOutput, CommandResult, LaneProblem, LaneView, Query, RequestId, Update};
 use model::{
-    CardEvent, CardResponse, CartEvent, Command, CustomerCommand, CustomerEvent, DrawerEvent,
-    Event, ItemCommand, LineCommand, PricingCommand, Receipt, Refusal, ReturnCommand, SaleEvent,
-    SessionCommand, SessionEvent, StockEvent, TenderCommand, TrainingEvent,
+    CartEvent, Command, CustomerCommand, CustomerEvent, DrawerEvent, Event, ItemCommand,
+    LineCommand, MaskCodes, Receipt, Refusal, ReturnCommand, SaleEvent, SessionCommand,
+    SessionEvent, StockEvent, TenderCommand, TrainingEvent,
 };
 
 use super::actions::await_reply;
 use super::enter::{self, dismiss_receipt};
-use super::{
-    capitalize, first_run, notify, open_form, play_sound, remember_employee, replies, send,
-    send_query, show_info,
-};
-use crate::form::{FormKind, has_reason};
+use super::{first_run, notify, open_form, play_sound, replies, send, send_query, show_info};
+use crate::form::FormKind;
 use crate::message::Sound;
 use crate::numbers::format_total;
 use crate::panel::Panel;
 use crate::state::{
-    InFlightCommand, ItemPrompt, Job, LaneDown, MissingInput, Model, NoticeKind, PendingApproval,
-    QueuedJob, REFUSED_SCANS_MAX, RETRY_DELAY_MS, RefusedScan,
+    InFlightCommand, ItemPrompt, Job, LaneDown, MissingInput, Model, NoticeKind, QueuedJob,
+    RETRY_DELAY_MS,
 };
 use crate::texts::localize_with_args;
 
 pub(super) fn apply_update(model: &mut Model, update: Update) {
+    model.disconnected &= !matches!(update, Update::View(_) | Update::FirstRun(_));
     match update {
         Update::View(view) => handle_view(model, view),
         Update::CommandResult { request_id, result } => handle_response(model, request_id, result),
         Update::FirstRun(kind) => first_run::begin_setup(model, kind),
-        Update::FirstRunFinished => first_run::finish_join(model),
-        Update::ReportZ(text) => super::open_panel(
-            model,
-            Panel::Text {
-                title: "do-report-z",
-                text,
-            },
-        ),
+        Update::Disconnected => super::connection::handle_disconnect(model),
+        Update::FirstRunFinished => first_run::cancel_setup(model),
+        Update::Reply { request_id, reply } if model.takeover.ticket == Some(request_id) => {
+            super::takeover::apply_reply(model, reply)
+        }
+        Update::Reply { request_id, reply } if super::payment_panels::awaits(model, request_id) => {
+            super::payment_panels::apply_reply(model, request_id, reply)
+        }
         Update::Reply { request_id, reply } => replies::apply_reply(model, request_id, reply),
         Update::TerminalEvent(event) => match *event {
             Event::Sale(SaleEvent::Surrendered { to, .. }) => {
-                let (message, hint) = Refusal::TakenOver { lane: to }.localize(model.language());
+                let (message, hint) = Refusal::TakenOver { lane: to }.localize(model.locale());
                 notify(model, NoticeKind::Refused, &message, hint);
             }
-            _ => handle_card_response(model, &event),
+            _ => super::pay::handle_card_response(model, &event),
         },
-    }
-}
-
-/// Shows why a card payment failed. A successful payment appears in the view instead.
-fn handle_card_response(model: &mut Model, event: &Event) {
-    let Event::Card(CardEvent::CardResponded { response, .. }) = event else {
-        return;
-    };
-    if let CardResponse::Declined { reason } | CardResponse::Unknown { reason } = response {
-        play_sound(model, Sound::Refused);
-        let message = localize_with_args(model.language(), "card-declined", &[("reason", reason)]);
-        let hint = model.localize("card-declined-hint");
-        notify(model, NoticeKind::Refused, &message, hint);
     }
 }
 
@@ -74,8 +59,6 @@ fn complete_sale(model: &mut Model, receipt: Box<Receipt>) {
     super::close_panels(model);
     model.paying = false;
     model.scroll_offset = 0.0;
-    model.refused_scans.clear();
-    model.warned = false;
     model.pending_approval = None;
     model.notice = None;
     model.receipt = Some(receipt);
@@ -89,15 +72,13 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     let was_stopped = model.is_stopped();
     let customer_before = sale_customer_id(model);
     let due_before = model.total_due();
-    model.view = Some(view);
+    let before = model.view.replace(view);
     model.view_at_ms = model.clock_ms;
     model.lane_down = None;
-    match (was_signed_in, model.is_signed_in()) {
-        (true, false) => reset_session(model),
-        (false, true) => model.signing_in = None,
-        _ => {}
+    if was_signed_in && !model.is_signed_in() {
+        reset_session(model);
     }
-    model.locked &= model.is_signed_in();
+    super::sign_in::handle_view(model, before.as_deref());
     if !was_stopped && model.is_stopped() {
         play_sound(model, Sound::Stop);
     }
@@ -115,7 +96,8 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
             send_query(model, Query::Customer { customer });
         }
     }
-    check_pending_approval(model);
+    super::approvals::handle_view(model, before.as_deref());
+    super::pay::handle_view(model);
 }
 
 fn sale_customer_id(model: &Model) -> Option<catalog::CustomerId> {
@@ -134,74 +116,19 @@ fn clear_sale_state(model: &mut Model) {
     }
 }
 
-/// Checks whether this cashier's approval request is still pending. If the request is gone because a later
-/// command withdrew it, it is sent again. If it is gone for any other reason, it is treated as approved.
-fn check_pending_approval(model: &mut Model) {
-    let Some(pending) = &model.pending_approval else {
-        return;
-    };
-    let Some(id) = &pending.id else {
-        return;
-    };
-    if model
-        .approval_requests()
-        .iter()
-        .any(|request| request.id == *id)
-    {
-        return;
-    }
-    let pending = pending.clone();
-    model.pending_approval = None;
-    if pending.approved_locally {
-        return;
-    }
-    if pending.needs_resend && model.cart().is_some() {
-        return request_approval(model, pending.command, pending.reason);
-    }
-    if !pending.needs_resend {
-        if model
-            .panels
-            .iter()
-            .any(|panel| panel.command_to_approve().is_some())
-        {
-            super::close_approval(model, &pending.command);
-        }
-        let next = model
-            .panels
-            .last()
-            .and_then(Panel::command_to_approve)
-            .cloned();
-        if let Some(next) = next.filter(has_reason) {
-            request_approval(model, next, String::new());
-        }
-        show_info(model, "told-approved", &[], "");
-    }
-}
-
-/// Asks the other lanes to approve a command.
-pub(super) fn request_approval(model: &mut Model, command: Command, reason: String) {
-    model.pending_approval = Some(PendingApproval {
-        command: command.clone(),
-        reason: reason.clone(),
-        id: None,
-        needs_resend: false,
-        approved_locally: false,
-    });
-    let command = Box::new(command);
-    send_query(model, Query::AskApproval { command, reason });
-}
-
 /// Resets the model so that nothing from one cashier's session carries over to the next.
 fn reset_session(model: &mut Model) {
     *model = Model {
         view: model.view.take(),
         view_at_ms: model.view_at_ms,
         clock_ms: model.clock_ms,
-        recent_employees: std::mem::take(&mut model.recent_employees),
+        staff: std::mem::take(&mut model.staff),
+        demo_employees: std::mem::take(&mut model.demo_employees),
         tiles: std::mem::take(&mut model.tiles),
         tiles_version: model.tiles_version,
-        page: model.page,
+        tile_view: model.tile_view,
         appearance: model.appearance,
+        takeover: std::mem::take(&mut model.takeover),
         next_ticket: model.next_ticket,
         input_seq: model.input_seq,
         effects: std::mem::take(&mut model.effects),
@@ -214,21 +141,22 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
     let Some(sent) = model.in_flight.take_if(|sent| sent.ticket == ticket) else {
         return;
     };
+    super::connection::drop_overdue_payments(model, &sent);
     match result {
         Ok(output) => {
             model.lane_down = None;
             model
                 .notice
                 .take_if(|notice| notice.input_seq < sent.input_seq);
-            if let Command::Item(ItemCommand::Scan { code, .. })
-            | Command::Item(ItemCommand::Sell { code, .. }) = &sent.command
-            {
-                model.refused_scans.retain(|refused| refused.code != *code);
-            }
+            // A failure that concerns later input outranks the news about this command.
+            let failure = model
+                .notice
+                .take_if(|notice| notice.kind == NoticeKind::Failed);
             for event in &output.events {
                 handle_event(model, event);
             }
             announce_events(model, &output);
+            model.notice = failure.or(model.notice.take());
         }
         Err(LaneProblem::Refused {
             refusal,
@@ -242,6 +170,7 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
             play_sound(model, Sound::Stop);
             let hint = model.localize("stop-hint");
             notify(model, NoticeKind::Failed, &message, hint);
+            super::connection::report_unrecorded_card(model, &sent.command);
         }
         Err(LaneProblem::Unavailable { message }) => handle_unavailable(model, sent, message),
     }
@@ -266,10 +195,12 @@ fn handle_event(model: &mut Model, event: &Event) {
         }
         Event::Sale(SaleEvent::CartVoided { .. }) | Event::Sale(SaleEvent::Suspended { .. }) => {
             model.paying = false;
-            model.refused_scans.clear();
             model.pending_approval = None;
         }
-        Event::Cart(CartEvent::TendersCanceled { .. }) => model.paying = false,
+        // If a scan canceled the payment, stay on the payment screen until it turns out to be an item.
+        Event::Cart(CartEvent::TendersCanceled { .. }) => {
+            model.paying = !model.queued_codes().is_empty()
+        }
         Event::Cart(CartEvent::Tendered { .. }) => model.tender_page = 0,
         Event::Sale(SaleEvent::Completed { receipt, .. }) => complete_sale(model, receipt.clone()),
         Event::Training(TrainingEvent::Training { event }) => handle_event(model, event),
@@ -279,9 +210,19 @@ fn handle_event(model: &mut Model, event: &Event) {
             model.paying = false;
             model.receipt = None;
         }
-        Event::Session(SessionEvent::SignedIn { employee, name, .. }) => {
-            model.signing_in = None;
-            remember_employee(model, &employee.0, name);
+        Event::Session(SessionEvent::Approved { name, .. }) => {
+            super::approvals::handle_local_approval(model, name)
+        }
+        Event::Session(SessionEvent::ManagerAccessStarted { role, .. }) => {
+            super::manager::resume_action(model, *role)
+        }
+        Event::Customer(CustomerEvent::CustomerSaved {
+            customer,
+            created: false,
+            ..
+        }) if sale_customer_id(model).as_ref() == Some(customer) => {
+            let customer = customer.clone();
+            send_query(model, Query::Customer { customer });
         }
         Event::Customer(CustomerEvent::CustomerSaved {
             customer,
@@ -301,7 +242,7 @@ fn handle_event(model: &mut Model, event: &Event) {
 
 /// Shows a notice for events that need the cashier's action or would otherwise go unnoticed.
 fn announce_events(model: &mut Model, output: &CommandOutput) {
-    let language = model.language();
+    let locale = model.locale();
     for event in &output.events {
         let event = match event {
             Event::Training(TrainingEvent::Training { event }) => event,
@@ -319,47 +260,44 @@ fn announce_events(model: &mut Model, output: &CommandOutput) {
                     .unwrap_or_default();
                 show_info(
                     model,
-                    "told-removed",
+                    "notice-removed",
                     &[("item", &item)],
-                    "told-removed-hint",
+                    "notice-removed-hint",
                 );
             }
             Event::Sale(SaleEvent::CartVoided { reason, .. }) => {
-                show_info(model, "told-voided", &[("reason", reason)], "")
+                show_info(model, "notice-voided", &[("reason", reason)], "")
             }
-            Event::Sale(SaleEvent::Suspended { ticket, .. }) => {
-                show_info(model, "told-held", &[("slip", ticket)], "told-held-hint")
-            }
+            Event::Sale(SaleEvent::Suspended { ticket, .. }) => show_info(
+                model,
+                "notice-held",
+                &[("slip", ticket)],
+                "notice-held-hint",
+            ),
             Event::Cart(CartEvent::TenderVoided { .. })
             | Event::Cart(CartEvent::TendersCanceled { .. }) => {
-                if let Some(cash) = model.cash_to_return.take() {
-                    let cash = format_total(cash, language);
-                    show_info(model, "told-give-back", &[("amount", &cash)], "");
-                }
+                super::pay::announce_removed_tenders(model)
             }
             Event::Cart(CartEvent::CouponAdded { coupon, .. }) => {
-                let coupon = coupon.to_string();
+                let coupon = coupon.clone().masked().to_string();
                 show_info(
                     model,
-                    "told-coupon",
+                    "notice-coupon",
                     &[("coupon", &coupon)],
-                    "told-coupon-hint",
+                    "notice-coupon-hint",
                 );
             }
             Event::Cart(CartEvent::CustomerSet { name, .. }) => announce_customer(model, name),
             Event::Drawer(DrawerEvent::CashMoved { amount, .. }) => {
-                let amount = format_total(*amount, language);
-                show_info(model, "told-cash-moved", &[("amount", &amount)], "");
-            }
-            Event::Drawer(DrawerEvent::DrawerCounted { .. }) => {
-                show_info(model, "told-counted", &[], "")
+                let amount = format_total(*amount, locale);
+                show_info(model, "notice-cash-moved", &[("amount", &amount)], "");
             }
             Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
-                let float = format_total(*float, language);
-                show_info(model, "told-float", &[("amount", &float)], "");
+                let float = format_total(*float, locale);
+                show_info(model, "notice-starting-cash", &[("amount", &float)], "");
             }
             Event::Drawer(DrawerEvent::NoSale { .. }) => {
-                show_info(model, "told-drawer-open", &[], "")
+                show_info(model, "notice-drawer-open", &[], "")
             }
             _ => announce_back_office_event(model, event),
         }
@@ -367,15 +305,15 @@ fn announce_events(model: &mut Model, output: &CommandOutput) {
 }
 
 fn announce_customer(model: &mut Model, name: &str) {
-    let language = model.language();
+    let locale = model.locale();
     let saving = model.customer_saving.take().map(|saving| {
         localize_with_args(
-            language,
+            locale,
             "saved",
-            &[("amount", &format_total(saving, language))],
+            &[("amount", &format_total(saving, locale))],
         )
     });
-    let message = localize_with_args(language, "told-customer", &[("name", name)]);
+    let message = localize_with_args(locale, "notice-customer", &[("name", name)]);
     notify(
         model,
         NoticeKind::Info,
@@ -386,36 +324,19 @@ fn announce_customer(model: &mut Model, name: &str) {
 
 fn announce_back_office_event(model: &mut Model, event: &Event) {
     match event {
-        Event::Drawer(DrawerEvent::DayClosed {
-            unreplicated_receipts,
-            ..
-        })
-        | Event::Drawer(DrawerEvent::StoreClosed {
-            unreplicated_receipts,
-            ..
-        }) => match *unreplicated_receipts {
-            0 => show_info(model, "told-day-closed", &[], ""),
-            count => show_info(
-                model,
-                "told-day-unreplicated",
-                &[("count", &count.to_string())],
-                "told-day-unreplicated-hint",
-            ),
-        },
         Event::Cart(CartEvent::NoteAdded { .. })
         | Event::Drawer(DrawerEvent::DrawerAssigned { .. })
         | Event::Drawer(DrawerEvent::DayOpened { .. })
-        | Event::Drawer(DrawerEvent::ReportedZ { .. })
         | Event::Stock(StockEvent::StockMoved { .. })
         | Event::Customer(CustomerEvent::CustomersMerged { .. })
         | Event::Customer(CustomerEvent::CustomerErased { .. }) => {
-            show_info(model, "told-done", &[], "")
+            show_info(model, "notice-done", &[], "")
         }
         _ => {}
     }
 }
 
-fn handle_refusal(
+pub(super) fn handle_refusal(
     model: &mut Model,
     sent: InFlightCommand,
     refusal: Refusal,
@@ -424,6 +345,12 @@ fn handle_refusal(
 ) {
     let input_seq = sent.input_seq;
     model.just_voided_line = None;
+    if super::sign_in::handle_refusal(model, &sent.command, input_seq, &refusal)
+        || super::approvals::handle_refusal(model, &sent.command, &refusal)
+        || super::pay::handle_refusal(model, &sent.command, &refusal)
+    {
+        return;
+    }
     if let Some(prompt) = prompt_for(model, &sent.command, &refusal, input_seq) {
         return open_prompt(model, prompt);
     }
@@ -444,22 +371,16 @@ fn react_to_refusal(
         }
         // Payment had started but nothing was tendered, so cancel the payment and sell the item.
         (
-            scan @ Command::Item(ItemCommand::Scan { .. } | ItemCommand::Sell { .. }),
+            scan @ Command::Item(
+                ItemCommand::Scan { .. }
+                | ItemCommand::Sell { .. }
+                | ItemCommand::CustomAmount { .. },
+            ),
             Refusal::Paying { .. },
         ) if !model.has_tenders() => {
             queue_at_front(model, scan, input_seq);
             let cancel = Command::Tender(TenderCommand::CancelTender);
             queue_at_front(model, cancel, input_seq);
-        }
-        (
-            Command::Session(SessionCommand::Approved {
-                command, reason, ..
-            }),
-            Refusal::WrongPin,
-        ) => {
-            reopen_approval(model, command, reason);
-            play_sound(model, Sound::Refused);
-            notify(model, NoticeKind::Refused, message, hint);
         }
         (Command::Item(ItemCommand::Scan { code, quantity }), refusal)
             if is_matched_name(model, &code, &refusal) =>
@@ -467,17 +388,6 @@ fn react_to_refusal(
             let (_, code) = model.name_match.take().unwrap_or_default();
             let scan = Command::Item(ItemCommand::Scan { code, quantity });
             queue_at_front(model, scan, input_seq);
-        }
-        // This tender changes the price, so show the new price first. The payment is taken on the second
-        // attempt.
-        (
-            Command::Tender(TenderCommand::TenderCash { .. } | TenderCommand::Tender { .. }),
-            Refusal::TenderChangesPrice { tender, .. },
-        ) => {
-            let tender = Some(tender);
-            send(model, Command::Pricing(PricingCommand::Quote { tender }));
-            let hint = model.localize("told-other-price-hint");
-            notify(model, NoticeKind::Refused, message, hint);
         }
         (Command::Line(LineCommand::SetQuantity { line, quantity, .. }), Refusal::ReasonNeeded) => {
             open_form(model, FormKind::QuantityReason { line, quantity });
@@ -505,7 +415,7 @@ fn open_prompt(model: &mut Model, question: ItemPrompt) {
     let is_shown = model.cart().is_some_and(|cart| cart.age_confirmed > 0);
     model.notice = None;
     if is_shown && matches!(question.missing, MissingInput::Age { .. }) {
-        let message = model.localize("told-too-young");
+        let message = model.localize("notice-too-young");
         notify(model, NoticeKind::Refused, message, "");
     }
     model.prompt = Some(question);
@@ -514,42 +424,30 @@ fn open_prompt(model: &mut Model, question: ItemPrompt) {
 
 fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: &str, hint: &str) {
     if matches!(refusal, Refusal::DateUncertain { .. } | Refusal::BadDate) {
-        super::close_panels(model);
-        open_form(model, FormKind::ConfirmDate);
+        super::open_sheet(
+            model,
+            crate::sheets::register_forms::confirm_date_form(model),
+        );
     }
-    play_sound(model, Sound::Refused);
     if let Command::Item(ItemCommand::Scan { code, .. })
     | Command::Item(ItemCommand::Sell { code, .. }) = &command
         && concerns_an_item(&refusal)
     {
-        let is_unknown = matches!(refusal, Refusal::UnknownCode { .. });
-        let reason = format!("{} {hint}", capitalize(message));
-        return record_refused_scan(model, code, reason, is_unknown);
+        return super::refused_scans::handle(model, code, &refusal, message, hint);
     }
+    play_sound(model, Sound::Refused);
     notify(model, NoticeKind::Refused, message, hint);
-    if matches!(command, Command::Session(SessionCommand::SignIn { .. })) {
-        model.signing_in = None;
-        model.outbox.clear();
-    }
-    offer_approval(model, command, &refusal);
 }
 
 /// Queues a command ahead of all other jobs.
 pub(super) fn queue_at_front(model: &mut Model, command: Command, input_seq: u64) {
     let job = Job::Send(command);
-    model.outbox.push_front(QueuedJob { job, input_seq });
-}
-
-/// Reopens the approval form so that the approver can reenter their number and PIN.
-fn reopen_approval(model: &mut Model, command: Box<Command>, reason: String) {
-    if let Some(pending) = &mut model.pending_approval {
-        pending.approved_locally = false;
-    }
-    let has_own = has_reason(&command);
-    open_form(model, FormKind::Approval { command });
-    if let Some(Panel::Form(form)) = model.panels.last_mut().filter(|_| !has_own) {
-        form.values.push(reason);
-    }
+    let shown = model.shown_sale();
+    model.outbox.push_front(QueuedJob {
+        job,
+        input_seq,
+        shown,
+    });
 }
 
 /// Returns whether text that the lane refused as an item code is actually an item name that the search
@@ -585,47 +483,13 @@ fn concerns_an_item(refusal: &Refusal) -> bool {
             | Refusal::CouponItemsReturned { .. }
             | Refusal::UnknownTicket { .. }
             | Refusal::InvalidBarcode
+            | Refusal::CardData
+            | Refusal::DateUncertain { .. }
+            | Refusal::SaleOpen
             | Refusal::TooManyWrongNumbers { .. }
             | Refusal::UnknownReceipt { .. }
             | Refusal::NotSignedIn
     )
-}
-
-/// Records a refused scan. It stays on screen until the item is sold or the entry is dismissed.
-fn record_refused_scan(model: &mut Model, code: &str, reason: String, is_unknown: bool) {
-    super::discard_line_actions(model);
-    model.refused_scans.retain(|refused| refused.code != code);
-    model.refused_scans.push(RefusedScan {
-        code: code.to_owned(),
-        reason,
-        is_unknown,
-    });
-    let surplus = model.refused_scans.len().saturating_sub(REFUSED_SCANS_MAX);
-    model.refused_scans.drain(..surplus);
-    model.warned = false;
-    model.notice = None;
-}
-
-/// If a higher role could approve the refused command, asks for approval at this lane and at the other lanes.
-fn offer_approval(model: &mut Model, command: Command, refusal: &Refusal) {
-    let needs_other = matches!(
-        refusal,
-        Refusal::NotAllowed { .. } | Refusal::RoleLimit { .. } | Refusal::DiscountLimit { .. }
-    );
-    if !needs_other || matches!(command, Command::Session(SessionCommand::Approved { .. })) {
-        return;
-    }
-    let notice = model.notice.take();
-    open_form(
-        model,
-        FormKind::Approval {
-            command: Box::new(command.clone()),
-        },
-    );
-    model.notice = notice;
-    if has_reason(&command) {
-        request_approval(model, command, String::new());
-    }
 }
 
 fn adds_a_line(command: &Command) -> bool {
@@ -634,8 +498,8 @@ fn adds_a_line(command: &Command) -> bool {
         _ => matches!(
             command,
             Command::Item(ItemCommand::Scan { .. })
-                | Command::Item(ItemCommand::Sell { .. })
-                | Command::Return(ReturnCommand::Return { .. })
+                | Command::Item(ItemCommand::Sell { .. } | ItemCommand::CustomAmount { .. })
+                | Command::Return(ReturnCommand::ReturnLines { .. })
                 | Command::Return(ReturnCommand::ReturnUnreceipted { .. })
         ),
     }
@@ -715,7 +579,7 @@ fn latest_birth_date(model: &Model, years: u8) -> String {
         .unwrap_or(0);
     let rest = today.get(4..).unwrap_or_default();
     let born = format!("{:04}{rest}", year.saturating_sub(u16::from(years)));
-    model.language().format_date(&born)
+    model.locale().format_date(born)
 }
 
 /// Handles a command that the lane could not accept. A scan returns to the front of the queue to be retried.
@@ -724,13 +588,11 @@ fn handle_unavailable(model: &mut Model, sent: InFlightCommand, message: String)
     let InFlightCommand {
         command, input_seq, ..
     } = sent;
-    if matches!(
-        command,
-        Command::Item(ItemCommand::Scan { .. }) | Command::Item(ItemCommand::Sell { .. })
-    ) {
+    super::connection::keep_only_scans(model);
+    if command.may_wait() {
         queue_at_front(model, command, input_seq);
-    } else {
-        let hint = model.localize("told-not-done-hint");
+    } else if !super::connection::report_unrecorded_card(model, &command) {
+        let hint = model.localize("notice-not-done-hint");
         notify(model, NoticeKind::Failed, &message, hint);
     }
     model.lane_down = Some(LaneDown {

@@ -2,12 +2,11 @@
 
 use api::Query;
 
-use super::{open_panel, send_query, show_info};
-use crate::commands::{Action, ScreenState, command_info};
+use super::{open_panel, send_query};
+use crate::commands::{Action, ScreenState};
 use crate::entry::{ItemEntry, is_barcode, parse_item_entry};
-use crate::panel::{ListKind, ListPanel, ListRow, Panel, RowAction};
+use crate::panel::{ItemPurpose, ListKind, ListPanel, ListRow, Panel, RowAction};
 use crate::state::Model;
-use crate::status::{approval_summary, status_rows};
 
 /// The minimum length of a search text. Shorter text matches too many items to be useful.
 const SEARCH_CHARS_MIN: usize = 2;
@@ -16,6 +15,9 @@ const SEARCH_CHARS_MIN: usize = 2;
 pub(super) fn refresh_search(model: &mut Model) {
     let text = model.entry.text().to_owned();
     let is_name = is_name(&text);
+    if let Some(Panel::List(list)) = model.panels.last_mut() {
+        list.picks_first = false;
+    }
     match model.panels.last() {
         Some(Panel::List(list)) if list.kind.is_search() => {
             let is_over = matches!(
@@ -38,6 +40,7 @@ pub(super) fn refresh_search(model: &mut Model) {
         {
             super::enter::dismiss_receipt(model);
             let kind = ListKind::Items {
+                purpose: ItemPurpose::Sell,
                 quantity: None,
                 auto_opened: true,
             };
@@ -49,7 +52,7 @@ pub(super) fn refresh_search(model: &mut Model) {
 }
 
 /// Returns whether the text, after an optional quantity, starts with two letters.
-fn is_name(text: &str) -> bool {
+pub(super) fn is_name(text: &str) -> bool {
     let ItemEntry::Code { code, .. } = parse_item_entry(text) else {
         return false;
     };
@@ -85,8 +88,14 @@ pub(super) fn send_search_query(model: &mut Model) {
     }
 }
 
+/// Opens the item search for a sale. A search that is already open keeps its purpose.
+pub(super) fn find_item(model: &mut Model) {
+    let purpose = model.panels.last().and_then(Panel::item_purpose);
+    open_item_search(model, purpose.unwrap_or(ItemPurpose::Sell));
+}
+
 /// Opens the item search, starting with any text already typed.
-pub(super) fn open_item_search(model: &mut Model) {
+pub(super) fn open_item_search(model: &mut Model, purpose: ItemPurpose) {
     let (quantity, text) = match parse_item_entry(model.entry.text()) {
         ItemEntry::Empty => (None, String::new()),
         ItemEntry::QuantityOnly { quantity } => (Some(quantity), String::new()),
@@ -94,6 +103,7 @@ pub(super) fn open_item_search(model: &mut Model) {
     };
     model.panels.clear();
     let kind = ListKind::Items {
+        purpose,
         quantity,
         auto_opened: false,
     };
@@ -135,80 +145,10 @@ pub(super) fn open_suspended_sales(model: &mut Model) {
     }
 }
 
-/// Lists the open exceptions. Every employee sees the exception indicator in the status bar, but only a
-/// manager can open the list.
-pub(super) fn open_exceptions(model: &mut Model) {
-    if model.signed_in_role() >= Some(command_info(Action::Exceptions).role) {
-        open_list(model, ListKind::Exceptions, Query::Exceptions)
-    } else {
-        show_info(model, "told-exceptions", &[], "told-exceptions-hint")
-    }
-}
-
-/// Lists the pending approval requests.
-pub(super) fn open_approvals(model: &mut Model) {
-    let rows = model.approval_requests().iter().map(|request| {
-        let summary = approval_summary(request);
-        ListRow {
-            title: summary.clone(),
-            detail: request.reason.clone(),
-            amount: String::new(),
-            action: RowAction::Approve {
-                id: request.id.clone(),
-                summary,
-            },
-        }
-    });
-    let rows: Vec<ListRow> = rows.collect();
-    if rows.is_empty() {
-        return super::show_info(model, "told-nobody-asks", &[], "");
-    }
-    model.panels.clear();
-    open_panel(
-        model,
-        Panel::List(ListPanel {
-            rows,
-            ..ListPanel::new(ListKind::Approvals)
-        }),
-    );
-}
-
-/// Shows the status of the lanes, head office and this machine.
-pub(super) fn open_status(model: &mut Model) {
-    let Some(view) = &model.view else {
-        return;
-    };
-    let rows = status_rows(view)
-        .into_iter()
-        .map(|(title, detail)| ListRow {
-            title,
-            detail,
-            amount: String::new(),
-            action: RowAction::Nothing,
-        });
-    let mut rows: Vec<ListRow> = rows.collect();
-    if model.is_waiting_for_lanes() {
-        let action = Action::ContinueWithoutLanes;
-        let row = ListRow {
-            title: model.localize(command_info(action).label_id).to_owned(),
-            detail: model.localize("do-continue-help").to_owned(),
-            amount: String::new(),
-            action: RowAction::Do(action),
-        };
-        // The first warning says what the store is waiting for.
-        rows.insert(view.status.warnings.len().min(1), row);
-    }
-    let list = ListPanel {
-        rows,
-        ..ListPanel::new(ListKind::Status)
-    };
-    open_panel(model, Panel::List(list));
-}
-
 /// Returns the "New customer" row that ends the customer list.
 pub(super) fn new_customer_row(model: &Model) -> ListRow {
     ListRow {
-        title: model.localize("do-new-customer").to_owned(),
+        title: model.localize("action-new-customer").to_owned(),
         detail: String::new(),
         amount: String::new(),
         action: RowAction::Do(Action::NewCustomer),

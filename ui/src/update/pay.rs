@@ -1,14 +1,27 @@
 //! Takes and voids payments.
+//!
+//! Invariant: every tender passes through [`request`], which ties it to the cart and the balance on screen. The
+//! lane refuses the tender if either has changed. An amount that was typed is used or reported, never ignored.
 
-use model::{Command, PaymentMethod, PricingCommand, Refusal, Tender, TenderCommand};
+use api::Query;
+use model::{
+    CardEvent, CardOperation, CardResponse, Command, Event, ItemCommand, PaymentMethod,
+    PricingCommand, Refusal, Tender, TenderCommand,
+};
 use money::Money;
 
-use super::actions::take_number;
-use super::{close_panels, notify, play_sound, queue, refuse, send, show_info};
-use crate::commands::Action;
+use super::lane_updates::queue_at_front;
+use super::{
+    approvals, close_panels, connection, notify, payment_panels, play_sound, queue, refuse,
+    refused_scans, send, send_query, show_info,
+};
+use crate::commands::{Action, ScreenState};
+use crate::form::FormKind;
 use crate::message::{Sound, VoidTarget};
 use crate::numbers::format_total;
-use crate::state::{Job, Model, NoticeKind};
+use crate::panel::Panel;
+use crate::payment::{PaymentAttempt, PaymentPanel, PaymentWarning, magnitude};
+use crate::state::{Job, Model, NoticeKind, TOUCH_DEBOUNCE_MS};
 use crate::texts::localize_with_args;
 
 /// The cashier must confirm a cash payment if the change due exceeds this amount, in US dollars or the local
@@ -18,97 +31,308 @@ const PLAUSIBLE_CHANGE_MAX: i64 = 100;
 /// exceeds this ratio if the change due is also more than half of [`PLAUSIBLE_CHANGE_MAX`].
 const PLAUSIBLE_MULTIPLE_MAX: i64 = 10;
 
-/// Handles the Total and Card keys. The first press of Total shows the total, and the second takes payment.
+/// The input line holds text that is not an amount. The cashier has been told.
+pub(super) struct NotAnAmount;
+
+/// Takes the amount that was typed before a payment key.
+pub(super) fn take_amount(model: &mut Model) -> Result<Option<String>, NotAnAmount> {
+    let (amount, is_for_payment) = (model.typed_amount(), model.is_entering_amount());
+    let typed = model.entry.take();
+    if !is_for_payment {
+        return Ok(None);
+    }
+    if amount.is_none() && !typed.trim().is_empty() {
+        if model.is_searching_items() {
+            model.panels.pop();
+        }
+        warn(model, model.localize("payment-not-an-amount"));
+        return Err(NotAnAmount);
+    }
+    Ok(amount.or_else(|| match model.payment_panel() {
+        Some(PaymentPanel::Methods { amount, .. }) => amount.clone(),
+        _ => None,
+    }))
+}
+
+fn warn(model: &mut Model, message: &str) {
+    notify(model, NoticeKind::Refused, message, "");
+    play_sound(model, Sound::Refused);
+}
+
+pub(super) fn ask_for_answer(model: &mut Model) {
+    warn(model, model.localize("not-answered"));
+}
+
+/// Handles the Cash and Card keys. Without an amount, the first press of Cash shows the keypad, and the second
+/// tenders the exact amount. A refund takes one press.
 pub(super) fn handle_payment_key(model: &mut Model, action: Action) {
-    let amount = take_number(model);
-    if !may_pay(model) {
+    if let Some(PaymentPanel::Confirm { warning, attempt }) = model.payment_panel().cloned()
+        && attempt.key() == Some(action)
+        && model.entry.is_empty()
+    {
+        // Neither a double tap nor a key that was pressed before the warning appeared can confirm it.
+        let is_double_tap =
+            model.by_touch && model.clock_ms < model.panel_shown_ms + TOUCH_DEBOUNCE_MS;
+        if !is_double_tap && model.insert_at.is_none() {
+            confirm(model, warning, attempt);
+        }
         return;
     }
+    let Ok(amount) = take_amount(model) else {
+        return;
+    };
     if action == Action::Card {
-        close_panels(model);
-        model.paying = true;
-        let with = PaymentMethod::Card { tip: None };
-        return send(
-            model,
-            Command::Tender(TenderCommand::Tender { with, amount }),
-        );
+        return request(model, Some(PaymentMethod::Card { tip: None }), amount);
     }
-    if amount.is_none() && !model.is_paying() {
+    let shows_keypad = model.screen_state() == ScreenState::Paying;
+    if amount.is_some() || shows_keypad || model.is_refund() || has_unfinished_change(model) {
+        request(model, None, amount);
+    } else if can_pay(model) {
         close_panels(model);
         model.notice = None;
         model.paying = true;
-        return;
     }
-    tender_cash(model, amount, false);
 }
 
-/// Returns whether payment can start. If there are refused scans, the first attempt only warns about them.
-fn may_pay(model: &mut Model) -> bool {
-    if model.lines().is_empty() {
-        // Ignore an extra key press right after the sale was paid.
-        if model.receipt.is_none() {
-            refuse(model, &Refusal::NothingToPay);
-        }
-        return false;
-    }
-    if model.refused_scans.is_empty() || model.warned {
+/// Returns whether a payment can start, and tells the cashier if it cannot.
+fn can_pay(model: &mut Model) -> bool {
+    if connection::is_down(model) {
+        connection::report_not_accepted(model);
+    } else if matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. })) {
+        ask_for_answer(model);
+    } else if !model.lines().is_empty() {
         return true;
+    } else if model.receipt.is_none() {
+        // An extra key press right after the sale was paid is ignored.
+        refuse(model, &Refusal::NothingToPay);
     }
-    model.warned = true;
-    let count = model.refused_scans.len().to_string();
-    let message = localize_with_args(model.language(), "not-sold", &[("count", &count)]);
-    let hint = model.localize("not-sold-hint");
-    notify(model, NoticeKind::Refused, &message, hint);
-    play_sound(model, Sound::Refused);
     false
 }
 
-/// Tenders `amount` in cash, or the exact amount due if `amount` is `None`. The cashier must confirm an
-/// implausible amount.
-pub(super) fn tender_cash(model: &mut Model, amount: Option<String>, confirmed: bool) {
-    if !may_pay(model) {
-        return;
+/// Pays or refunds with a method, or in cash if `with` is `None`. The amount defaults to the balance.
+pub(super) fn request(model: &mut Model, with: Option<PaymentMethod>, amount: Option<String>) {
+    if can_pay(model)
+        && let Some(sale) = model.shown_sale()
+    {
+        proceed(model, PaymentAttempt { with, amount, sale }, None);
+    }
+}
+
+/// Shows the first warning that follows the `confirmed` one, or sends the tender if there is none.
+pub(super) fn proceed(
+    model: &mut Model,
+    attempt: PaymentAttempt,
+    confirmed: Option<PaymentWarning>,
+) {
+    if connection::is_down(model) {
+        return connection::report_payment_not_accepted(model, attempt);
+    }
+    let is_large_cash =
+        attempt.with.is_none() && !is_plausible_cash(attempt.money(), attempt.sale.due);
+    let warnings = [
+        (
+            PaymentWarning::TotalChanged,
+            model.payment.is_balance_unseen,
+        ),
+        (
+            PaymentWarning::UnfinishedChange,
+            has_unfinished_change(model),
+        ),
+        (PaymentWarning::LargeCash, is_large_cash),
+        (
+            PaymentWarning::RefusedScans,
+            !model.refused_scans().is_empty(),
+        ),
+    ];
+    let mut warnings = warnings.into_iter();
+    if let Some((warning, _)) =
+        warnings.find(|(warning, applies)| *applies && Some(*warning) > confirmed)
+    {
+        return show_warning(model, warning, attempt);
     }
     close_panels(model);
-    let unlikely = amount.as_deref().and_then(|amount| {
-        let due = model.balance_due()?;
-        let tendered = Money::parse(amount, due.currency()).ok()?;
-        (!confirmed && !is_plausible_cash(tendered, due)).then_some((tendered, due))
-    });
-    let command = Command::Tender(TenderCommand::TenderCash { amount });
-    match unlikely {
-        None => send(model, command),
-        Some((tendered, due)) => {
-            let language = model.language();
-            let (tendered, due) = (
-                format_total(tendered, language),
-                format_total(due, language),
-            );
-            show_info(
-                model,
-                "sure-cash",
-                &[("given", &tendered), ("due", &due)],
-                "sure-again",
-            );
-            let confirm_action = if model.paying {
-                Action::Submit
-            } else {
-                Action::Total
-            };
-            model.confirm = Some((confirm_action, Job::Send(command)));
+    match attempt.with {
+        // The card is already charged, so record it before the scans that were waiting for the answer.
+        Some(PaymentMethod::StandaloneCard) => {
+            model.input_seq += 1;
+            return queue_at_front(model, attempt.into_command(), model.input_seq);
         }
+        Some(PaymentMethod::Card { .. }) => {
+            (model.paying, model.payment.is_card_canceled) = (true, false)
+        }
+        _ => {}
     }
+    send(model, attempt.into_command());
+}
+
+fn show_warning(model: &mut Model, warning: PaymentWarning, attempt: PaymentAttempt) {
+    model.notice = None;
+    model.payment.refused_page = 0;
+    play_sound(model, Sound::Prompt);
+    payment_panels::show(model, PaymentPanel::Confirm { warning, attempt });
+}
+
+/// Continues a payment after the cashier has accepted a warning.
+pub(super) fn confirm(model: &mut Model, warning: PaymentWarning, attempt: PaymentAttempt) {
+    if connection::is_down(model) {
+        return connection::report_payment_not_accepted(model, attempt);
+    }
+    match warning {
+        PaymentWarning::UnfinishedChange if model.pending_approval.is_some() => {
+            approvals::withdraw(model)
+        }
+        PaymentWarning::RefusedScans => send(
+            model,
+            Command::Item(ItemCommand::DismissScan { code: None }),
+        ),
+        _ => {}
+    }
+    proceed(model, attempt, Some(warning));
+}
+
+/// Returns whether a change that affects the total was started, but has not been applied.
+fn has_unfinished_change(model: &Model) -> bool {
+    let changes_total = |panel: &Panel| {
+        matches!(panel, Panel::Form(form) if matches!(
+            form.kind,
+            FormKind::ApprovalReason { .. } | FormKind::Price { .. } | FormKind::PriceReason { .. } | FormKind::Tax { .. } | FormKind::Quantity { .. } | FormKind::QuantityReason { .. }
+        ))
+    };
+    model.pending_approval.is_some() || model.panels.iter().any(changes_total)
 }
 
 fn is_plausible_cash(tendered: Money, due: Money) -> bool {
     let most = due.currency().approx_minor_for_usd(PLAUSIBLE_CHANGE_MAX);
-    let (tendered, due) = (tendered.minor(), due.minor().max(0));
+    let (tendered, due) = (tendered.minor(), magnitude(due).minor());
     let change = tendered.saturating_sub(due);
     change <= most && (change <= most / 2 || tendered <= due.saturating_mul(PLAUSIBLE_MULTIPLE_MAX))
 }
 
-/// Handles a cash button. Repeated touches before the lane responds tender the cash only once.
+/// Handles the refusal of a tender that can continue with the cashier's answer. Returns whether it was one.
+pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Refusal) -> bool {
+    let Some(mut attempt) = PaymentAttempt::from_command(command) else {
+        return false;
+    };
+    match refusal {
+        Refusal::NotExecuted => return connection::report_unrecorded_card(model, command),
+        Refusal::UseStandaloneTerminal { amount } => {
+            attempt.with = Some(PaymentMethod::StandaloneCard);
+            attempt.amount = Some(magnitude(*amount).to_string());
+            model.notice = None;
+            payment_panels::show(model, PaymentPanel::Standalone { attempt });
+            return true;
+        }
+        Refusal::RefusedScans { .. } => {
+            show_warning(model, PaymentWarning::RefusedScans, attempt);
+            return true;
+        }
+        Refusal::TotalChanged { due } => attempt.sale.due = *due,
+        Refusal::TenderChangesPrice { tender, due, .. } if !model.has_tenders() => {
+            if model
+                .cart()
+                .is_some_and(|cart| cart.phase != model::CartPhase::Selling)
+            {
+                send(model, Command::Tender(TenderCommand::CancelTender));
+            }
+            let tender = Some(tender.clone());
+            send(model, Command::Pricing(PricingCommand::Quote { tender }));
+            attempt.sale.due = *due;
+        }
+        _ => return false,
+    }
+    show_warning(model, PaymentWarning::TotalChanged, attempt);
+    true
+}
+
+/// Shows a decline. An approval and an unknown outcome appear in the view instead.
+pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
+    let Event::Card(CardEvent::CardResponded {
+        request,
+        response,
+        late: false,
+        ..
+    }) = event
+    else {
+        return;
+    };
+    let was_canceled = std::mem::take(&mut model.payment.is_card_canceled);
+    match response {
+        CardResponse::Declined { .. } if was_canceled => show_info(model, "card-canceled", &[], ""),
+        // The lane may already be trying a refund in place of a declined reversal.
+        CardResponse::Declined { .. }
+            if model
+                .pending_card_request()
+                .is_some_and(|next| next.request.number > request.number) => {}
+        CardResponse::Declined { reason }
+            if matches!(request.operation, CardOperation::Reverse { .. }) =>
+        {
+            let message = model.localize("card-not-reversed");
+            notify(
+                model,
+                NoticeKind::Failed,
+                message,
+                &super::capitalize(reason),
+            );
+            play_sound(model, Sound::Refused);
+        }
+        CardResponse::Declined { reason } => {
+            show_decline(model, request.operation.amount(), reason)
+        }
+        CardResponse::Unknown { .. } => play_sound(model, Sound::Stop),
+        CardResponse::Approved { .. } => {}
+    }
+}
+
+pub(super) fn show_decline(model: &mut Model, amount: Money, reason: &str) {
+    play_sound(model, Sound::Refused);
+    model.notice = None;
+    let reason = super::capitalize(reason);
+    payment_panels::show(model, PaymentPanel::Declined { amount, reason });
+}
+
+/// Keeps the payment's state in step with a new view.
+pub(super) fn handle_view(model: &mut Model) {
+    let is_stale = match model.payment_panel() {
+        // The approval arrived or was declined, so the question no longer applies.
+        Some(PaymentPanel::Confirm {
+            warning: PaymentWarning::UnfinishedChange,
+            attempt,
+        }) => !has_unfinished_change(model) || model.shown_sale() != Some(attempt.sale),
+        Some(
+            PaymentPanel::Confirm { .. }
+            | PaymentPanel::Standalone { .. }
+            | PaymentPanel::Declined { .. },
+        ) => model.cart().is_none(),
+        _ => false,
+    };
+    if is_stale {
+        payment_panels::close(model);
+    }
+    let is_overridden = model
+        .cart()
+        .is_some_and(|cart| cart.refund_override.is_some());
+    let sale = model.shown_sale().filter(|sale| sale.due.is_negative());
+    let sale = sale.map(|sale| (sale, is_overridden));
+    if sale != model.payment.refund_sale {
+        model.payment.refund_sale = sale;
+        model.payment.refund_options.clear();
+        model.payment.refund_ticket = sale.map(|_| send_query(model, Query::RefundOptions));
+    }
+}
+
+/// Handles the Exact cash button or a bill. Repeated touches before the lane responds tender the cash only once.
 pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
+    if model.is_entering_amount()
+        && let Some(typed) = model.typed_amount()
+    {
+        let typed = model.locale().format_amount(typed);
+        let message = localize_with_args(
+            model.locale(),
+            "payment-amount-typed",
+            &[("amount", &typed)],
+        );
+        return warn(model, &message);
+    }
     let is_cash =
         |command: &Command| matches!(command, Command::Tender(TenderCommand::TenderCash { .. }));
     let is_sent = model.in_flight.iter().any(|sent| is_cash(&sent.command));
@@ -117,7 +341,9 @@ pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
         Job::Cash { .. } => true,
         _ => false,
     });
-    if !is_sent && !waits {
+    if model.prompt.is_some() {
+        ask_for_answer(model);
+    } else if !is_sent && !waits {
         model.entry.clear();
         queue(model, Job::Cash { amount });
     }
@@ -130,7 +356,7 @@ pub(super) fn go_back(model: &mut Model) {
         return send(model, Command::Tender(TenderCommand::CancelCard));
     }
     if model.has_tenders() {
-        show_info(model, "told-paid-parts", &[], "told-paid-parts-hint")
+        show_info(model, "notice-partly-paid", &[], "notice-partly-paid-hint")
     } else {
         model.paying = false;
         let is_begun = model
@@ -142,21 +368,55 @@ pub(super) fn go_back(model: &mut Model) {
     }
 }
 
-/// Returns the cash to hand back if the command voids any cash tenders.
-pub(super) fn cash_to_return(model: &Model, command: &Command) -> Option<Money> {
-    let tenders = &model.cart()?.tenders;
-    let voided: Vec<&Tender> = match command {
-        Command::Tender(TenderCommand::CancelTender) => tenders.iter().collect(),
-        Command::Tender(TenderCommand::VoidTender { number }) => {
-            let place = usize::try_from(*number).ok()?.checked_sub(1)?;
-            tenders.get(place).into_iter().collect()
+/// Notes what a command that is being sent will undo.
+pub(super) fn before_submit(model: &mut Model, command: &Command) {
+    let tenders = model.cart().map_or(&[][..], |cart| &cart.tenders);
+    let removed = match command {
+        Command::Session(model::SessionCommand::Approved { command, .. }) => {
+            return before_submit(model, command);
         }
-        _ => return None,
+        Command::Tender(TenderCommand::CancelTender) => tenders.to_vec(),
+        Command::Tender(TenderCommand::VoidTender { number }) => {
+            let numbered = (1..).zip(tenders).filter(|(place, _)| place == number);
+            numbered.map(|(_, tender)| tender.clone()).collect()
+        }
+        Command::Tender(TenderCommand::CancelCard) => return model.payment.is_card_canceled = true,
+        _ => return,
     };
-    let cash = voided
-        .into_iter()
-        .filter(|tender| matches!(tender, Tender::Cash { .. }));
-    cash.map(Tender::amount).reduce(|sum, amount| sum + amount)
+    model.payment.removed_tenders = removed;
+}
+
+/// Tells the cashier to give back the removed tenders that the lane cannot reverse itself.
+pub(super) fn announce_removed_tenders(model: &mut Model) {
+    let mut sums = std::collections::BTreeMap::new();
+    let removed = std::mem::take(&mut model.payment.removed_tenders);
+    for tender in &removed {
+        let amount = match tender {
+            Tender::ForeignCash { given, .. } => *given,
+            Tender::Cash { .. }
+            | Tender::Check { .. }
+            | Tender::Voucher { .. }
+            | Tender::Ebt { .. }
+            | Tender::StandaloneCard { .. }
+            | Tender::Custom { .. } => tender.amount(),
+            _ => continue,
+        };
+        let key = (tender.kind(), amount.currency().to_string());
+        *sums.entry(key).or_insert(Money::zero(amount.currency())) += amount;
+    }
+    let locale = model.locale();
+    let parts = Vec::from_iter(sums.into_iter().map(|((kind, _), sum)| {
+        let name = model::localize_tender_kind(kind, model.locale()).unwrap_or(kind);
+        format!("{} ({name})", format_total(magnitude(sum), locale))
+    }));
+    if !parts.is_empty() {
+        let id = if removed[0].amount().is_negative() {
+            "payment-take-back"
+        } else {
+            "notice-refund"
+        };
+        show_info(model, id, &[("amount", &parts.join(", "))], "");
+    }
 }
 
 pub(super) fn void_target(model: &mut Model, target: VoidTarget) {
@@ -185,8 +445,11 @@ pub(super) fn void_target(model: &mut Model, target: VoidTarget) {
     );
 }
 
-/// Voids the last tender, or else the last discount, or else the last coupon.
+/// Voids the last tender, or else dismisses the last refused scan, or else voids the last discount or coupon.
 pub(super) fn void_last(model: &mut Model) {
+    if !model.has_tenders() && refused_scans::dismiss_newest(model) {
+        return;
+    }
     let Some(cart) = model.cart() else {
         return refuse(model, &Refusal::NoSale);
     };
@@ -197,7 +460,7 @@ pub(super) fn void_last(model: &mut Model) {
         (1.., ..) => VoidTarget::Tender(tenders),
         (0, 1.., _) => VoidTarget::Discount(discounts),
         (0, 0, 1..) => VoidTarget::Coupon(coupons),
-        (0, 0, 0) => return show_info(model, "told-nothing-to-take-back", &[], ""),
+        (0, 0, 0) => return show_info(model, "notice-nothing-to-undo", &[], ""),
     };
     void_target(model, target);
 }

@@ -1,15 +1,13 @@
 //! Turns the lane's query replies into list rows, text panels and notices.
 
-use std::collections::BTreeMap;
-
 use api::{
     CustomerMatch, ItemMatch, LaneProblem, PurchaseSummary, QueryReply, RequestId,
     SuspendedSaleSummary,
 };
 use catalog::CustomerField;
-use model::{Command, ItemCommand, PriceCheck, PromotionVerdict};
+use model::{PriceCheck, PromotionVerdict};
 
-use super::{enter, first_run, lists, notify, open_panel, play_sound, send, show_info};
+use super::{enter, lists, notify, open_panel, play_sound, show_info};
 use crate::message::Sound;
 use crate::numbers::{format_amount, format_total};
 use crate::panel::{ListKind, ListPanel, ListRow, Panel, ReturnSelection, RowAction};
@@ -24,6 +22,9 @@ pub(super) fn apply_reply(
     ticket: RequestId,
     reply: Result<QueryReply, LaneProblem>,
 ) {
+    if super::sign_in::handle_reply(model, ticket, &reply) {
+        return;
+    }
     let is_awaited = model
         .awaited_reply
         .take_if(|awaited| *awaited == ticket)
@@ -33,7 +34,7 @@ pub(super) fn apply_reply(
         Ok(QueryReply::Items(found)) => {
             fill_list(model, ticket, found, |_, item| self::item_row(item))
         }
-        Ok(QueryReply::Tiles(items)) => set_tiles(model, items),
+        Ok(QueryReply::Tiles(tiles)) => model.tiles = tiles,
         Ok(QueryReply::Customers(found)) => {
             fill_list(model, ticket, found, customer_row);
         }
@@ -43,9 +44,9 @@ pub(super) fn apply_reply(
             show_info(
                 model,
                 if is_open {
-                    "told-no-open-sales"
+                    "notice-no-open-sales"
                 } else {
-                    "told-no-slips"
+                    "notice-no-held-sales"
                 },
                 &[],
                 "",
@@ -55,9 +56,10 @@ pub(super) fn apply_reply(
             fill_list(model, ticket, found, suspended_sale_row)
         }
         Ok(QueryReply::Purchases(found)) => fill_list(model, ticket, found, purchase_row),
-        Ok(QueryReply::ExplainPrice(found)) => fill_list(model, ticket, found, promotion_row),
-        Ok(QueryReply::Exceptions(found)) => {
-            fill_list(model, ticket, found, |_, open| exception_row(open));
+        Ok(QueryReply::ExplainPrice(found)) => {
+            fill_list(model, ticket, found.clone(), |model, verdict| {
+                promotion_row(model, verdict, &found)
+            });
         }
         Ok(QueryReply::Customer(known)) => model.customer = Some(known),
         Ok(QueryReply::Receipt(found)) if is_awaited => {
@@ -68,85 +70,28 @@ pub(super) fn apply_reply(
             );
         }
         Ok(QueryReply::Price(check)) if is_awaited => show_price_check(model, &check),
-        Ok(QueryReply::Report(text)) if is_awaited => {
-            let title = "do-report-x";
-            open_panel(model, Panel::Text { title, text });
-        }
-        Ok(QueryReply::GiftCard { balance, .. }) => {
-            let balance = format_total(balance, model.language());
-            show_info(model, "told-gift-card", &[("holds", &balance)], "");
-        }
-        Ok(reply) => handle_outcome(model, ticket, reply),
+        Ok(reply) => handle_outcome(model, reply),
     }
 }
 
 /// Handles the reply to a query that asked the lane to do something.
-fn handle_outcome(model: &mut Model, ticket: RequestId, reply: QueryReply) {
+fn handle_outcome(model: &mut Model, reply: QueryReply) {
     match reply {
-        QueryReply::ItemFiles(files) => {
-            let rows = super::item_import::file_rows(model, &files);
-            fill_list(model, ticket, rows, |_, row| row);
-        }
-        QueryReply::ItemsImported(import) if import.dry_run => {
-            let rows = super::item_import::preview_rows(model, &import);
-            fill_list(model, ticket, rows, |_, row| row);
-        }
-        QueryReply::ItemsImported(import) => {
-            close_list(model, ticket);
-            show_info(
-                model,
-                "told-imported",
-                &[("count", &import.items.to_string())],
-                "",
-            );
-        }
-        QueryReply::Printing => show_info(model, "told-printing", &[], "told-printing-hint"),
-        QueryReply::Emailing(to) => show_info(model, "told-emailing", &[("address", &to)], ""),
+        QueryReply::Printing => show_info(model, "notice-printing", &[], "notice-printing-hint"),
+        QueryReply::Emailing(to) => show_info(model, "notice-emailing", &[("address", &to)], ""),
         QueryReply::Redirected(where_to) => notify(model, NoticeKind::Info, &where_to, ""),
-        QueryReply::ApprovalRequested(request) => {
-            if let Some(pending) = &mut model.pending_approval {
-                pending.id = Some(request.id);
-            }
-        }
-        QueryReply::Approved => show_info(model, "told-approved", &[], ""),
-        QueryReply::Invited {
-            code,
-            valid_minutes,
-        } => {
-            let minutes = valid_minutes.to_string();
-            let explanation =
-                localize_with_args(model.language(), "invited", &[("count", &minutes)]);
-            open_panel(model, Panel::Code { code, explanation });
-        }
-        QueryReply::SetUp { employee } => first_run::finish_setup(model, &employee),
-        QueryReply::Joined => first_run::finish_join(model),
-        QueryReply::Settled => show_info(model, "told-done", &[], ""),
-        QueryReply::Continued => show_info(model, "told-continued", &[], "told-continued-hint"),
-        QueryReply::Added => sell_added_item(model),
-        QueryReply::Unlocked(_) => {
-            model.locked = false;
-            model.entry.clear();
-        }
+        QueryReply::Devices(_) => {}
         _ => {}
     }
 }
 
-/// Sells the item that was just added to the catalog.
-fn sell_added_item(model: &mut Model) {
-    if let Some(code) = model.new_item_code.take() {
-        let quantity = None;
-        send(model, Command::Item(ItemCommand::Scan { code, quantity }));
-    }
-}
-
-/// Reports a failed query. Background queries and approval requests fail silently.
+/// Reports a failed query. Background queries fail silently.
 fn handle_failure(model: &mut Model, ticket: RequestId, is_awaited: bool, problem: &LaneProblem) {
     let was_listed = close_list(model, ticket);
     if !is_awaited && !was_listed {
         return;
     }
     play_sound(model, Sound::Refused);
-    first_run::reopen_form(model);
     match problem {
         LaneProblem::Refused { message, hint, .. } => {
             notify(model, NoticeKind::Refused, message, hint)
@@ -200,23 +145,11 @@ fn fill_list<T>(
     } else {
         // More text may have been typed since the query was sent.
         lists::send_search_query(model);
-    }
-}
-
-/// Builds the list row for an exception. The details are truncated, and the full text is shown when the row
-/// is picked.
-fn exception_row(open: api::OpenException) -> ListRow {
-    const DETAIL_CHARS_MAX: usize = 56;
-    let mut beyond = open.details.char_indices().skip(DETAIL_CHARS_MAX);
-    let cut = beyond.find(|(_, letter)| *letter == ' ');
-    ListRow {
-        title: open.headline.clone(),
-        detail: cut.map_or_else(
-            || open.details.clone(),
-            |(at, _)| format!("{}…", open.details[..at].trim_end_matches([',', '.', ':'])),
-        ),
-        amount: String::new(),
-        action: RowAction::ResolveException(open),
+        if let Some(Panel::List(list)) = model.panels.last_mut()
+            && std::mem::take(&mut list.picks_first)
+        {
+            enter::submit_to_item_search(model);
+        }
     }
 }
 
@@ -245,12 +178,12 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
         CustomerField::Tier,
     ];
     let details = details.map(|field| found.field(field).to_owned());
-    let language = model.language();
+    let locale = model.locale();
     let saves = found.savings.map(|saves| {
         localize_with_args(
-            language,
+            locale,
             "would-save",
-            &[("amount", &format_total(saves, language))],
+            &[("amount", &format_total(saves, locale))],
         )
     });
     let details: Vec<String> = saves
@@ -268,10 +201,10 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
 
 fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
     let items = found.lines.to_string();
-    let lines = localize_with_args(model.language(), "lines", &[("count", &items)]);
+    let lines = localize_with_args(model.locale(), "lines", &[("count", &items)]);
     let kind = match found.kind {
-        Some(model::DocumentKind::Quote) => Some(model.localize("do-keep-quote")),
-        Some(model::DocumentKind::Order) => Some(model.localize("do-keep-order")),
+        Some(model::DocumentKind::Quote) => Some(model.localize("action-save-quote")),
+        Some(model::DocumentKind::Order) => Some(model.localize("action-save-order")),
         None => found.open_at.as_ref().map(|at| {
             model.localize(if at.is_reachable {
                 "sale-at-work"
@@ -280,72 +213,67 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
             })
         }),
     };
-    let time = found.opened_at.format_time();
+    let time = model.locale().format_time(found.opened_at);
     let parts = [
+        found
+            .customer_name
+            .as_ref()
+            .map(|_| found.ticket.as_str())
+            .filter(|ticket| !ticket.is_empty()),
         kind,
         Some(lines.as_str()),
         Some(time.as_str()),
         found.first_item.as_deref(),
     ];
     let parts: Vec<&str> = parts.into_iter().flatten().collect();
+    let total = found.due.map(|due| format_amount(due, model.locale()));
+    let total = total.unwrap_or_default();
     if let Some(at) = found.open_at {
         let paid = found.paid.map(|paid| {
             localize_with_args(
-                model.language(),
+                model.locale(),
                 "sale-paid",
-                &[("amount", &format_total(paid, model.language()))],
+                &[("amount", &format_total(paid, model.locale()))],
             )
         });
         return ListRow {
             title: at.lane_name.clone(),
-            detail: parts.join(" · "),
-            amount: paid.unwrap_or_default(),
+            detail: Vec::from_iter(paid.as_deref().into_iter().chain(parts)).join(" · "),
+            amount: total,
             action: RowAction::OpenSale(at),
         };
     }
     ListRow {
         title: found.customer_name.unwrap_or_else(|| found.ticket.clone()),
         detail: parts.join(" · "),
-        amount: found.due.map_or(found.ticket.clone(), |due| {
-            format_amount(due, model.language())
-        }),
+        amount: total,
         action: RowAction::Resume(found.ticket),
     }
 }
 
 fn purchase_row(model: &Model, found: PurchaseSummary) -> ListRow {
-    let day = model.language().format_date(&found.day.to_string());
+    let day = model.locale().format_date(found.day);
     ListRow {
-        title: format!("{day} {}", found.at.format_time()),
+        title: format!("{day} {}", model.locale().format_time(found.at)),
         detail: format!("{} · {}", found.receipt, found.lane_name),
-        amount: format_amount(found.total, model.language()),
+        amount: format_amount(found.total, model.locale()),
         action: RowAction::Receipt(found.receipt),
     }
 }
 
 /// Builds a row that explains whether a promotion applied, using item and promotion names.
-fn promotion_row(model: &Model, verdict: PromotionVerdict) -> ListRow {
+fn promotion_row(model: &Model, verdict: PromotionVerdict, all: &[PromotionVerdict]) -> ListRow {
     ListRow {
-        detail: with_item_names(model, verdict.why.to_string()),
+        detail: crate::price_details::explain(model, &verdict.why, all),
         title: verdict.name,
         amount: String::new(),
         action: RowAction::Nothing,
     }
 }
 
-/// Replaces the line numbers in `text` with item names, because the cashier never sees line numbers.
-fn with_item_names(model: &Model, text: String) -> String {
-    let mut lines = model.lines();
-    // Replace the largest number first, because `line 1` is a prefix of `line 12`.
-    lines.sort_by_key(|line| std::cmp::Reverse(line.number));
-    lines.iter().fold(text, |text, line| {
-        text.replace(&format!("line {}", line.number), &line.description)
-    })
-}
-
 /// Shows a price check: the item's price, its discounts and its stock level.
 fn show_price_check(model: &mut Model, check: &PriceCheck) {
-    let language = model.language();
+    let locale = model.locale();
     let code = check
         .lines
         .first()
@@ -353,13 +281,13 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
     let unit = api::format_unit_price(check.unit_price, check.quantity.unit());
     let mut rows = vec![ListRow {
         title: check.description.clone(),
-        detail: language.format_decimal(&unit),
-        amount: format_total(check.total, language),
+        detail: locale.format_decimal(unit),
+        amount: format_total(check.total, locale),
         action: RowAction::Sell(code),
     }];
     let offers = check.totals.promotions.iter();
     rows.extend(
-        offers.map(|offer| plain_row(offer.name.clone(), format_amount(-offer.amount, language))),
+        offers.map(|offer| plain_row(offer.name.clone(), format_amount(-offer.amount, locale))),
     );
     rows.extend(
         check
@@ -370,12 +298,12 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
     if let Some(milli) = check.stock_milli {
         let count = match milli % WHOLE_MILLI {
             0 => (milli / WHOLE_MILLI).to_string(),
-            _ => language.format_decimal(&format!("{:.3}", milli as f64 / WHOLE_MILLI as f64)),
+            _ => locale.format_decimal(format!("{:.3}", milli as f64 / WHOLE_MILLI as f64)),
         };
         rows.push(plain_row(model.localize("in-stock").to_owned(), count));
     }
     if let Some(years) = check.age_min {
-        let text = localize_with_args(language, "from-age", &[("years", &years.to_string())]);
+        let text = localize_with_args(locale, "from-age", &[("years", &years.to_string())]);
         rows.push(plain_row(text, String::new()));
     }
     model.panels.clear();
@@ -386,15 +314,4 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
             ..ListPanel::new(ListKind::Price)
         }),
     );
-}
-
-/// Groups items into tile pages by department, largest department first.
-fn set_tiles(model: &mut Model, items: Vec<ItemMatch>) {
-    let mut pages: BTreeMap<String, Vec<ItemMatch>> = BTreeMap::new();
-    for item in items {
-        pages.entry(item.department.clone()).or_default().push(item);
-    }
-    let mut pages: Vec<(String, Vec<ItemMatch>)> = pages.into_iter().collect();
-    pages.sort_by_key(|(_, items)| std::cmp::Reverse(items.len()));
-    model.tiles = pages;
 }

@@ -1,23 +1,31 @@
-//! The status bar: the lane and store names, the lane's status, the cashier and the time. Each has a fixed
+//! The status bar: the lane and store names, the store's registers, the lane's status, the cashier and the time. Each has a fixed
 //! position.
 
 use api::LaneView;
-use egui::{Align2, Color32, Rect, pos2, vec2};
+use egui::{Align2, Color32, FontId, Rect, vec2};
 use lucide_icons::Icon;
 
 use super::canvas::Canvas;
-use super::layout::ScreenLayout;
-use crate::commands::Action;
+use super::layout::{ScreenLayout, split_right};
+use crate::commands::{Action, ScreenState};
 use crate::message::Message;
-use crate::status::{StatusLevel, printer_warning, status_text};
+use crate::registers::RegisterCondition;
+use crate::status::{StatusLevel, StatusText, printer_warning, status_text};
 use crate::theme;
 
-/// The widths of the status bar's parts. From right to left, the bar shows the clock, the cashier and four
-/// indicators.
-const CLOCK_WIDTH: f32 = 62.0;
-const CASHIER_WIDTH: f32 = 150.0;
+/// The widths of the status bar's parts. From left to right, it shows the register's name, the dots, the status,
+/// up to four indicators, the cashier and the clock.
+const NAME_WIDTH: f32 = 170.0;
 const INDICATOR_WIDTH: f32 = 46.0;
-const STORE_WIDTH: f32 = 0.26;
+const CASHIER_WIDTH: f32 = 150.0;
+const CLOCK_WIDTH: f32 = 92.0;
+/// A bar that is narrower than this shows fewer dots, and the cashier in place of the store's name.
+const WIDE_BAR_MIN: f32 = 1_000.0;
+/// The leftmost indicator slot. Slots are counted from the right, starting at zero.
+const INDICATOR_SLOT_LAST: f32 = 3.0;
+const DOTS_MAX: usize = 6;
+const DOTS_MAX_NARROW: usize = 3;
+const FONT_SIZE_DETAIL: f32 = 13.0;
 /// The largest count that fits in a badge.
 const COUNT_MAX: usize = 99;
 
@@ -25,70 +33,122 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let Some(view) = c.model.view.clone() else {
         return;
     };
-    let bar = layout.bar;
-    let state = status_text(&view);
-    let (fill, text_color) = match (state.level, c.model.is_training()) {
+    let is_paid = c.model.screen_state() == ScreenState::ChangeDue;
+    if let Some(offer) = c.model.takeover_offer().filter(|_| is_paid) {
+        return super::takeover::show_strip(c, layout.bar, &offer);
+    }
+    let state = if c.model.disconnected {
+        StatusText {
+            level: StatusLevel::Stopped,
+            headline: c.localize("register-down").to_owned(),
+            detail: c.localize("register-down-detail").to_owned(),
+        }
+    } else {
+        status_text(&view)
+    };
+    let (fill, color) = match (state.level, c.model.is_training()) {
         (StatusLevel::Stopped, _) => (c.palette.stop, c.palette.on_stop),
         (_, true) => (c.palette.training, c.palette.on_training),
         (StatusLevel::Offline, _) => (c.palette.warn_bg, c.palette.warn),
         _ => (c.palette.canvas, c.palette.text),
     };
-    c.fill_rect(bar, 0.0, fill);
-    let inner = bar.shrink2(vec2(theme::SPACE_L, 0.0));
-    let store = inner.with_max_x(inner.left() + inner.width() * STORE_WIDTH);
-    let at = c.draw_text_left(
-        store,
-        &view.lane_name,
-        theme::bold_font(theme::FONT_SIZE_NAME),
-        text_color,
-    );
-    let rest = store.with_min_x((at.right() + theme::SPACE_S).min(store.right()));
-    if rest.width() > 60.0 {
-        c.draw_text_left(
-            rest,
-            &view.store_name,
-            theme::text(theme::FONT_SIZE_SMALL),
-            text_color,
-        );
+    c.fill_rect(layout.bar, 0.0, fill);
+    let inner = layout.bar.shrink2(vec2(theme::SPACE_L, 0.0));
+    let is_wide = inner.width() >= WIDE_BAR_MIN;
+    let rest = show_names_and_clock(c, inner, &view, is_wide, color);
+    let slot = |place: f32| {
+        let right = rest.right() - place * INDICATOR_WIDTH;
+        rest.with_min_x(right - INDICATOR_WIDTH).with_max_x(right)
+    };
+    let last_slot = show_indicators(c, &view, slot, color);
+    let status = rest.with_max_x(slot(last_slot).left() - theme::SPACE_XS);
+    // The text may run into unused slots, but the touch target keeps its size.
+    let target = rest.with_max_x(slot(INDICATOR_SLOT_LAST).left() - theme::SPACE_XS);
+    let (clicked, _) = c.add_touch_target(target, c.localize("action-registers"));
+    if clicked && c.model.is_signed_in() {
+        c.out.push(Message::Do(Action::Status));
     }
-    let clock = inner.with_min_x(inner.right() - CLOCK_WIDTH);
-    let now = c
-        .model
-        .now()
-        .map_or_else(String::new, |now| now.format_time());
+    // The other registers' states are unknown while this one is down.
+    if c.model.disconnected {
+        return show_status(c, status, &view, state, color);
+    }
+    let slots = if is_wide { DOTS_MAX } else { DOTS_MAX_NARROW };
+    let left = super::register_dots::show(c, status, &view.status, slots) + theme::SPACE_M;
+    show_status(c, status.with_min_x(left), &view, state, color);
+}
+
+/// Draws both ends of the bar, and returns the space between them.
+fn show_names_and_clock(
+    c: &mut Canvas<'_>,
+    inner: Rect,
+    view: &LaneView,
+    is_wide: bool,
+    color: Color32,
+) -> Rect {
+    let (mut rest, clock) = split_right(inner, CLOCK_WIDTH);
+    let now = c.model.now().map(|now| c.model.locale().format_time(now));
     c.draw_text_right(
         clock,
-        &now,
+        &now.unwrap_or_default(),
         theme::bold_font(theme::FONT_SIZE_NAME),
-        text_color,
+        color,
     );
-    let cashier = Rect::from_min_max(
-        pos2(clock.left() - CASHIER_WIDTH, inner.top()),
-        pos2(clock.left() - 4.0, inner.bottom()),
-    );
-    if let Some(who) = &view.register.cashier {
+    let cashier = view.register.cashier.as_ref().map_or("", |who| &who.name);
+    if is_wide {
+        let place;
+        (rest, place) = split_right(rest, CASHIER_WIDTH);
+        let manager = view.register.manager.as_ref();
+        let manager =
+            manager.map(|who| c.localize_with_args("bar-manager", &[("name", &who.name)]));
         let font = theme::text(theme::FONT_SIZE_SMALL);
-        c.draw_text_right(cashier, &who.name, font, text_color);
+        draw_two_rows(
+            c,
+            place,
+            Align2::RIGHT_CENTER,
+            [cashier, &manager.unwrap_or_default()],
+            font,
+            color,
+        );
     }
-    let indicator_rect = |place: f32| {
-        let right = cashier.left() - place * INDICATOR_WIDTH;
-        Rect::from_min_max(
-            pos2(right - INDICATOR_WIDTH, inner.top()),
-            pos2(right, inner.bottom()),
-        )
-    };
-    let used_slot = show_indicators(c, &view, indicator_rect, text_color);
-    // The status keeps its place, unless it needs the room to name the registers to switch on.
-    let last_slot = if view.status.waiting_for.is_empty() {
-        3.0
-    } else {
-        used_slot
-    };
-    let state_at = Rect::from_min_max(
-        pos2(store.right() + theme::SPACE_M, inner.top()),
-        pos2(indicator_rect(last_slot).left() - 4.0, inner.bottom()),
+    let name = rest.with_max_x(rest.left() + NAME_WIDTH);
+    let rows = [
+        view.lane_name.as_str(),
+        if is_wide { &view.store_name } else { cashier },
+    ];
+    draw_two_rows(
+        c,
+        name,
+        Align2::LEFT_CENTER,
+        rows,
+        theme::bold_font(theme::FONT_SIZE_BODY),
+        color,
     );
-    show_status(c, state_at, text_color);
+    rest.with_min_x(name.right() + theme::SPACE_S)
+}
+
+/// Draws a text, with a smaller one below it unless that is empty.
+fn draw_two_rows(
+    c: &mut Canvas<'_>,
+    rect: Rect,
+    align: Align2,
+    [first, second]: [&str; 2],
+    font: FontId,
+    color: Color32,
+) {
+    let mut above = rect;
+    if !second.is_empty() {
+        above.max.y = rect.center().y + 2.0;
+        c.draw_label(
+            rect.with_min_y(above.bottom()),
+            align,
+            second,
+            theme::text(FONT_SIZE_DETAIL),
+            color,
+        );
+    }
+    if !first.is_empty() {
+        c.draw_label(above, align, first, font, color);
+    }
 }
 
 /// Draws the indicators for things that need attention, each in a fixed slot. Returns the leftmost slot in
@@ -136,78 +196,57 @@ fn show_indicators(
     let open = usize::try_from(view.status.exceptions).unwrap_or(usize::MAX);
     if open > 0 {
         let icon = Icon::TriangleAlert;
-        show_indicator(c, place(3.0), icon, Action::Exceptions, open, text_color);
+        let rect = place(INDICATOR_SLOT_LAST);
+        show_indicator(c, rect, icon, Action::Exceptions, open, text_color);
     }
     last_slot
 }
 
-/// Draws the status dot and headline, with any details in small text below.
-fn show_status(c: &mut Canvas<'_>, rect: Rect, text_color: Color32) {
-    let Some(view) = c.model.view.clone() else {
-        return;
-    };
-    let name = c.localize("do-state");
-    let (clicked, _) = c.add_touch_target(rect, name);
-    if clicked && c.model.is_signed_in() {
-        c.out.push(Message::Do(Action::Status));
-    }
-    let state = status_text(&view);
-    let printer = view
-        .status
-        .printer
-        .as_ref()
-        .and_then(|printer| printer_warning(&view, printer));
+/// Draws the status's headline, with the most important detail below it.
+fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusText, color: Color32) {
     let training = c
         .model
         .is_training()
         .then(|| c.localize("in-training").to_owned());
-    let headline = training.unwrap_or(state.headline);
-    let detail = if state.detail.is_empty() {
-        printer
-            .or_else(|| {
-                view.status
-                    .warnings
-                    .first()
-                    .map(|text| first_sentence(text))
-            })
-            .unwrap_or_default()
-    } else {
-        state.detail
-    };
-    let dot = match state.level {
-        StatusLevel::Good => c.palette.money,
-        StatusLevel::Notice => c.palette.newest_bar,
-        StatusLevel::Offline | StatusLevel::Stopped => text_color,
-    };
-    let middle = if detail.is_empty() {
-        rect.center().y
-    } else {
-        rect.top() + 14.0
-    };
-    let center = pos2(rect.left() + 6.0, middle);
-    c.ui.painter().circle_filled(center, 5.0, dot);
-    let text_rect = rect.with_min_x(rect.left() + 18.0);
-    if detail.is_empty() {
-        c.draw_text_left(
-            text_rect,
-            &headline,
-            theme::bold_font(theme::FONT_SIZE_SMALL),
-            text_color,
-        );
-    } else {
-        let above = text_rect.with_max_y(text_rect.center().y + 2.0);
-        c.draw_text_left(
-            above,
-            &headline,
-            theme::bold_font(theme::FONT_SIZE_SMALL),
-            text_color,
-        );
-        let below = text_rect.with_min_y(text_rect.center().y + 2.0);
-        c.draw_text_left(below, &detail, theme::text(13.0), text_color);
+    let printer = view.status.printer.as_ref();
+    let detail = Some(state.detail)
+        .filter(|detail| !detail.is_empty())
+        .or_else(|| printer_warning(view, printer?))
+        .or_else(|| {
+            view.status
+                .warnings
+                .first()
+                .map(|text| first_sentence(text))
+        })
+        .or_else(|| down_registers(c, view));
+    let rows = [
+        training.unwrap_or(state.headline),
+        detail.unwrap_or_default(),
+    ];
+    let font = theme::bold_font(theme::FONT_SIZE_SMALL);
+    draw_two_rows(
+        c,
+        rect,
+        Align2::LEFT_CENTER,
+        [&rows[0], &rows[1]],
+        font,
+        color,
+    );
+}
+
+/// Says in words what the dots show.
+fn down_registers(c: &Canvas<'_>, view: &LaneView) -> Option<String> {
+    let lanes = view.status.lanes.iter();
+    let down =
+        Vec::from_iter(lanes.filter(|lane| RegisterCondition::of(lane) == RegisterCondition::Down));
+    match down.as_slice() {
+        [] => None,
+        [lane] => Some(c.localize_with_args("takeover-register-down", &[("register", &lane.name)])),
+        _ => Some(c.localize_with_args("registers-down", &[("count", &down.len().to_string())])),
     }
 }
 
-/// Shortens a warning for the status bar. The status list has the whole text.
+/// Shortens a warning for the status bar. The Registers sheet has the whole text.
 fn first_sentence(text: &str) -> String {
     let first = text.split_once(". ");
     first.map_or_else(|| text.to_owned(), |(first, _)| format!("{first} …"))

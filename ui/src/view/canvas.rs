@@ -32,6 +32,8 @@ pub struct Canvas<'a> {
     pub ui: &'a mut Ui,
     pub model: &'a Model,
     pub palette: &'static Palette,
+    /// The factor by which text grows wherever it has room.
+    pub text_scale: f32,
     pub out: &'a mut Vec<Message>,
     /// The texts that had to be truncated. Used by tests.
     pub truncated: &'a RefCell<Vec<String>>,
@@ -48,6 +50,7 @@ pub enum ButtonKind {
     /// A suggested cash amount.
     Money,
     Card,
+    Refund,
     /// A button drawn on the colored background of the "change due" screen.
     OnConfirm,
     /// An inactive button. Pressing it explains why it is unavailable.
@@ -105,6 +108,7 @@ impl<'a> Canvas<'a> {
         truncated: &'a RefCell<Vec<String>>,
     ) -> Canvas<'a> {
         Canvas {
+            text_scale: crate::fit::text_scale(ui.max_rect().size(), model.appearance.scale),
             ui,
             model,
             palette: palette(model.appearance.scheme),
@@ -114,19 +118,19 @@ impl<'a> Canvas<'a> {
     }
 
     pub fn localize(&self, id: &'static str) -> &'static str {
-        localize(self.model.language(), id)
+        localize(self.model.locale(), id)
     }
 
     pub fn localize_with_args(&self, id: &'static str, args: &[(&'static str, &str)]) -> String {
-        localize_with_args(self.model.language(), id, args)
+        localize_with_args(self.model.locale(), id, args)
     }
 
     pub fn format_amount(&self, money: Money) -> String {
-        format_amount(money, self.model.language())
+        format_amount(money, self.model.locale())
     }
 
     pub fn format_total(&self, money: Money) -> String {
-        format_total(money, self.model.language())
+        format_total(money, self.model.locale())
     }
 
     pub fn fill_rect(&self, rect: Rect, radius: f32, color: Color32) {
@@ -162,9 +166,10 @@ impl<'a> Canvas<'a> {
         text: &str,
         font: &FontId,
         color: Color32,
-        width: f32,
+        room: egui::Vec2,
         rows: usize,
     ) -> Arc<Galley> {
+        let width = room.x;
         let lay = |size: f32| {
             let font = FontId::new(size, font.family.clone());
             let mut job = LayoutJob::simple(text.to_owned(), font, color, width);
@@ -177,6 +182,14 @@ impl<'a> Canvas<'a> {
             };
             self.ui.painter().layout_job(job)
         };
+        if self.text_scale > 1.0 {
+            let scales = [self.text_scale, f32::midpoint(self.text_scale, 1.0)];
+            let mut larger = scales.into_iter().map(|scale| lay(font.size * scale));
+            let fits = |g: &Arc<Galley>| !g.elided && !breaks_word(g) && g.size().y <= room.y;
+            if let Some(galley) = larger.find(fits) {
+                return galley;
+            }
+        }
         let mut galley = lay(font.size);
         for part in &SHRINK_STEPS[1..] {
             if !galley.elided && !breaks_word(&galley) {
@@ -228,8 +241,15 @@ impl<'a> Canvas<'a> {
         color: Color32,
         rows: usize,
     ) -> Rect {
-        let galley = self.layout_text(align, text, &font, color, rect.width(), rows);
+        let galley = self.layout_text(align, text, &font, color, rect.size(), rows);
         let place = align.align_size_within_rect(galley.size(), rect);
+        self.expose_label(place, text);
+        self.paint_galley(place, galley, color);
+        place
+    }
+
+    /// Exposes drawn text to screen readers.
+    pub fn expose_label(&mut self, place: Rect, text: &str) {
         // The position serves as the widget id, because no two labels share a position.
         let id = self.ui.scope_id().with((
             place.min.x.to_bits(),
@@ -238,8 +258,6 @@ impl<'a> Canvas<'a> {
         ));
         let response = self.ui.interact(place, id, Sense::hover());
         response.widget_info(|| WidgetInfo::labeled(Role::Label, true, text));
-        self.paint_galley(place, galley, color);
-        place
     }
 
     /// Makes a screen reader announce `text` whenever it changes.
@@ -288,7 +306,7 @@ impl<'a> Canvas<'a> {
     }
 
     /// Returns a button's fill, label, shortcut and border colors.
-    fn colors(&self, kind: ButtonKind) -> (Color32, Color32, Color32, Color32) {
+    pub fn colors(&self, kind: ButtonKind) -> (Color32, Color32, Color32, Color32) {
         let p = self.palette;
         match kind {
             ButtonKind::Plain => (p.surface, p.text, p.text_muted, p.border),
@@ -296,6 +314,7 @@ impl<'a> Canvas<'a> {
             ButtonKind::Confirm => (p.confirm, p.on_confirm, p.on_confirm, p.confirm),
             ButtonKind::Money => (p.money_bg, p.money, p.money, p.money),
             ButtonKind::Card => (p.accent, p.on_accent, p.on_accent, p.accent),
+            ButtonKind::Refund => (p.refund, p.on_refund, p.on_refund, p.refund),
             ButtonKind::OnConfirm => (p.on_confirm, p.confirm, p.confirm, p.on_confirm),
             ButtonKind::Inactive => (p.canvas, p.text_muted, p.text_muted, p.border),
         }
@@ -354,19 +373,48 @@ impl<'a> Canvas<'a> {
                 let at = Align2::LEFT_CENTER;
                 self.draw_decorative_text(beside, at, button.label, &font, label_color, rows)
             }
-            None => self.draw_decorative_text(
-                inner,
-                Align2::CENTER_CENTER,
-                button.label,
-                &font,
-                label_color,
-                rows,
-            ),
+            None => {
+                let place = self.clear_of_shortcut(inner, shortcut, button.label, &font, rows);
+                let at = Align2::CENTER_CENTER;
+                self.draw_decorative_text(place, at, button.label, &font, label_color, rows)
+            }
         };
         if shortcut.is_some_and(|shortcut| shortcut.intersect(place).is_positive()) {
             self.truncated.borrow_mut().push(button.label.to_owned());
         }
         clicked
+    }
+
+    /// Returns the part of `inner` in which a centered label does not run into the shortcut: all of it, the part
+    /// below the shortcut, or the part beside it.
+    fn clear_of_shortcut(
+        &self,
+        inner: Rect,
+        shortcut: Option<Rect>,
+        label: &str,
+        font: &FontId,
+        rows: usize,
+    ) -> Rect {
+        let Some(shortcut) = shortcut else {
+            return inner;
+        };
+        let reported = self.truncated.borrow().len();
+        let is_clear = |place: &Rect| {
+            let galley = self.layout_text(
+                Align2::CENTER_CENTER,
+                label,
+                font,
+                Color32::PLACEHOLDER,
+                place.size(),
+                rows,
+            );
+            !Rect::from_center_size(place.center(), galley.size()).intersects(shortcut)
+        };
+        let clear = [inner, inner.with_min_y(shortcut.bottom() + 1.0)]
+            .into_iter()
+            .find(is_clear);
+        self.truncated.borrow_mut().truncate(reported);
+        clear.unwrap_or(inner.with_max_x(shortcut.left() - theme::SPACE_XS))
     }
 
     /// Draws a button with an icon instead of a label.
@@ -393,7 +441,7 @@ impl<'a> Canvas<'a> {
         color: Color32,
         rows: usize,
     ) -> Rect {
-        let galley = self.layout_text(align, text, font, color, rect.width(), rows);
+        let galley = self.layout_text(align, text, font, color, rect.size(), rows);
         let place = align.align_size_within_rect(galley.size(), rect);
         self.paint_galley(place, galley, color);
         place
@@ -401,7 +449,7 @@ impl<'a> Canvas<'a> {
 
     /// Paints laid-out text. Centered text extends to the left of the galley's origin, so the origin is
     /// shifted to compensate.
-    fn paint_galley(&self, place: Rect, galley: Arc<Galley>, color: Color32) {
+    pub fn paint_galley(&self, place: Rect, galley: Arc<Galley>, color: Color32) {
         let origin = place.min - galley.rect.min.to_vec2();
         self.ui.painter().galley(origin, galley, color);
     }
@@ -409,7 +457,7 @@ impl<'a> Canvas<'a> {
     /// Draws a keyboard shortcut in the corner of a button and returns its bounds.
     pub fn draw_shortcut_hint(&self, rect: Rect, name: &str, color: Color32) -> Rect {
         let font = theme::bold_font(theme::FONT_SIZE_KEY);
-        let galley = self.layout_text(Align2::LEFT_TOP, name, &font, color, 80.0, 1);
+        let galley = self.layout_text(Align2::LEFT_TOP, name, &font, color, vec2(80.0, 0.0), 1);
         let size = galley.size() + vec2(10.0, 3.0);
         let top = if rect.height() < COMPACT_BUTTON_HEIGHT {
             rect.center().y - size.y / 2.0
@@ -443,9 +491,9 @@ impl<'a> Canvas<'a> {
         }
     }
 
-    /// Draws an item's image, or its initials if it has no image.
-    pub fn draw_item_image(&mut self, rect: Rect, name: &str) {
-        match image_for_item(name) {
+    /// Draws an item's image, or else its initials on the color of its department, which is given by id or name.
+    pub fn draw_item_image(&mut self, rect: Rect, name: &str, department: &str) {
+        match image_for_item(name, self.model.language()) {
             Some(picture) => {
                 if let Some(texture) = self.texture(picture.name, picture.png) {
                     let whole = Rect::from_min_max(pos2(0.0, 0.0), pos2(1.0, 1.0));
@@ -455,7 +503,12 @@ impl<'a> Canvas<'a> {
                 }
             }
             None => {
-                self.fill_rect(rect, theme::CORNER_RADIUS, self.palette.accent_bg);
+                let position = self.model.department_position(department);
+                self.fill_rect(
+                    rect,
+                    theme::CORNER_RADIUS,
+                    theme::department_color(position),
+                );
                 let font = theme::bold_font(rect.height() * 0.42);
                 let letters = initials(name);
                 self.draw_decorative_text(
@@ -463,7 +516,7 @@ impl<'a> Canvas<'a> {
                     Align2::CENTER_CENTER,
                     &letters,
                     &font,
-                    self.palette.accent_text,
+                    Color32::WHITE,
                     1,
                 );
             }
@@ -489,7 +542,7 @@ impl<'a> Canvas<'a> {
 
 /// Returns whether any row ends in the middle of a word. Writing systems without letter case, such as
 /// Chinese, may break anywhere.
-fn breaks_word(galley: &Galley) -> bool {
+pub fn breaks_word(galley: &Galley) -> bool {
     let ends = galley.rows.iter().filter(|row| !row.ends_with_newline);
     let mut last: Vec<Option<char>> = ends.map(|row| row.text().chars().next_back()).collect();
     last.pop();

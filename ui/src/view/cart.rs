@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use catalog::Tier;
 use egui::accesskit::Live;
 use egui::{Align2, Rect, Stroke, UiBuilder, pos2, vec2};
-use model::{DiscountValue, Hint, Line, LineTotal, Shortfall, Totals};
+use model::{DiscountValue, Hint, Line, LineTotal, MaskCodes, Shortfall, Totals};
 use money::{Money, Quantity, Unit};
 
 use super::canvas::{Button, Canvas};
@@ -20,8 +20,6 @@ const AMOUNT_WIDTH: f32 = 96.0;
 const CHIP_HEIGHT: f32 = 34.0;
 /// A promotion that discounts at least this many lines is treated as sale-wide and shown only once.
 const SALE_WIDE_LINES_MIN: usize = 3;
-const REFUSED_HEIGHT: f32 = 76.0;
-const REFUSED_SHOWN: usize = 3;
 const LINE_KEY_HEIGHT: f32 = 40.0;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
@@ -33,7 +31,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         .map(sale_wide_promotions)
         .unwrap_or_default();
     let top = show_promotions(c, layout.lines, totals.as_ref(), &sale_wide);
-    let bottom = show_refused_scans(c, layout.lines);
+    let bottom = super::refused_scans::show(c, layout.lines);
     show_lines(
         c,
         layout.lines.with_min_y(top).with_max_y(bottom),
@@ -51,16 +49,15 @@ fn sale_wide_promotions(totals: &Totals) -> Vec<String> {
             .filter(|line| line.promotions.iter().any(|part| part.promotion == id))
             .count()
     };
-    let sale_wide = totals
-        .promotions
-        .iter()
-        .filter(|offer| of_lines(&offer.promotion) >= SALE_WIDE_LINES_MIN);
+    let sale_wide = totals.promotions.iter().filter(|offer| {
+        offer.amount.minor() > 0 && of_lines(&offer.promotion) >= SALE_WIDE_LINES_MIN
+    });
     sale_wide.map(|offer| offer.promotion.clone()).collect()
 }
 
 /// Draws the customer's name, tier, points and account balance.
 fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
-    let name = c.localize("do-customer");
+    let name = c.localize("action-customer");
     let customer = c.model.cart().and_then(|cart| cart.customer.clone());
     let (clicked, _) = c.add_touch_target(rect, name);
     if clicked {
@@ -127,7 +124,7 @@ fn show_promotions(
     };
     let terms = cart.terms.clone();
     let mut chips: Vec<(String, Option<VoidTarget>)> = Vec::new();
-    for (number, coupon) in (1..).zip(&terms.coupons) {
+    for (number, coupon) in (1..).zip(terms.coupons.clone().masked()) {
         let label = c.localize_with_args("coupon", &[("coupon", &coupon.to_string())]);
         chips.push((label, Some(VoidTarget::Coupon(number))));
     }
@@ -215,12 +212,14 @@ fn show_lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide
             from_end.max(0.0),
         );
     }
+    super::scroll::indicator(c, rect, hidden - offset, rect.height() + hidden);
     let builder = UiBuilder::new().id_salt("rows").max_rect(rect);
     let (model, palette, truncated) = (c.model, c.palette, c.truncated);
     let mut touched = Vec::new();
     c.ui.scope_builder(builder, |ui| {
         ui.set_clip_rect(ui.clip_rect().intersect(rect));
         let mut inner = Canvas {
+            text_scale: c.text_scale,
             ui,
             model,
             palette,
@@ -272,7 +271,7 @@ fn line_prices(total: &LineTotal, sale_wide: &[String]) -> (Money, Option<Money>
     let off = own.fold(zero, |sum, part| sum + part.amount);
     (
         total.extended - off,
-        (!off.is_zero()).then_some(total.extended),
+        (off.minor() > 0).then_some(total.extended),
     )
 }
 
@@ -288,7 +287,7 @@ fn line_detail_text(
         .filter(|o| !sale_wide.contains(&o.promotion))
         .map(|o| o.name.as_str())
         .collect();
-    if !offers.is_empty() {
+    if !offers.is_empty() && line.detail.returned.is_none() {
         return (Vec::from_iter(offers).join(", "), true);
     }
     let mut parts = Vec::new();
@@ -321,10 +320,7 @@ fn quantity(c: &Canvas<'_>, line: &Line) -> (Option<String>, Option<String>) {
             )
         }
         unit => {
-            let quantity = c
-                .model
-                .language()
-                .format_decimal(&line.quantity.to_string());
+            let quantity = c.model.locale().format_decimal(line.quantity);
             let price = format!("{price} /{}", unit.symbol());
             (
                 None,
@@ -347,6 +343,9 @@ fn line_row(
     if clicked {
         c.out.push(Message::SelectLine(line.number));
     }
+    if line.detail.returned.is_some() {
+        c.fill_rect(rect, theme::CORNER_RADIUS_SMALL, c.palette.refund_bg);
+    }
     if c.model.selected == Some(line.number) {
         c.draw_frame(
             rect,
@@ -363,7 +362,7 @@ fn line_row(
         pos2(inner.left() + 20.0, inner.center().y),
         vec2(36.0, 36.0),
     );
-    c.draw_item_image(picture, &line.description);
+    show_line_image(c, picture, line);
     let (text_rect, amounts) = split_right(inner.with_min_x(inner.left() + 50.0), AMOUNT_WIDTH);
     let (badge, each) = quantity(c, line);
     let (mut about, is_offer) = line_detail_text(c, line, total, sale_wide);
@@ -401,6 +400,25 @@ fn line_row(
     }
 }
 
+/// Draws the item's image, or the return symbol for a returned line.
+fn show_line_image(c: &mut Canvas<'_>, rect: Rect, line: &Line) {
+    if line.detail.returned.is_none() {
+        return c.draw_item_image(rect, &line.description, &line.department.0);
+    }
+    c.fill_rect(rect, theme::CORNER_RADIUS, c.palette.refund);
+    let size = rect.height() * 0.62;
+    c.draw_icon(rect, lucide_icons::Icon::Undo2, size, c.palette.on_refund);
+}
+
+/// Returns the color of a line's amount.
+fn amount_color(c: &Canvas<'_>, total: &LineTotal) -> egui::Color32 {
+    if total.net().is_negative() || total.deposit.is_negative() {
+        c.palette.refund_text
+    } else {
+        c.palette.text
+    }
+}
+
 fn show_line_prices(c: &mut Canvas<'_>, rect: Rect, total: &LineTotal, sale_wide: &[String]) {
     let (now, before) = line_prices(total, sale_wide);
     let now = c.format_amount(now);
@@ -412,7 +430,7 @@ fn show_line_prices(c: &mut Canvas<'_>, rect: Rect, total: &LineTotal, sale_wide
         at,
         &now,
         theme::bold_font(theme::FONT_SIZE_NAME),
-        c.palette.text,
+        amount_color(c, total),
     );
     if let Some(before) = before {
         show_original_price(c, rect.with_min_y(at.bottom()), before);
@@ -444,15 +462,13 @@ fn show_newest_line(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sal
     if clicked {
         c.out.push(Message::SelectLine(line.number));
     }
-    c.fill_rect(rect, 0.0, c.palette.newest);
-    let bar = rect.with_max_x(rect.left() + 6.0);
-    c.fill_rect(bar, 0.0, c.palette.newest_bar);
+    show_newest_background(c, rect, &line);
     let inner = rect.shrink2(vec2(theme::SPACE_XL, theme::SPACE_S));
     let picture = Rect::from_center_size(
         pos2(inner.left() + 34.0, inner.center().y),
         vec2(66.0, 66.0),
     );
-    c.draw_item_image(picture, &line.description);
+    show_line_image(c, picture, &line);
     // The name has its own full-width row, so a long name can extend over the price column.
     let whole = inner.with_min_x(inner.left() + 86.0);
     let at = whole.with_max_y(whole.top() + 34.0);
@@ -497,12 +513,22 @@ fn show_newest_line(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sal
             at,
             &now,
             theme::bold_font(theme::FONT_SIZE_PRICE),
-            c.palette.text,
+            amount_color(c, total),
         );
         if let Some(before) = before {
             show_original_price(c, amounts, before);
         }
     }
+}
+
+fn show_newest_background(c: &Canvas<'_>, rect: Rect, line: &Line) {
+    let (fill, bar_color) = match line.detail.returned {
+        Some(_) => (c.palette.refund_bg, c.palette.refund),
+        None => (c.palette.newest, c.palette.newest_bar),
+    };
+    c.fill_rect(rect, 0.0, fill);
+    let bar = rect.with_max_x(rect.left() + 6.0);
+    c.fill_rect(bar, 0.0, bar_color);
 }
 
 /// Draws buttons for the most common line actions. They are placed on the newest line, where the cashier is
@@ -516,57 +542,6 @@ fn show_line_buttons(c: &mut Canvas<'_>, rect: Rect) {
             c.out.push(Message::NewestLineAction(action));
         }
     }
-}
-
-/// Draws the refused scans above the newest line. Returns the y coordinate of their top edge.
-fn show_refused_scans(c: &mut Canvas<'_>, rect: Rect) -> f32 {
-    let all = c.model.refused_scans.clone();
-    let mut bottom = rect.bottom();
-    for (place, refused) in all.iter().enumerate().rev().take(REFUSED_SHOWN) {
-        let row = Rect::from_min_max(
-            pos2(rect.left(), bottom - REFUSED_HEIGHT),
-            pos2(rect.right(), bottom - 3.0),
-        );
-        bottom = row.top();
-        c.fill_rect(row, theme::CORNER_RADIUS_SMALL, c.palette.stop);
-        let mut keys = vec![("put-away", Message::Dismiss(place))];
-        if refused.is_unknown {
-            keys.insert(0, ("do-name-item", Message::AddItem(refused.code.clone())));
-        }
-        let width = 104.0 * keys.len() as f32;
-        let (text_rect, side) = split_right(row.shrink2(vec2(theme::SPACE_M, 5.0)), width);
-        let id = if refused.is_unknown {
-            "not-found-title"
-        } else {
-            "not-sold-title"
-        };
-        let title = c.localize_with_args(id, &[("code", &refused.code)]);
-        let above = text_rect.with_max_y(text_rect.top() + 24.0);
-        c.draw_text_left(
-            above,
-            &title,
-            theme::bold_font(theme::FONT_SIZE_NAME),
-            c.palette.on_stop,
-        );
-        let below = text_rect.with_min_y(above.bottom());
-        c.draw_paragraph(
-            below,
-            Align2::LEFT_CENTER,
-            &refused.reason,
-            theme::text(14.0),
-            c.palette.on_stop,
-            2,
-        );
-        let mut buttons = grid_cells(side, keys.len(), 1).zip(&keys);
-        let touched = buttons.find(|(place, (label, _))| {
-            let label = c.localize(label);
-            c.button(*place, &Button::new(label).size(theme::FONT_SIZE_SMALL))
-        });
-        if let Some((_, (_, message))) = touched {
-            c.out.push(message.clone());
-        }
-    }
-    bottom
 }
 
 /// Draws the amount due in large type, next to its breakdown.
@@ -585,7 +560,11 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
         amount,
         &text,
         theme::bold_font(theme::FONT_SIZE_TOTAL),
-        c.palette.text,
+        if due.is_negative() {
+            c.palette.refund_text
+        } else {
+            c.palette.text
+        },
     );
     let lines = c.model.lines();
     let pieces: i64 = lines
@@ -594,7 +573,11 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
         .sum();
     let (large, small) = (theme::FONT_SIZE_NAME, theme::FONT_SIZE_SMALL);
     let count = match (due.is_negative(), c.model.has_tenders(), lines.is_empty()) {
-        (true, ..) => (c.localize("to-give-back").to_owned(), large, c.palette.warn),
+        (true, ..) => (
+            c.localize("to-give-back").to_owned(),
+            large,
+            c.palette.refund_text,
+        ),
         (false, true, _) => (c.localize("still-to-pay").to_owned(), large, c.palette.text),
         (false, false, true) => return,
         (false, false, false) => {
@@ -605,7 +588,7 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
     };
     let mut rows = vec![count];
     if let Some(totals) = totals {
-        if !totals.discount.is_zero() {
+        if totals.discount.minor() > 0 {
             let saved = c.format_total(totals.discount);
             let label = c.localize_with_args("saved", &[("amount", &saved)]);
             rows.push((label, large, c.palette.money));

@@ -1,111 +1,238 @@
-//! The screen shown after payment. The change due is its most prominent element.
+//! The screen shown after payment. Each outcome has its own look, and only cash to hand over is shown in the
+//! largest type.
 
-use egui::{Align2, Rect, pos2, vec2};
-use model::Receipt;
+use egui::{Align2, Color32, Rect, pos2, vec2};
+use lucide_icons::Icon;
+use model::{Receipt, Tender};
 use money::Money;
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keys::{current_notice, show_input_line, without_zero_cents};
-use super::layout::grid_cells;
+use super::layout::{grid_cells, split_bottom, split_right, split_top};
 use super::panel::tender_name;
+use super::receipt_code;
 use crate::commands::{Action, command_info};
 use crate::message::Message;
 use crate::numbers::{cash_due_to_customer, change_breakdown};
+use crate::payment::magnitude;
 use crate::theme;
 
-const ENTRY_HEIGHT: f32 = 60.0;
+const HEADER_HEIGHT: f32 = 60.0;
 const KEYS_HEIGHT: f32 = 78.0;
+const SUMMARY_HEIGHT: f32 = 60.0;
 const DENOMINATION_WIDTH: f32 = 136.0;
 const DENOMINATION_HEIGHT: f32 = 62.0;
+const CODE_WIDTH: f32 = 350.0;
+const ICON_SIZE: f32 = 168.0;
+const FONT_SIZE_HEADLINE: f32 = 64.0;
+/// The width of a digit, as a fraction of the font size.
+const DIGIT_WIDTH: f32 = 0.58;
+
+/// The colors of an outcome.
+#[derive(Clone, Copy)]
+struct OutcomeColors {
+    fill: Color32,
+    ink: Color32,
+    /// The color of the icon and of the Next button.
+    accent: Color32,
+    button: ButtonKind,
+    next_button: ButtonKind,
+}
+
+fn colors(c: &Canvas<'_>, is_refund: bool, has_cash: bool) -> OutcomeColors {
+    let p = c.palette;
+    let (fill, ink, accent, button, next_button) = match (is_refund, has_cash) {
+        (false, true) => (
+            p.confirm,
+            p.on_confirm,
+            p.on_confirm,
+            ButtonKind::Confirm,
+            ButtonKind::OnConfirm,
+        ),
+        (false, false) => (
+            p.surface,
+            p.text,
+            p.money,
+            ButtonKind::Plain,
+            ButtonKind::Confirm,
+        ),
+        (true, true) => (
+            p.refund,
+            p.on_refund,
+            p.on_refund,
+            ButtonKind::Refund,
+            ButtonKind::Plain,
+        ),
+        (true, false) => (
+            p.refund_bg,
+            p.refund_text,
+            p.refund_text,
+            ButtonKind::Plain,
+            ButtonKind::Refund,
+        ),
+    };
+    OutcomeColors {
+        fill,
+        ink,
+        accent,
+        button,
+        next_button,
+    }
+}
 
 pub fn show(c: &mut Canvas<'_>, rect: Rect) {
-    let Some(receipt) = c.model.receipt.clone() else {
+    let Some(receipt) = c.model.receipt.as_deref() else {
         return;
     };
-    let text_color = c.palette.on_confirm;
-    c.fill_rect(rect, theme::CORNER_RADIUS, c.palette.confirm);
-    let inner = rect.shrink2(vec2(48.0, 36.0));
-    let returned = cash_due_to_customer(&receipt);
-    let is_change = !returned.is_zero();
-    let title = if is_change {
-        c.localize("give-back")
-    } else {
-        c.localize("paid")
-    };
-    let top = inner.with_max_y(inner.top() + 44.0);
-    c.draw_text_left(top, title, theme::bold_font(34.0), text_color);
+    let cash = cash_due_to_customer(receipt);
+    let (is_refund, has_cash) = (receipt.totals.total.is_negative(), !cash.is_zero());
+    let colors = colors(c, is_refund, has_cash);
+    c.draw_frame(rect, colors.fill, c.palette.divider, c.palette.border_width);
+    let (body, keys) = split_bottom(rect.shrink2(vec2(40.0, 28.0)), KEYS_HEIGHT);
+    let (header, mut body) = split_top(
+        body.with_max_y(body.bottom() - theme::SPACE_M),
+        HEADER_HEIGHT,
+    );
     if !c.model.entry.is_empty() || current_notice(c).is_some() {
-        let beside = top.with_min_x(top.left() + top.width() / 3.0);
-        show_input_line(c, beside.with_min_y(top.bottom() - ENTRY_HEIGHT));
+        show_input_line(c, header.with_min_x(header.left() + header.width() * 0.4));
     }
-    let keys = inner.with_min_y(inner.bottom() - KEYS_HEIGHT);
-    let middle = Rect::from_min_max(
-        pos2(inner.left(), top.bottom()),
-        pos2(inner.right(), keys.top() - theme::SPACE_XL),
-    );
-    let amount = if is_change {
-        returned
+    if receipt_code::is_offered(c.model) {
+        let code;
+        (body, code) = if body.width() > body.height() {
+            split_right(body, CODE_WIDTH + theme::SPACE_L)
+        } else {
+            split_bottom(body, CODE_WIDTH + 40.0)
+        };
+        let size = vec2(CODE_WIDTH, CODE_WIDTH + 36.0).min(code.size());
+        receipt_code::show(
+            c,
+            Align2::RIGHT_CENTER.align_size_within_rect(size, code),
+            receipt,
+        );
+    }
+    let (main, summary) = split_bottom(body, SUMMARY_HEIGHT);
+    if has_cash {
+        let title = c.localize(if is_refund {
+            "refund-key-cash"
+        } else {
+            "give-back"
+        });
+        let place = header.with_max_x(header.left() + header.width() * 0.38);
+        c.draw_text_left(place, title, theme::bold_font(40.0), colors.ink);
+        show_cash(c, main, cash, colors.ink);
     } else {
-        receipt.totals.total
-    };
-    let facts = middle.with_min_y(middle.bottom() - 40.0);
-    let pieces = Rect::from_min_max(
-        pos2(
-            middle.left(),
-            facts.top() - DENOMINATION_HEIGHT - theme::SPACE_L,
-        ),
-        pos2(middle.right(), facts.top() - theme::SPACE_L),
-    );
-    let large = middle.with_max_y(pieces.top() - theme::SPACE_M);
-    let size = theme::FONT_SIZE_CHANGE.min(large.height() * 0.95);
-    let text = c.format_total(amount);
-    c.draw_text_left(large, &text, theme::bold_font(size), text_color);
-    if is_change {
-        show_denominations(c, pieces, returned);
+        show_settled(c, main, receipt, colors);
     }
-    let caption = payment_summary(c, &receipt);
-    c.draw_text_left(facts, &caption, theme::text(24.0), text_color);
-    show_buttons(c, keys);
+    let (text, font) = match manual_refunds(c, receipt) {
+        Some(text) => (text, theme::bold_font(24.0)),
+        None => (payment_summary(c, receipt), theme::text(22.0)),
+    };
+    c.draw_paragraph(summary, Align2::LEFT_CENTER, &text, font, colors.ink, 2);
+    show_buttons(c, keys, colors);
+}
+
+/// Draws the cash to hand over, and its bills and coins.
+fn show_cash(c: &mut Canvas<'_>, rect: Rect, cash: Money, ink: Color32) {
+    let (large, pieces) = split_bottom(rect, DENOMINATION_HEIGHT);
+    let text = c.format_total(cash);
+    let fitting = large.width() / (text.chars().count() as f32 * DIGIT_WIDTH);
+    let size = theme::FONT_SIZE_CHANGE
+        .min(large.height() * 0.85)
+        .min(fitting);
+    c.draw_text_left(large, &text, theme::bold_font(size), ink);
+    show_denominations(c, pieces, cash, ink);
+}
+
+/// Draws an outcome for which no cash is handed over.
+fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, colors: OutcomeColors) {
+    let total = receipt.totals.total;
+    let (icon, headline, detail) = if manual_refunds(c, receipt).is_some() {
+        (Icon::TriangleAlert, "outcome-refund-open", "outcome-voided")
+    } else if total.is_negative() {
+        (Icon::Undo2, "outcome-no-cash", "outcome-refunded")
+    } else {
+        (Icon::CircleCheck, "outcome-no-change", "outcome-paid")
+    };
+    let place = rect.with_max_x(rect.left() + ICON_SIZE);
+    c.draw_icon(place, icon, ICON_SIZE, colors.accent);
+    let words = rect.with_min_x(place.right() + theme::SPACE_XL);
+    let middle = words.center().y + theme::SPACE_L;
+    let font = theme::bold_font(FONT_SIZE_HEADLINE);
+    c.draw_paragraph(
+        words.with_max_y(middle),
+        Align2::LEFT_BOTTOM,
+        c.localize(headline),
+        font,
+        colors.ink,
+        2,
+    );
+    let detail = c.localize_with_args(detail, &[("amount", &c.format_total(magnitude(total)))]);
+    let below = words.with_min_y(middle + theme::SPACE_XS);
+    c.draw_label(
+        below,
+        Align2::LEFT_TOP,
+        &detail,
+        theme::text(theme::FONT_SIZE_LARGE),
+        colors.ink,
+    );
 }
 
 /// Draws the bills and coins that make up the change.
-fn show_denominations(c: &mut Canvas<'_>, rect: Rect, change: Money) {
-    let text_color = c.palette.on_confirm;
+fn show_denominations(c: &mut Canvas<'_>, rect: Rect, change: Money, ink: Color32) {
     let pieces = change_breakdown(change);
     let slot_width = rect.width() / pieces.len().max(1) as f32;
-    let width = DENOMINATION_WIDTH.min(slot_width - theme::SPACE_M);
+    let width = DENOMINATION_WIDTH.min(slot_width - theme::SPACE_S);
     for (i, (count, value)) in pieces.into_iter().enumerate() {
-        let left = rect.left() + (width + theme::SPACE_M) * i as f32;
-        let size = vec2(width, DENOMINATION_HEIGHT);
-        let place = Rect::from_min_size(pos2(left, rect.top()), size);
-        c.fill_rect(place, theme::CORNER_RADIUS, text_color.gamma_multiply(0.16));
+        let left = rect.left() + (width + theme::SPACE_S) * i as f32;
+        let place = Rect::from_min_size(pos2(left, rect.top()), vec2(width, DENOMINATION_HEIGHT));
+        c.fill_rect(place, theme::CORNER_RADIUS, ink.gamma_multiply(0.16));
         let caption = format!("{count} × {}", without_zero_cents(&c.format_total(value)));
-        let font = theme::bold_font(24.0);
-        c.draw_label(
-            place.shrink(6.0),
+        let font = theme::bold_font(if width < DENOMINATION_WIDTH {
+            20.0
+        } else {
+            24.0
+        });
+        c.draw_paragraph(
+            place.shrink(4.0),
             Align2::CENTER_CENTER,
             &caption,
             font,
-            text_color,
+            ink,
+            2,
         );
     }
 }
 
+fn tender_text(c: &Canvas<'_>, tender: &Tender) -> String {
+    format!(
+        "{} {}",
+        tender_name(c, tender.kind()),
+        c.format_total(magnitude(tender.amount()))
+    )
+}
+
+/// Returns an instruction if a void reversed payments that were made outside the register.
+fn manual_refunds(c: &Canvas<'_>, receipt: &Receipt) -> Option<String> {
+    receipt.detail.voids.as_ref()?;
+    let external = receipt.tenders.iter().filter(|tender| {
+        matches!(
+            tender,
+            Tender::StandaloneCard { .. } | Tender::Custom { .. } | Tender::Ebt { .. }
+        )
+    });
+    let parts = Vec::from_iter(external.map(|tender| tender_text(c, tender)));
+    (!parts.is_empty())
+        .then(|| c.localize_with_args("outcome-refund-manually", &[("tenders", &parts.join(", "))]))
+}
+
 /// Returns a summary of the tenders, savings, points and receipt number.
 fn payment_summary(c: &Canvas<'_>, receipt: &Receipt) -> String {
-    let mut parts: Vec<String> = receipt
+    let tenders = receipt
         .tenders
         .iter()
-        .filter(|tender| tender.kind() != "rounding")
-        .map(|tender| {
-            format!(
-                "{} {}",
-                tender_name(c, tender.kind()),
-                c.format_total(tender.amount())
-            )
-        })
-        .collect();
-    if !receipt.totals.discount.is_zero() {
+        .filter(|tender| tender.kind() != "rounding");
+    let mut parts = Vec::from_iter(tenders.map(|tender| tender_text(c, tender)));
+    if receipt.totals.discount.minor() > 0 {
         let saved = c.format_total(receipt.totals.discount);
         parts.push(c.localize_with_args("saved", &[("amount", &saved)]));
     }
@@ -117,32 +244,37 @@ fn payment_summary(c: &Canvas<'_>, receipt: &Receipt) -> String {
     parts.join(" · ")
 }
 
-fn show_buttons(c: &mut Canvas<'_>, rect: Rect) {
-    let text_color = c.palette.on_confirm;
+fn show_buttons(c: &mut Canvas<'_>, rect: Rect, colors: OutcomeColors) {
     let places: Vec<Rect> = grid_cells(rect, 6, 1).collect();
-    let next = c.localize("next-customer");
-    if c.button(
-        places[0].union(places[1]),
-        &Button::new(next).kind(ButtonKind::OnConfirm).size(22.0),
-    ) {
+    let next = Button::new(c.localize("next-customer"))
+        .kind(colors.next_button)
+        .size(22.0);
+    if c.button(places[0].union(places[1]), &next) {
         c.out.push(Message::Do(Action::Submit));
     }
-    for (place, action) in places[2..].iter().zip([
+    let actions = [
         Action::Print,
         Action::Email,
         Action::GiftReceipt,
         Action::VoidReceipt,
-    ]) {
+    ];
+    let has_printer = !receipt_code::is_offered(c.model);
+    let actions = actions
+        .into_iter()
+        .filter(|action| has_printer || !matches!(action, Action::Print | Action::GiftReceipt));
+    let actions = Vec::from_iter(actions);
+    for (place, action) in places[places.len() - actions.len()..].iter().zip(actions) {
         let row = command_info(action);
-        let label = c.localize(row.label_id);
-        let mut button = Button::new(label)
+        let mut button = Button::new(c.localize(row.label_id))
             .icon(row.icon)
-            .kind(ButtonKind::Confirm)
+            .kind(colors.button)
             .size(18.0);
         button.key = row.key.map(|key| key.name());
         if c.button(*place, &button) {
             c.out.push(Message::Do(action));
         }
-        c.draw_frame(*place, egui::Color32::TRANSPARENT, text_color, 1.0);
+        if colors.button != ButtonKind::Plain {
+            c.draw_frame(*place, Color32::TRANSPARENT, colors.ink, 1.0);
+        }
     }
 }

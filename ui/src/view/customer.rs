@@ -2,23 +2,17 @@
 
 use std::cell::RefCell;
 
-use egui::{Align2, Color32, Rect, Ui, pos2, vec2};
-use model::{Line, Receipt};
+use egui::{Align2, Rect, Ui, pos2, vec2};
+use model::Line;
 use money::Money;
-use qrcodegen::{QrCode, QrCodeEcc};
 
 use super::canvas::Canvas;
 use super::cart::promotion_hint_text;
-use super::layout::split_bottom;
 use crate::numbers::cash_due_to_customer;
 use crate::state::Model;
 use crate::theme;
 
 const LINES_SHOWN: usize = 4;
-/// The maximum size of a QR code payload, in bytes. A phone cannot scan a larger code from this screen.
-const QR_BYTES_MAX: usize = 1_000;
-/// The width of the blank margin around a QR code, in QR modules (ISO/IEC 18004).
-const QUIET_ZONE: i32 = 4;
 
 pub fn view(model: &Model, ui: &mut Ui) {
     let full = ui.max_rect();
@@ -45,11 +39,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         c.palette.text_muted,
     );
     if let Some(receipt) = &c.model.receipt {
-        return show_receipt_qr(
-            c,
-            rect.with_min_y(top.bottom()),
-            &qr_text(c.model, receipt, &view.receipt_qr),
-        );
+        return super::receipt_code::show(c, rect.with_min_y(top.bottom()), receipt);
     }
     let newest = c.model.newest_line().cloned();
     let Some(newest) = newest else {
@@ -115,80 +105,19 @@ fn show_promotion_hint(c: &mut Canvas<'_>, rect: Rect, view: &api::LaneView) {
     }
 }
 
-/// Returns the QR code payload. This is a link to the receipt if the store provides one, and the receipt text
-/// otherwise. If the text is too long, the payload holds only the details needed for a return.
-fn qr_text(model: &Model, receipt: &Receipt, link: &str) -> String {
-    if link.contains("{receipt}") && !receipt.detail.training {
-        return link.replace("{receipt}", &receipt.barcode());
-    }
-    let receipt_text = model.receipt_text(receipt);
-    let rows = receipt_text
-        .lines()
-        .filter(|row| row.contains(char::is_alphanumeric));
-    let text: String = rows
-        .map(|row| Vec::from_iter(row.split_whitespace()).join(" ") + "\n")
-        .collect();
-    if text.len() <= QR_BYTES_MAX {
-        text
-    } else {
-        format!(
-            "{}\n{}\n{}",
-            receipt.barcode(),
-            receipt.day,
-            receipt.totals.total
-        )
-    }
-}
-
-fn show_receipt_qr(c: &mut Canvas<'_>, rect: Rect, text: &str) {
-    let Ok(code) = QrCode::encode_text(text, QrCodeEcc::Low) else {
-        return;
-    };
-    let (area, caption) = split_bottom(rect, 40.0);
-    let words = c.localize("scan-receipt");
-    c.draw_label(
-        caption,
-        Align2::CENTER_CENTER,
-        words,
-        theme::text(theme::FONT_SIZE_LARGE),
-        c.palette.text,
-    );
-    // Align the QR code to whole pixels so that a camera can read it. For the same reason, draw it black on
-    // white in every theme.
-    let (modules, pixels) = (
-        (code.size() + 2 * QUIET_ZONE) as f32,
-        c.ui.ctx().pixels_per_point(),
-    );
-    let side = (area.size().min_elem() * pixels / modules).floor() / pixels;
-    let square = Rect::from_center_size(area.center(), vec2(side, side) * modules);
-    c.fill_rect(square, 0.0, Color32::WHITE);
-    for y in 0..code.size() {
-        for x in (0..code.size()).filter(|x| code.get_module(*x, y)) {
-            let at = square.min + vec2((x + QUIET_ZONE) as f32, (y + QUIET_ZONE) as f32) * side;
-            c.fill_rect(
-                Rect::from_min_size(at, vec2(side, side)),
-                0.0,
-                Color32::BLACK,
-            );
-        }
-    }
-}
-
 fn show_item_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money>, size: f32) {
     let side = size * 1.7;
     let picture = Rect::from_center_size(
         pos2(rect.left() + side / 2.0, rect.center().y),
         vec2(side, side),
     );
-    c.draw_item_image(picture, &line.description);
+    c.draw_item_image(picture, &line.description, &line.department.0);
     let name = &match line.quantity.pieces() {
         Some(1) => line.description.clone(),
         Some(pieces) => format!("{pieces}× {}", line.description),
         None => format!(
             "{} {}",
-            c.model
-                .language()
-                .format_decimal(&line.quantity.to_string()),
+            c.model.locale().format_decimal(line.quantity),
             line.description
         ),
     };

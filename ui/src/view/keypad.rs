@@ -27,10 +27,11 @@ pub enum KeypadKind {
 /// Draws a numeric keypad with a large Enter key.
 pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: KeypadKind) {
     let (digits, side) = split_right(rect, rect.width() * 0.26);
+    let separator = c.model.locale().decimal_separator().to_string();
     let last = match pad {
-        KeypadKind::Sale => ["×", "0", "."],
-        KeypadKind::Amount => ["00", "0", "."],
-        KeypadKind::AmountOrPercent => ["%", "0", "."],
+        KeypadKind::Sale => ["×", "0", separator.as_str()],
+        KeypadKind::Amount => ["00", "0", separator.as_str()],
+        KeypadKind::AmountOrPercent => ["%", "0", separator.as_str()],
         KeypadKind::Digits => ["", "0", ""],
     };
     let keys = ["7", "8", "9", "4", "5", "6", "1", "2", "3"]
@@ -43,11 +44,11 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: KeypadKind) {
         }
     }
     let places: Vec<Rect> = grid_cells(side, 1, 4).collect();
-    let erase = c.localize("do-erase");
+    let erase = c.localize("action-erase");
     if c.icon_button(places[0], erase, Icon::Delete) {
         c.out.push(Message::Do(Action::Erase));
     }
-    let enter = c.localize("do-submit");
+    let enter = c.localize("action-submit");
     let button = Button::new(enter)
         .kind(ButtonKind::Card)
         .size(theme::FONT_SIZE_NAME);
@@ -66,6 +67,7 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
         catalog::Language::German if shifted => "ÄÖÜé",
         catalog::Language::Spanish => "ñáéó",
         catalog::Language::German => "äöüß",
+        catalog::Language::English if shifted => "!?$=",
         catalog::Language::English => "'&/+",
     };
     let [top, middle, bottom] = match c.model.language() {
@@ -90,7 +92,7 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
             }
         }
     }
-    let erase = c.localize("do-erase");
+    let erase = c.localize("action-erase");
     if c.icon_button(places[39], erase, Icon::Delete) {
         c.out.push(Message::Do(Action::Erase));
     }
@@ -102,7 +104,7 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
     if c.icon_button(places[45].union(places[46]), space, Icon::Space) {
         c.out.push(Message::Typed(" ".to_owned()));
     }
-    let enter = c.localize("do-submit");
+    let enter = c.localize("action-submit");
     let button = Button::new(enter)
         .kind(ButtonKind::Card)
         .size(theme::FONT_SIZE_NAME);

@@ -7,12 +7,10 @@ use lucide_icons::Icon;
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::layout::{ScreenLayout, grid_cells, split_right};
-use super::{keypad, panel, tender};
-use crate::commands::{Action, ScreenState};
-use crate::form::FieldKind;
+use super::{panel, tender, tiles};
+use crate::commands::{Action, ScreenState, command_info};
 use crate::message::Message;
-use crate::numbers::suggested_cash_amounts;
-use crate::panel::Panel;
+use crate::panel::{ItemPurpose, Panel};
 use crate::state::{MissingInput, Notice, NoticeKind};
 use crate::theme;
 
@@ -24,92 +22,146 @@ const FUNCTIONS: [Action; 5] = [
     Action::PriceCheck,
     Action::More,
 ];
-/// The minimum width and height of a tile.
-const TILE_WIDTH: f32 = 146.0;
-const TILE_HEIGHT: f32 = 88.0;
-const TABS_MAX: usize = 5;
-const SUGGESTED_CASH_BUTTONS: usize = 3;
+const FIND_BUTTON_WIDTH: f32 = 104.0;
+const UNDO_BUTTON_WIDTH: f32 = 136.0;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
-    show_input_line(c, layout.entry);
+    let is_searching = c.model.screen_state() == ScreenState::Panel
+        && matches!(c.model.panels.last(), Some(Panel::List(list)) if list.kind.is_search());
+    if is_searching && c.model.by_touch && !c.model.disconnected {
+        // The keyboard takes the place of the buttons, which leaves room for the results.
+        show_input_line(c, layout.entry);
+        return panel::show(c, layout.panel.with_max_y(layout.card.bottom()));
+    }
+    show_entry_row(c, layout.entry);
     match c.model.screen_state() {
         ScreenState::Prompt => panel::show_prompt(c, layout.panel),
+        _ if c.model.disconnected => super::payment_panels::show_lane_down(c, layout.panel),
         ScreenState::Panel => panel::show(c, layout.panel),
         ScreenState::Paying => tender::show(c, layout.panel),
-        _ => {
-            show_tabs(c, layout.tabs);
-            match c.model.page.filter(|_| !c.model.tiles.is_empty()) {
-                Some(page) => show_tiles(c, layout.tiles, page),
-                None => keypad::show(c, layout.tiles, keypad::KeypadKind::Sale),
-            }
-        }
+        _ => tiles::show(c, layout),
     }
     for (rect, action) in grid_cells(layout.functions, FUNCTIONS.len(), 1).zip(FUNCTIONS) {
         c.action_button(rect, action, ButtonKind::Plain);
     }
-    show_payment_buttons(c, layout);
+    super::payment_keys::show(c, layout);
+}
+
+/// Draws the input line and the button for the item search. Touching the line while it asks for an item also
+/// opens the search.
+fn show_entry_row(c: &mut Canvas<'_>, rect: Rect) {
+    let (line, find) = split_right(rect, FIND_BUTTON_WIDTH);
+    let line = show_undo_button(c, line);
+    let is_item_list = c
+        .model
+        .panels
+        .last()
+        .and_then(Panel::item_purpose)
+        .is_some();
+    if c.model.screen_state() == ScreenState::Sale || is_item_list {
+        let id = c.ui.scope_id().with("entry-touch");
+        if c.ui.interact(line, id, Sense::CLICK).clicked() {
+            c.out.push(Message::Do(Action::Find));
+        }
+    }
+    show_input_line(c, line);
+    let name = c.localize("action-find");
+    let (icon, _) = find.split_left_right_at_x(find.left() + 36.0);
+    let (clicked, down) = c.add_touch_target(find, name);
+    let fill = if down {
+        c.palette.pressed
+    } else {
+        c.palette.surface
+    };
+    c.draw_frame(find, fill, c.palette.border, c.palette.border_width);
+    c.draw_icon(
+        icon.translate(vec2(2.0, 0.0)),
+        Icon::Search,
+        20.0,
+        c.palette.text,
+    );
+    let words = find
+        .with_min_x(icon.right())
+        .with_max_x(find.right() - theme::SPACE_XS);
+    c.draw_decorative_text(
+        words,
+        Align2::LEFT_CENTER,
+        name,
+        &theme::bold_font(theme::FONT_SIZE_SMALL),
+        c.palette.text,
+        1,
+    );
+    if clicked {
+        c.out.push(Message::Do(Action::Find));
+    }
+}
+
+/// Offers to restore the line that was just voided, and returns the rest of `rect`. The void button in the
+/// cart cannot do that, because it belongs to another line by then.
+fn show_undo_button(c: &mut Canvas<'_>, rect: Rect) -> Rect {
+    if c.model.just_voided_line.is_none() || c.model.screen_state() != ScreenState::Sale {
+        return rect;
+    }
+    let (rest, place) = split_right(rect, UNDO_BUTTON_WIDTH);
+    let mut button = Button::new(c.localize("action-undo-void")).size(theme::FONT_SIZE_SMALL);
+    button.key = command_info(Action::VoidLine).key.map(|key| key.name());
+    if c.button(place, &button) {
+        c.out.push(Message::Do(Action::VoidLine));
+    }
+    rest
 }
 
 /// Returns the placeholder text for the empty input line.
 pub fn input_placeholder(c: &Canvas<'_>) -> String {
-    let language = c.model.language();
+    let locale = c.model.locale();
     if let Some(prompt) = &c.model.prompt {
         let id = match prompt.missing {
-            MissingInput::Age { .. } => "ask-born",
-            MissingInput::Price => "ask-price",
+            MissingInput::Age { .. } => "prompt-birth-date",
+            MissingInput::Price => "prompt-price",
             MissingInput::Weight(unit) if !unit.is_weight() => {
-                return format!("{} ({})", c.localize("ask-quantity"), unit.symbol());
+                return format!("{} ({})", c.localize("prompt-quantity"), unit.symbol());
             }
             MissingInput::Weight(unit) => {
-                return c.localize_with_args("ask-weight", &[("unit", unit.symbol())]);
+                return c.localize_with_args("prompt-weight", &[("unit", unit.symbol())]);
             }
-            MissingInput::Serial => "ask-serial",
-            MissingInput::GiftCard => "ask-gift-card",
-            MissingInput::Lot => "ask-lot",
-            MissingInput::KitComponent { .. } => "ask-piece",
+            MissingInput::Serial => "prompt-serial",
+            MissingInput::GiftCard => "prompt-gift-card",
+            MissingInput::Lot => "prompt-lot",
+            MissingInput::KitComponent { .. } => "prompt-kit-component",
         };
         return c.localize(id).to_owned();
     }
     let id = match c.model.panels.last() {
-        _ if c.model.screen_state() == ScreenState::SignIn => match c.model.signing_in {
-            Some(_) => "ask-pin",
-            None => "ask-employee",
+        _ if c.model.is_asking_for_pin() => match c.model.expected_employee() {
+            Some(_) => "prompt-pin",
+            None => "prompt-employee",
         },
-        _ if c.model.locked => "ask-pin",
         Some(Panel::Form(form)) => {
             return form
-                .current_field(language)
+                .current_field(locale)
                 .map_or_else(String::new, |field| field.label);
         }
-        Some(Panel::List(list)) if list.kind.is_search() => "ask-words",
-        Some(Panel::Menu(_) | Panel::List(_) | Panel::Receipt(_)) => "ask-number",
+        Some(panel) if panel.item_purpose() == Some(ItemPurpose::BottleReturn) => {
+            "prompt-bottle-return"
+        }
+        Some(panel) if panel.item_purpose().is_some() => "item-search-prompt",
+        Some(Panel::List(list)) if list.kind.is_search() => "prompt-search",
+        Some(Panel::Menu(_) | Panel::List(_) | Panel::Receipt(_)) => "prompt-number",
+        Some(Panel::Payment(panel)) => panel.placeholder_id(),
         _ if c.model.is_stopped() => "state-stop",
         _ if c.model.pending_card_request().is_some() => "card-busy",
-        _ if c.model.is_paying() => "ask-cash",
-        _ => "ask-code",
+        _ if c.model.is_paying() && c.model.is_refund() => "payment-amount-optional-refund",
+        _ if c.model.has_tenders() => "payment-cash-or-gift-card",
+        _ if c.model.is_paying() => "prompt-cash",
+        _ => "prompt-code",
     };
     c.localize(id).to_owned()
-}
-
-/// Returns whether the typed text must be masked.
-fn is_secret(c: &Canvas<'_>) -> bool {
-    match c.model.panels.last() {
-        Some(Panel::Form(form)) => {
-            let field = form.current_field(c.model.language());
-            field.is_some_and(|field| field.kind == FieldKind::Secret)
-        }
-        _ => false,
-    }
 }
 
 /// Draws the input line. If nothing is typed, the line shows the latest notice instead, so that the cashier
 /// has only one place to watch.
 pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
-    let typed = if is_secret(c) {
-        "•".repeat(c.model.entry.text().chars().count())
-    } else {
-        c.model.entry.text().to_owned()
-    };
+    let typed = c.model.entry.text().to_owned();
     let placeholder = input_placeholder(c);
     let id = c.ui.scope_id().with("entry");
     let response = c.ui.interact(rect, id, Sense::hover());
@@ -131,7 +183,15 @@ pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
     c.draw_frame(rect, fill, edge, theme::FOCUS_RING_WIDTH);
     let (text_rect, side) = split_right(rect.shrink2(vec2(theme::SPACE_L, 0.0)), 44.0);
     match (typed.is_empty(), notice) {
-        (true, Some(notice)) => show_notice(c, text_rect, &notice, text_color),
+        (true, Some(notice)) => {
+            let text = text_color;
+            super::notice::show(
+                c,
+                rect,
+                &notice,
+                super::notice::NoticeColors { fill, edge, text },
+            );
+        }
         (true, None) => {
             let icon = Rect::from_center_size(
                 pos2(text_rect.left() + 11.0, text_rect.center().y),
@@ -157,7 +217,7 @@ pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
                 pos2(at.right() + 4.0, at.bottom() - 3.0),
             );
             c.fill_rect(caret, 0.0, c.palette.accent);
-            let name = c.localize("do-clear");
+            let name = c.localize("action-clear");
             let (clicked, _) = c.add_touch_target(side, name);
             c.draw_icon(side, Icon::Delete, 24.0, c.palette.text_muted);
             if clicked {
@@ -168,7 +228,7 @@ pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
 }
 
 fn announce(c: &mut Canvas<'_>, rect: Rect, notice: Option<&Notice>) {
-    let (text, live) = match (notice, c.model.refused_scans.last()) {
+    let (text, live) = match (notice, c.model.refused_scans().last()) {
         (Some(notice), _) if notice.kind == NoticeKind::Info => {
             (notice.message.as_str(), Live::Polite)
         }
@@ -182,13 +242,36 @@ fn announce(c: &mut Canvas<'_>, rect: Rect, notice: Option<&Notice>) {
 /// Returns the notice to show. A warning that the lane is unavailable or slow takes priority over the latest
 /// notice.
 pub fn current_notice(c: &Canvas<'_>) -> Option<Notice> {
-    let waiting = c.model.outbox.len().to_string();
+    let waiting = c.model.queued_codes().len().to_string();
     let make_notice = |kind, message: String, hint: &'static str| Notice {
         kind,
         message,
         hint: c.localize_with_args(hint, &[("count", &waiting)]),
         input_seq: 0,
     };
+    if c.model.disconnected {
+        let sent = c
+            .model
+            .in_flight
+            .iter()
+            .filter(|sent| sent.command.may_wait());
+        let count = (c.model.outbox.len() + sent.count()).to_string();
+        let queued = c.localize_with_args("register-down-queued", &[("count", &count)]);
+        let down = make_notice(
+            NoticeKind::Failed,
+            c.localize("register-down").to_owned(),
+            "waiting",
+        );
+        let failure = c
+            .model
+            .notice
+            .clone()
+            .filter(|notice| notice.kind == NoticeKind::Failed);
+        return Some(Notice {
+            hint: queued,
+            ..failure.unwrap_or(down)
+        });
+    }
     if let Some(down) = &c.model.lane_down {
         return Some(make_notice(
             NoticeKind::Failed,
@@ -215,201 +298,6 @@ pub fn current_notice(c: &Canvas<'_>) -> Option<Notice> {
         });
     }
     c.model.notice.clone()
-}
-
-fn show_notice(c: &mut Canvas<'_>, rect: Rect, notice: &Notice, text_color: egui::Color32) {
-    if notice.hint.is_empty() {
-        c.draw_paragraph(
-            rect,
-            Align2::LEFT_CENTER,
-            &notice.message,
-            theme::bold_font(theme::FONT_SIZE_BODY),
-            text_color,
-            2,
-        );
-        return;
-    }
-    let above = Rect::from_min_max(
-        pos2(rect.left(), rect.top() + 5.0),
-        pos2(rect.right(), rect.center().y + 4.0),
-    );
-    c.draw_text_left(
-        above,
-        &notice.message,
-        theme::bold_font(theme::FONT_SIZE_BODY),
-        text_color,
-    );
-    let below = Rect::from_min_max(
-        pos2(rect.left(), above.bottom()),
-        pos2(rect.right(), rect.bottom() - 4.0),
-    );
-    c.draw_text_left(below, &notice.hint, theme::text(14.0), text_color);
-}
-
-/// Draws the tabs for the tile pages and the keypad.
-fn show_tabs(c: &mut Canvas<'_>, rect: Rect) {
-    let pages: Vec<String> = c
-        .model
-        .tiles
-        .iter()
-        .take(TABS_MAX)
-        .map(|(name, _)| name.clone())
-        .collect();
-    let chosen = c.model.page.filter(|_| !pages.is_empty());
-    let count = TABS_MAX + 1;
-    let places: Vec<Rect> = grid_cells(rect, count, 1).collect();
-    for (i, name) in pages.iter().enumerate() {
-        let per_page = tile_page_count(c, i);
-        let page = chosen.filter(|page| page / 100 == i);
-        let kind = if page.is_some() {
-            ButtonKind::Selected
-        } else {
-            ButtonKind::Plain
-        };
-        let button = Button::new(name).kind(kind).size(theme::FONT_SIZE_BODY);
-        if c.button(places[i], &button) {
-            // Touching the active tab shows the department's next page.
-            let next = page.map_or(0, |page| (page % 100 + 1) % per_page.max(1));
-            c.out.push(Message::Page(Some(i * 100 + next)));
-        }
-    }
-    let kind = if chosen.is_none() {
-        ButtonKind::Selected
-    } else {
-        ButtonKind::Plain
-    };
-    let label = c.localize("keypad");
-    if c.button(places[count - 1], &Button::new(label).kind(kind)) {
-        c.out.push(Message::Page(None));
-    }
-}
-
-/// Returns the number of pages needed for a department's tiles.
-fn tile_page_count(c: &Canvas<'_>, department: usize) -> usize {
-    let places = ScreenLayout::new(c.ui.max_rect()).tiles;
-    let (columns, rows) = tile_grid_size(places);
-    let count = c
-        .model
-        .tiles
-        .get(department)
-        .map_or(0, |(_, items)| items.len());
-    count.div_ceil((columns * rows).max(1))
-}
-
-fn tile_grid_size(rect: Rect) -> (usize, usize) {
-    let fit = |available: f32, least: f32| {
-        ((available + theme::SPACE_S) / (least + theme::SPACE_S))
-            .floor()
-            .max(1.0) as usize
-    };
-    (
-        fit(rect.width(), TILE_WIDTH),
-        fit(rect.height(), TILE_HEIGHT),
-    )
-}
-
-/// Draws the tiles for items without a barcode. `page` is the department index times 100, plus the page
-/// within that department.
-fn show_tiles(c: &mut Canvas<'_>, rect: Rect, page: usize) {
-    let (columns, rows) = tile_grid_size(rect);
-    let items = c
-        .model
-        .tiles
-        .get(page / 100)
-        .map(|(_, items)| items.clone())
-        .unwrap_or_default();
-    let first = (page % 100) * columns * rows;
-    let shown = items.into_iter().skip(first);
-    for (place, item) in grid_cells(rect, columns, rows).zip(shown) {
-        let (clicked, down) = c.add_touch_target(place, &item.description);
-        let fill = if down {
-            c.palette.pressed
-        } else {
-            c.palette.surface
-        };
-        c.draw_frame(place, fill, c.palette.border, c.palette.border_width);
-        let inner = place.shrink(theme::SPACE_S);
-        let picture = Rect::from_min_size(inner.min + vec2(2.0, 0.0), vec2(42.0, 42.0));
-        c.draw_item_image(picture, &item.description);
-        let price = c.model.language().format_decimal(&item.price);
-        let at = Rect::from_min_max(
-            pos2(picture.right() + 4.0, inner.top()),
-            pos2(inner.right(), inner.top() + 22.0),
-        );
-        c.draw_decorative_text(
-            at,
-            Align2::RIGHT_CENTER,
-            &price,
-            &theme::bold_font(theme::FONT_SIZE_SMALL),
-            c.palette.text_muted,
-            1,
-        );
-        let name = inner.with_min_y(picture.bottom() + 2.0);
-        c.draw_decorative_text(
-            name,
-            Align2::LEFT_BOTTOM,
-            &item.description,
-            &theme::bold_font(theme::FONT_SIZE_BODY),
-            c.palette.text,
-            2,
-        );
-        if clicked {
-            c.out.push(Message::Sell(item.code.clone()));
-        }
-    }
-}
-
-/// Draws the payment buttons. Cash and card each have their own button, and all other tenders are in a menu.
-fn show_payment_buttons(c: &mut Canvas<'_>, layout: &ScreenLayout) {
-    let can_pay = c.model.prompt.is_none()
-        && c.model.pending_card_request().is_none()
-        && !c.model.lines().is_empty();
-    let kind = |kind| if can_pay { kind } else { ButtonKind::Inactive };
-    let rest = c.model.balance_due();
-    let notes = rest.map(suggested_cash_amounts).unwrap_or_default();
-    let cash: Vec<Rect> = grid_cells(layout.cash, SUGGESTED_CASH_BUTTONS + 1, 1).collect();
-    let exact = match rest {
-        Some(rest) if rest.is_negative() => {
-            let back = c.format_total(-rest);
-            c.localize_with_args("give", &[("amount", &back)])
-        }
-        _ => c.localize("exact").to_owned(),
-    };
-    let key = Button::new(&exact)
-        .kind(kind(ButtonKind::Confirm))
-        .size(22.0)
-        .key("F12");
-    if c.button(cash[0], &key) {
-        c.out.push(Message::Cash(None));
-    }
-    for (i, place) in cash[1..].iter().enumerate() {
-        let Some(note) = notes.get(i) else {
-            continue;
-        };
-        let label = without_zero_cents(&c.format_total(*note));
-        let button = Button::new(&label).kind(kind(ButtonKind::Money)).size(26.0);
-        if c.button(*place, &button) {
-            c.out.push(Message::Cash(Some(note.to_string())));
-        }
-    }
-    let amount = rest
-        .filter(|rest| !rest.is_negative())
-        .map(|rest| c.format_total(rest))
-        .unwrap_or_default();
-    let card = format!("{} {amount}", c.localize("do-card"));
-    let button = Button::new(card.trim())
-        .kind(kind(ButtonKind::Card))
-        .icon(Icon::CreditCard)
-        .size(theme::FONT_SIZE_LARGE)
-        .key("F11");
-    if c.button(layout.card, &button) {
-        c.out.push(Message::Do(Action::Card));
-    }
-    let label = c.localize("other-ways");
-    let button = Button::new(label).size(18.0).key("Ins");
-    if c.button(layout.other_tenders, &button) {
-        c.out.push(Message::Do(Action::OtherTenders));
-    }
 }
 
 /// Removes zero cents from a formatted amount, so that a bill is labeled `$20` instead of `$20.00`.

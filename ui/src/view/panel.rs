@@ -1,4 +1,4 @@
-//! Draws the panels that open in place of the item tiles: menus, forms, lists, receipts and text.
+//! Draws the panels that open in place of the item tiles: menus, forms, lists and receipts.
 
 use egui::{Align2, Rect, pos2, vec2};
 use lucide_icons::Icon;
@@ -7,18 +7,16 @@ use money::Money;
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, KeypadKind};
 use super::layout::{grid_cells, split_bottom, split_right, split_top};
-use crate::commands::{Action, COMMANDS, CommandInfo, Menu};
+use crate::commands::{Action, Menu};
 use crate::fit::BANK_CARD_SIZE_MM;
 use crate::form::{Choice, FieldKind, Form, FormKind, RETURN_REASONS};
 use crate::message::Message;
-use crate::panel::{ListKind, ListPanel, ListRow, Panel, ReturnSelection, RowAction};
+use crate::panel::{ListPanel, ListRow, Panel, ReturnSelection, RowAction};
 use crate::state::{ItemPrompt, MissingInput};
 use crate::theme;
 
 const TITLE_HEIGHT: f32 = 44.0;
 const ROW_HEIGHT: f32 = 52.0;
-/// The longest detail that fits on one line of a status row. A row with more is twice as high.
-const DETAIL_CHARS_MAX: usize = 64;
 const CHOICE_HEIGHT: f32 = 92.0;
 /// The height of the row that shows a form's completed fields.
 const ANSWER_HEIGHT: f32 = 24.0;
@@ -27,43 +25,18 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     match c.model.panels.last().cloned() {
         Some(Panel::Menu(menu)) => show_menu(c, rect, menu),
         Some(Panel::Form(form)) => show_form(c, rect, &form),
+        Some(Panel::Payment(panel)) => super::payment_panels::show(c, rect, &panel),
         Some(Panel::List(list)) => show_list(c, rect, &list),
         Some(Panel::Receipt(of)) => show_receipt(c, rect, &of),
-        Some(Panel::Text { title: id, text }) => {
-            let heading = c.localize(id);
-            let body = show_title(c, rect, heading);
-            show_text(c, body, &text);
-        }
-        Some(Panel::Code { code, explanation }) => {
-            let heading = c.localize("do-invite");
-            let body = show_title(c, rect, heading);
-            let (above, below) = split_top(body, 120.0);
-            c.draw_text_left(
-                above,
-                &code,
-                theme::bold_font(theme::FONT_SIZE_TOTAL),
-                c.palette.text,
-            );
-            let font = theme::text(theme::FONT_SIZE_NAME);
-            c.draw_paragraph(
-                below,
-                Align2::LEFT_TOP,
-                &explanation,
-                font,
-                c.palette.text,
-                4,
-            );
-        }
         Some(Panel::Calibration { width }) => show_calibration(c, rect, width),
-        Some(Panel::Help) => show_help(c, rect),
-        None => {}
+        Some(Panel::Pin(_)) | None => {}
     }
 }
 
 /// Draws the calibration frame, which the user resizes to match a bank card. A card serves as the reference
 /// because neither X11 nor Wayland reports a screen's physical size reliably.
 fn show_calibration(c: &mut Canvas<'_>, rect: Rect, width: u16) {
-    let text = c.localize("do-calibrate");
+    let text = c.localize("action-calibrate");
     let (area, keys) = split_bottom(show_title(c, rect, text), ROW_HEIGHT);
     let size =
         BANK_CARD_SIZE_MM * (f32::from(width) / c.ui.ctx().zoom_factor() / BANK_CARD_SIZE_MM.x);
@@ -75,7 +48,7 @@ fn show_calibration(c: &mut Canvas<'_>, rect: Rect, width: u16) {
         theme::FOCUS_RING_WIDTH,
     );
     let (text, font) = (
-        c.localize("ask-calibrate"),
+        c.localize("prompt-calibrate"),
         theme::text(theme::FONT_SIZE_NAME),
     );
     c.draw_paragraph(
@@ -91,7 +64,7 @@ fn show_calibration(c: &mut Canvas<'_>, rect: Rect, width: u16) {
         ("−", Action::Down),
         ("+", Action::Up),
         ("+ +", Action::PageUp),
-        (c.localize("do-submit"), Action::Submit),
+        (c.localize("action-submit"), Action::Submit),
     ];
     for (place, (label, action)) in grid_cells(keys, steps.len(), 1).zip(steps) {
         if c.button(place, &Button::new(label).size(theme::FONT_SIZE_NAME)) {
@@ -101,11 +74,11 @@ fn show_calibration(c: &mut Canvas<'_>, rect: Rect, width: u16) {
 }
 
 /// Draws a title with a Back button and returns the area below it.
-fn show_title(c: &mut Canvas<'_>, rect: Rect, title: &str) -> Rect {
+pub(super) fn show_title(c: &mut Canvas<'_>, rect: Rect, title: &str) -> Rect {
     let (top, body) = split_top(rect, TITLE_HEIGHT);
     let (title_rect, back) = split_right(top, 118.0);
     c.draw_text_left(title_rect, title, theme::bold_font(24.0), c.palette.text);
-    let label = c.localize("do-back");
+    let label = c.localize("action-back");
     if c.button(back, &Button::new(label).icon(Icon::ArrowLeft)) {
         c.out.push(Message::Do(Action::Back));
     }
@@ -119,12 +92,11 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
     });
     let body = show_title(c, rect, words);
     let rows: Vec<_> = menu.entries().collect();
-    let columns = if rows.len() > 12 { 4 } else { 3 };
+    let columns = if rows.len() > 15 { 4 } else { 3 };
     let high = rows.len().div_ceil(columns).max(3);
     let role = c.model.signed_in_role();
     for (i, (place, row)) in grid_cells(body, columns, high).zip(&rows).enumerate() {
-        let is_moot = row.action == Action::ContinueWithoutLanes && !c.model.is_waiting_for_lanes();
-        if is_moot || (row.is_restricted && role < Some(row.role)) {
+        if !c.model.is_offered(row.action) {
             continue;
         }
         let label = c.localize(row.label_id);
@@ -142,7 +114,8 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
         );
         c.draw_icon(icon, row.icon, 22.0, c.palette.text_muted);
         let words = inner.with_min_x(icon.right() + theme::SPACE_S);
-        let words = words.with_max_x(words.right() - 18.0);
+        let number = c.draw_shortcut_hint(place, &(i + 1).to_string(), c.palette.text_muted);
+        let words = words.with_max_x(number.left() - theme::SPACE_XS);
         c.draw_decorative_text(
             words,
             Align2::LEFT_CENTER,
@@ -151,7 +124,6 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
             c.palette.text,
             2,
         );
-        c.draw_shortcut_hint(place, &(i + 1).to_string(), c.palette.text_muted);
         // Mark entries that need approval from a higher role.
         if role.is_some_and(|role| role < row.role) {
             let at = pos2(place.right() - 18.0, place.bottom() - 18.0);
@@ -263,14 +235,11 @@ fn show_choices(c: &mut Canvas<'_>, rect: Rect, choices: &[Choice], chosen: usiz
 }
 
 fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
-    let language = c.model.language();
+    let locale = c.model.locale();
     let words = c.localize(form.kind.title_id());
     let mut body = show_title(c, rect, words);
     if let Some(about) = form_description(c, form) {
-        let rows: u8 = match form.kind {
-            FormKind::ResolveException { .. } | FormKind::ContinueWithoutLanes => 5,
-            _ => 2,
-        };
+        let rows: u8 = 2;
         let (above, below) = split_top(body, 23.0 * f32::from(rows));
         c.draw_paragraph(
             above,
@@ -282,9 +251,9 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
         );
         body = below;
     }
-    let answered = form.completed_fields(language);
+    let answered = form.completed_fields(locale);
     // Show only the last two values, in a single row, so that the buttons below never move.
-    if form.kind.fields(language).len() > 1 {
+    if form.kind.fields(locale).len() > 1 {
         let (above, below) = split_top(body, ANSWER_HEIGHT);
         for (place, (label, value)) in
             grid_cells(above, 2, 1).zip(&answered[answered.len().saturating_sub(2)..])
@@ -295,7 +264,7 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
         }
         body = below;
     }
-    let Some(field) = form.current_field(language) else {
+    let Some(field) = form.current_field(locale) else {
         return;
     };
     let (above, below) = split_top(body, 30.0);
@@ -319,9 +288,8 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
             };
             show_choices(c, below, choices, chosen);
         }
-        FieldKind::Number => keypad::show(c, below, KeypadKind::Amount),
+        FieldKind::Number | FieldKind::Amount => keypad::show(c, below, KeypadKind::Amount),
         FieldKind::AmountOrPercent => keypad::show(c, below, KeypadKind::AmountOrPercent),
-        FieldKind::Secret | FieldKind::Count => keypad::show(c, below, KeypadKind::Digits),
         FieldKind::Text => keypad::show_keyboard(c, below),
     }
 }
@@ -329,36 +297,25 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
 /// Returns text that describes the subject of the form.
 fn form_description(c: &Canvas<'_>, form: &Form) -> Option<String> {
     match &form.kind {
-        FormKind::Approval { command } => {
-            let request = c
-                .model
-                .approval_requests()
-                .iter()
-                .find(|request| request.command == command.name());
-            let details = request
-                .map(|request| request.summary.clone())
-                .unwrap_or_default();
-            Some(format!("{details}. {}", c.localize("ask-approval-help")))
+        FormKind::PriceReason { line, typed } => {
+            let line = c.model.cart()?.line(*line)?;
+            let (item, old) = (line.description.as_str(), c.format_total(line.unit_price));
+            let (id, value) = match typed.strip_suffix('%') {
+                Some(percent) => (
+                    "price-change-percent",
+                    c.model.locale().format_decimal(percent),
+                ),
+                None => (
+                    "price-change-new",
+                    c.format_total(Money::parse(typed, line.unit_price.currency()).ok()?),
+                ),
+            };
+            Some(c.localize_with_args(id, &[("item", item), ("old", &old), ("value", &value)]))
         }
-        FormKind::RemoteApproval { about: details, .. }
-        | FormKind::ResolveException(api::OpenException { details, .. }) => Some(details.clone()),
-        // The keypad needs this space once the manager has accepted the risk.
-        FormKind::ContinueWithoutLanes if form.values.is_empty() => {
-            let view = c.model.view.as_ref()?;
-            let names = view.status.awaited_lane_names().join(", ");
-            let limit = c.format_total(view.daily_risk_limit);
-            let args = [("names", names.as_str()), ("limit", limit.as_str())];
-            Some(if names.is_empty() {
-                c.localize("told-not-waiting").to_owned()
-            } else {
-                c.localize_with_args("ask-continue-risk", &args)
-            })
-        }
-        FormKind::CloseWindow => Some(c.localize("ask-close-window-help").to_owned()),
+        FormKind::CloseWindow => Some(c.localize("prompt-close-window-help").to_owned()),
         FormKind::Quantity { line }
         | FormKind::QuantityReason { line, .. }
         | FormKind::Price { line }
-        | FormKind::PriceReason { line, .. }
         | FormKind::Tax { line, .. }
         | FormKind::Note { line: Some(line) } => {
             let lines = c.model.lines();
@@ -373,7 +330,7 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
     let text = c.localize(list.kind.title_id());
     let mut body = show_title(c, rect, text);
     if list.kind.is_search() && c.model.by_touch {
-        let (above, below) = split_bottom(body, 250.0);
+        let (above, below) = split_bottom(body, 5.0 * ROW_HEIGHT);
         keypad::show_keyboard(c, below);
         body = above;
     }
@@ -384,7 +341,7 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
             "nothing-found"
         };
         let text = if list.kind.is_search() && c.model.entry.is_empty() {
-            "ask-words"
+            "prompt-search"
         } else {
             id
         };
@@ -399,16 +356,10 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
         return;
     }
     let fit = (body.height() / ROW_HEIGHT).floor().max(1.0) as usize;
-    let span = |row: &ListRow| {
-        let is_long =
-            list.kind == ListKind::Status && row.detail.chars().count() > DETAIL_CHARS_MAX;
-        (1 + usize::from(is_long)).min(fit)
-    };
-    let spans: Vec<usize> = list.rows.iter().map(span).collect();
-    if spans.iter().sum::<usize>() > fit {
+    if list.rows.len() > fit {
         let keys;
         (body, keys) = split_right(body, ROW_HEIGHT);
-        let (up, down) = if fit < 6 {
+        let (up, down) = if fit < 5 {
             (Action::Up, Action::Down)
         } else {
             (Action::PageUp, Action::PageDown)
@@ -421,23 +372,26 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
             }
         }
     }
-    let last = list.selected.min(spans.len() - 1);
-    let shows_selection = |first: &usize| spans[*first..=last].iter().sum::<usize>() <= fit;
-    let first = (0..last).find(shows_selection).unwrap_or(last);
-    let mut used = 0;
-    for (i, row) in list.rows.iter().enumerate().skip(first) {
-        let top = body.top() + used as f32 * ROW_HEIGHT;
-        used += spans[i];
-        if used > fit {
-            break;
-        }
-        let size = vec2(body.width(), spans[i] as f32 * ROW_HEIGHT - 4.0);
+    let first = (list.selected.min(list.rows.len() - 1) + 1).saturating_sub(fit);
+    let height = |rows: usize| rows as f32 * ROW_HEIGHT;
+    let viewport = body.with_max_y(body.top() + height(fit));
+    super::scroll::indicator(c, viewport, height(first), height(list.rows.len()));
+    for (i, row) in list.rows.iter().enumerate().skip(first).take(fit) {
+        let top = body.top() + (i - first) as f32 * ROW_HEIGHT;
+        let size = vec2(body.width(), ROW_HEIGHT - 4.0);
         let place = Rect::from_min_size(pos2(body.left(), top), size);
-        show_row(c, place, row, i, i == list.selected);
+        let is_numbered = !list.kind.is_search() && row.action != RowAction::Nothing;
+        show_row(c, place, row, (i, is_numbered), i == list.selected);
     }
 }
 
-fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &ListRow, place: usize, chosen: bool) {
+fn show_row(
+    c: &mut Canvas<'_>,
+    rect: Rect,
+    row: &ListRow,
+    (place, is_numbered): (usize, bool),
+    chosen: bool,
+) {
     let can_pick = row.action != RowAction::Nothing;
     let edge = if chosen && can_pick {
         c.palette.accent
@@ -465,20 +419,24 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &ListRow, place: usize, chosen:
             c.out.push(Message::Pick(place));
         }
     }
-    let inner = rect.shrink2(vec2(theme::SPACE_S, 2.0));
+    let mut inner = rect.shrink2(vec2(theme::SPACE_S, 2.0));
+    if is_numbered {
+        let number = c.draw_shortcut_hint(rect, &(place + 1).to_string(), c.palette.text_muted);
+        inner.max.x = number.left() - theme::SPACE_M;
+    }
     let mut text_rect = inner;
     if matches!(row.action, RowAction::Sell(_)) {
         let picture = Rect::from_center_size(
             pos2(inner.left() + 18.0, inner.center().y),
             vec2(34.0, 34.0),
         );
-        c.draw_item_image(picture, &row.title);
+        c.draw_item_image(picture, &row.title, &row.detail);
         text_rect = inner.with_min_x(picture.right() + theme::SPACE_S);
     }
     if !row.amount.is_empty() {
         let amount;
         (text_rect, amount) = split_right(text_rect, 120.0);
-        let text = c.model.language().format_decimal(&row.amount);
+        let text = c.model.locale().format_value(&row.amount);
         let font = theme::bold_font(theme::FONT_SIZE_BODY);
         c.draw_text_right(amount, &text, font, c.palette.text);
     }
@@ -514,7 +472,7 @@ fn show_row_text(c: &mut Canvas<'_>, rect: Rect, row: &ListRow) {
 /// tenders and buttons for the other receipt actions.
 fn show_receipt(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
     let receipt = &selection.found.receipt;
-    let day = c.model.language().format_date(&receipt.day.to_string());
+    let day = c.model.locale().format_date(receipt.day);
     let title = c.localize_with_args("receipt-of", &[("receipt", &receipt.id), ("day", &day)]);
     let body = show_title(c, rect, &title);
     let (lines, keys) = split_bottom(body, 58.0);
@@ -530,16 +488,17 @@ fn show_receipt(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
             c.out.push(Message::Do(action));
         }
     }
-    let kind = if selection.quantities.is_empty() {
-        ButtonKind::Plain
-    } else {
-        ButtonKind::Card
-    };
     for (i, (place, (reason, _))) in grid_cells(keys, RETURN_REASONS.len(), 1)
         .zip(RETURN_REASONS)
         .enumerate()
     {
         let label = c.localize(reason);
+        let is_default = i == selection.reason && !selection.quantities.is_empty();
+        let kind = if is_default {
+            ButtonKind::Refund
+        } else {
+            ButtonKind::Plain
+        };
         if c.button(place, &Button::new(label).kind(kind)) {
             c.out.push(Message::ReturnItems(i));
         }
@@ -606,10 +565,23 @@ fn show_receipt_line(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection
             c.localize_with_args("returned-of", &[("count", &count), ("left", &left)])
         }
     };
-    let (name, side) = split_right(rect.shrink2(vec2(theme::SPACE_S, 2.0)), 92.0);
+    let number = c.draw_shortcut_hint(rect, &(place + 1).to_string(), c.palette.text_muted);
+    let (name, side) = split_right(
+        rect.shrink2(vec2(theme::SPACE_S, 2.0))
+            .with_max_x(number.left() - theme::SPACE_S),
+        84.0,
+    );
     let font = theme::bold_font(theme::FONT_SIZE_BODY);
-    let numbered = format!("{}  {}", place + 1, line.description);
-    c.draw_decorative_text(name, Align2::LEFT_CENTER, &numbered, &font, color, 2);
+    let sold = match line.quantity.pieces() {
+        Some(1) => line.description.clone(),
+        Some(pieces) => format!("{pieces} × {}", line.description),
+        None => format!(
+            "{} {}",
+            c.model.locale().format_decimal(line.quantity),
+            line.description
+        ),
+    };
+    c.draw_paragraph(name, Align2::LEFT_CENTER, &sold, font.clone(), color, 2);
     c.draw_paragraph(side, Align2::RIGHT_CENTER, &text, font, color, 2);
 }
 
@@ -652,69 +624,6 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelecti
 }
 
 /// Returns the localized name of a tender type.
-pub fn tender_name(c: &Canvas<'_>, kind: &str) -> &'static str {
-    model::localize_tender_kind(kind, c.model.language()).unwrap_or_default()
-}
-
-/// Draws scrollable text, laid out as it is printed.
-fn show_text(c: &mut Canvas<'_>, rect: Rect, text: &str) {
-    c.draw_surface(rect);
-    c.announce("paper", rect, text, egui::accesskit::Live::Off);
-    let inner = rect.shrink(theme::SPACE_M);
-    let painter = c.ui.painter().with_clip_rect(inner);
-    let galley = painter.layout_no_wrap(text.to_owned(), theme::mono_font(14.0), c.palette.text);
-    let hidden = (galley.size().y - inner.height()).max(0.0);
-    let by = c.scroll_delta(inner);
-    if by.abs() > 0.0 {
-        c.out.push(Message::Scroll(-by));
-    }
-    let top = inner.top() - c.model.scroll_offset.min(hidden);
-    painter.galley(pos2(inner.left(), top), galley, c.palette.text);
-}
-
-/// Standard editing and navigation keys, which the help screen omits.
-const STANDARD_KEYS: [Action; 8] = [
-    Action::Up,
-    Action::Down,
-    Action::PageUp,
-    Action::PageDown,
-    Action::First,
-    Action::Last,
-    Action::Erase,
-    Action::Clear,
-];
-
-/// Draws the keyboard reference, which explains what each key does on its own and what it does after digits
-/// have been typed.
-fn show_help(c: &mut Canvas<'_>, rect: Rect) {
-    let words = c.localize("do-help");
-    let body = show_title(c, rect, words);
-    let is_listed = |row: &&CommandInfo| row.key.is_some() && !STANDARD_KEYS.contains(&row.action);
-    let rows: Vec<_> = COMMANDS.iter().filter(is_listed).collect();
-    let high = rows.len().div_ceil(2);
-    for (place, row) in grid_cells(body, 2, high).zip(rows) {
-        let key = row.key.map(|key| key.name()).unwrap_or_default();
-        let at = place.with_max_x(place.left() + 74.0);
-        let small = theme::FONT_SIZE_SMALL;
-        c.draw_text_left(at, &key, theme::bold_font(small), c.palette.accent_text);
-        let words = place.with_min_x(at.right());
-        let (name, more) = match row.help_id {
-            Some(_) => words.split_top_bottom_at_fraction(0.5),
-            None => (words, words),
-        };
-        c.draw_text_left(
-            name,
-            c.localize(row.label_id),
-            theme::bold_font(small),
-            c.palette.text,
-        );
-        if let Some(digits) = row.help_id {
-            c.draw_text_left(
-                more,
-                c.localize(digits),
-                theme::text(13.0),
-                c.palette.text_muted,
-            );
-        }
-    }
+pub fn tender_name<'k>(c: &Canvas<'_>, kind: &'k str) -> &'k str {
+    model::localize_tender_kind(kind, c.model.locale()).unwrap_or_default()
 }

@@ -1,13 +1,13 @@
-//! The payment screen: the tenders so far, each with a void button, and the card terminal's status.
+//! The payment screen: the tenders so far, each with a void button, next to the keypad for cash.
 
-use egui::{Align2, Rect, pos2, vec2};
+use egui::{Rect, pos2, vec2};
 use lucide_icons::Icon;
 use model::Tender;
 
-use super::canvas::{Button, ButtonKind, Canvas};
+use super::canvas::{Button, Canvas};
 use super::cart::show_void_button;
 use super::keypad::{self, KeypadKind};
-use super::layout::{grid_cells, split_bottom, split_right, split_top};
+use super::layout::{split_bottom, split_right, split_top};
 use super::panel::tender_name;
 use crate::commands::Action;
 use crate::message::{Message, VoidTarget};
@@ -17,8 +17,8 @@ const TENDER_HEIGHT: f32 = 52.0;
 const TENDERS_SHOWN: usize = 4;
 
 pub fn show(c: &mut Canvas<'_>, rect: Rect) {
-    if c.model.pending_card_request().is_some() {
-        return show_card_request(c, rect);
+    if let Some(open) = c.model.pending_card_request() {
+        return super::payment_panels::show_card_request(c, rect, open);
     }
     let (top, body) = split_top(rect, 50.0);
     let due = c
@@ -33,10 +33,15 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         c.localize("to-pay")
     };
     let text = format!("{text} {due}");
-    c.draw_text_left(top, &text, theme::bold_font(34.0), c.palette.text);
+    c.draw_text_left(
+        top.with_max_x(top.right() - 126.0),
+        &text,
+        theme::bold_font(34.0),
+        c.palette.text,
+    );
     let back =
         Rect::from_min_max(pos2(top.right() - 118.0, top.top()), top.max).shrink2(vec2(0.0, 3.0));
-    let label = c.localize("do-back");
+    let label = c.localize("action-back");
     if c.button(back, &Button::new(label).icon(Icon::ArrowLeft)) {
         c.out.push(Message::Do(Action::Back));
     }
@@ -72,8 +77,10 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
 
 /// Draws a tender with a × button that voids it.
 fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
-    let is_card = matches!(tender, Tender::Card { .. });
-    let (fill, text_color) = if is_card {
+    let is_card = tender.rule_kind() == "card";
+    let (fill, text_color) = if tender.amount().is_negative() {
+        (c.palette.refund_bg, c.palette.refund_text)
+    } else if is_card {
         (c.palette.accent_bg, c.palette.accent_text)
     } else {
         (c.palette.money_bg, c.palette.money)
@@ -92,6 +99,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
             };
             format!("{brand} {digits} {later}")
         }
+        Tender::ForeignCash { given, .. } => c.format_total(*given),
         Tender::GiftCard { balance, .. } => {
             let balance = c.format_total(*balance);
             c.localize_with_args("left-on-card", &[("amount", &balance)])
@@ -125,68 +133,4 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         );
     }
     show_void_button(c, cross, name, VoidTarget::Tender(number));
-}
-
-/// Draws the pending card request and the buttons to cancel or abandon it.
-fn show_card_request(c: &mut Canvas<'_>, rect: Rect) {
-    let Some(open) = c.model.pending_card_request().cloned() else {
-        return;
-    };
-    let (body, keys) = split_bottom(rect, 74.0);
-    c.draw_frame(
-        body,
-        c.palette.accent_bg,
-        c.palette.accent,
-        theme::FOCUS_RING_WIDTH,
-    );
-    let inner = body.shrink(theme::SPACE_XL);
-    let (above, below) = split_top(inner, 96.0);
-    let icon = above.with_max_x(above.left() + 76.0);
-    c.draw_icon(icon, Icon::CreditCard, 64.0, c.palette.accent_text);
-    let amount = c.format_total(open.request.operation.amount());
-    let at = above.with_min_x(icon.right() + theme::SPACE_L);
-    c.draw_text_left(
-        at,
-        &amount,
-        theme::bold_font(theme::FONT_SIZE_TOTAL),
-        c.palette.text,
-    );
-    let text = match (&open.unknown_reason, open.canceled) {
-        (Some(doubt), _) => {
-            let hint = c.localize("card-doubt");
-            format!("{doubt} {hint}")
-        }
-        (None, true) => c.localize("card-cancelling").to_owned(),
-        (None, false) => {
-            let prompt = c
-                .model
-                .view
-                .as_ref()
-                .and_then(|view| view.terminal_prompt.clone());
-            prompt.unwrap_or_else(|| c.localize("card-waiting").to_owned())
-        }
-    };
-    let font = theme::bold_font(theme::FONT_SIZE_LARGE);
-    c.draw_paragraph(
-        below,
-        Align2::LEFT_TOP,
-        &text,
-        font,
-        c.palette.accent_text,
-        4,
-    );
-    let places: Vec<Rect> = grid_cells(keys, 2, 1).collect();
-    let label = c.localize("do-cancel-card");
-    if c.button(places[0], &Button::new(label).key("Esc").size(18.0)) {
-        c.out.push(Message::Do(Action::CancelCard));
-    }
-    let label = c.localize("do-leave-card");
-    let kind = if open.unknown_reason.is_some() {
-        ButtonKind::Card
-    } else {
-        ButtonKind::Plain
-    };
-    if c.button(places[1], &Button::new(label).size(18.0).kind(kind)) {
-        c.out.push(Message::Do(Action::AbandonCardPayment));
-    }
 }

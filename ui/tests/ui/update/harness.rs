@@ -6,9 +6,12 @@
 //! - `{10001}` is the barcode of item 10001.
 //! - `~` is a space.
 //! - `!NoSale` triggers the named action through its key or menu.
+//! - `[save]` touches the control of a sheet that has this id or label, and `[name=Eva]` fills in a field.
 //! - `@hold` makes the lane defer its responses, and `@release` delivers them.
 //! - `@cut` cuts the lane off from the quorum.
 //! - `@waiting` makes the store wait for another lane.
+//! - `@request` adds an approval request from another lane, `@printer` attaches a printer, and `@later` lets 20
+//!   seconds pass.
 
 use expect_test::Expect;
 use model::{Command, ItemCommand};
@@ -16,6 +19,7 @@ use ui::commands::{Action, COMMANDS, Menu, command_info};
 use ui::keys::{KeyInput, message_for_input};
 use ui::message::{Effect, Message, Sound};
 use ui::panel::Panel;
+use ui::payment::{MethodEntry, PaymentPanel};
 use ui::state::Model;
 use ui::update::update;
 
@@ -109,6 +113,11 @@ impl TestCheckout {
                     }
                 }),
                 "@waiting" => self.handle.update_state(|state| state.wait_for_lane_2()),
+                "@request" => self.handle.update_state(|state| state.add_peer_request(2)),
+                "@later" => self.dispatch(Message::Clock(self.model.clock_ms + 20_000)),
+                "@printer" => self
+                    .handle
+                    .update_state(support::FakeLaneState::attach_printer),
                 "@show" => self.handle.publish_view(),
                 _ => self.enter_token(token),
             }
@@ -126,6 +135,14 @@ impl TestCheckout {
     }
 
     pub fn enter_token(&mut self, token: &str) {
+        if let Some(step) = token.strip_prefix('[').and_then(|t| t.strip_suffix(']')) {
+            let messages = ui::sheet::script_messages(&self.model, &expand_token(step));
+            for message in messages.unwrap_or_else(|| panic!("no {token} in:\n{}", self.describe()))
+            {
+                self.dispatch(message);
+            }
+            return;
+        }
         if let Some(name) = token.strip_prefix('!') {
             let row = COMMANDS
                 .iter()
@@ -163,8 +180,10 @@ impl TestCheckout {
         }
         let opens = |menu| match menu {
             Menu::Line | Menu::More => Action::More,
+            Menu::Sale => Action::SaleOptions,
+            Menu::Manager => Action::Manager,
+            Menu::Display => Action::DisplaySettings,
             Menu::Drawer => Action::Drawer,
-            Menu::Day => Action::Day,
             Menu::Pay => Action::OtherTenders,
             Menu::Customer => Action::Customer,
             Menu::Returns => Action::Returns,
@@ -172,7 +191,12 @@ impl TestCheckout {
         match row.menus.first().copied() {
             Some(menu) => {
                 self.trigger(opens(menu));
-                let place = menu.entries().position(|of| of.action == action);
+                let place = match self.model.payment_panel() {
+                    Some(PaymentPanel::Methods { entries, .. }) => {
+                        entries.iter().position(|of| *of == MethodEntry::Do(action))
+                    }
+                    _ => menu.entries().position(|of| of.action == action),
+                };
                 self.enter_token(
                     &(place.expect("the action is listed in its menu") + 1).to_string(),
                 );
@@ -186,7 +210,7 @@ impl TestCheckout {
     fn describe_screen(&self) -> String {
         match self.model.panels.last() {
             Some(Panel::Form(form)) => {
-                let field = form.current_field(self.model.language());
+                let field = form.current_field(self.model.locale());
                 let label = field.map_or_else(String::new, |field| field.label);
                 format!("{}?", label.trim_end_matches('?'))
             }
@@ -194,15 +218,29 @@ impl TestCheckout {
                 let rows: Vec<&str> = list.rows.iter().map(|row| row.title.as_str()).collect();
                 format!("{:?}: {}", list.kind, rows.join(", "))
             }
+            Some(Panel::Payment(panel)) => match panel {
+                PaymentPanel::Methods { entries, .. } => {
+                    let labels = entries.iter().map(|entry| entry.label(&self.model));
+                    format!("methods: {}", Vec::from_iter(labels).join(", "))
+                }
+                PaymentPanel::Number { action, .. } => format!("{action:?} number?"),
+                PaymentPanel::Amount { with, .. } => format!("{} amount?", with.kind()),
+                PaymentPanel::Confirm { warning, attempt } => {
+                    format!("{warning:?}: {} {}?", attempt.kind(), attempt.money())
+                }
+                PaymentPanel::Standalone { attempt } => format!("terminal {}?", attempt.money()),
+                PaymentPanel::Declined { amount, .. } => format!("declined {amount}"),
+            },
             Some(Panel::Menu(menu)) => format!("{menu:?} menu"),
             Some(Panel::Receipt(of)) => {
                 format!("receipt {}, back {:?}", of.found.receipt.id, of.quantities)
             }
-            Some(Panel::Text { title, .. }) => format!("text {title}"),
-            Some(Panel::Code { code, .. }) => format!("code {code}"),
             Some(Panel::Calibration { width }) => format!("frame of {width}"),
-            Some(Panel::Help) => "help".to_owned(),
-            None => format!("{:?}", self.model.screen_state()),
+            Some(Panel::Pin(_)) => format!("PIN of a {:?}?", self.model.required_pin_role()),
+            None => match self.model.sheet() {
+                Some(sheet) => sheet.describe(&self.model),
+                None => format!("{:?}", self.model.screen_state()),
+            },
         }
     }
 
@@ -222,7 +260,7 @@ impl TestCheckout {
             };
             lines.push(format!("{mark}{} {}", line.quantity, line.description));
         }
-        for refused in &model.refused_scans {
+        for refused in model.refused_scans() {
             lines.push(format!("not sold: {}", refused.code));
         }
         if let Some(due) = model.balance_due() {
@@ -242,8 +280,9 @@ impl TestCheckout {
         }
         for request in model.approval_requests() {
             lines.push(format!(
-                "asked: {}, {} ({})",
-                request.command, request.summary, request.reason
+                "asked: {} ({})",
+                ui::status::approval_subject(request, model.locale()),
+                request.reason
             ));
         }
         lines.join("\n") + "\n"

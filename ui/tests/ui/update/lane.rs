@@ -36,7 +36,7 @@ fn a_badge_signs_in_unlocks_and_approves() {
     checkout.run_script(&format!(
         "{cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
     ));
-    assert!(checkout.model.locked);
+    assert!(checkout.model.is_locked());
     checkout.run_script(&format!(
         "{cashier} <Enter> 2 <F6> 1 <Enter> {supervisor} <Enter>"
     ));
@@ -204,12 +204,7 @@ fn a_card_payment_completes_when_the_terminal_approves() {
         .handle
         .update_state(|state| state.answer_card(false));
     checkout.poll_lane();
-    let notice_text = checkout
-        .model
-        .notice
-        .as_ref()
-        .map(|notice| notice.message.clone());
-    assert_eq!(notice_text.as_deref(), Some("Declined: declined"));
+    assert!(checkout.describe().starts_with("declined 2.85"));
     checkout.run_script("<F11>");
     checkout
         .handle

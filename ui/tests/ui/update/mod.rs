@@ -1,9 +1,15 @@
 //! Data-driven tests for `update`. Each test specifies the cashier's input and the expected state of the
 //! model. See `harness` for the script syntax.
 
+mod day;
 mod harness;
+mod items;
 mod lane;
+mod payments;
 mod reachability;
+mod setup;
+mod sheets;
+mod staff;
 mod type_ahead;
 
 use expect_test::{Expect, expect};
@@ -146,17 +152,16 @@ fn refused_scans_stay_until_they_are_handled() {
     check(
         "777 <Enter> {10001} <Enter> <F12>",
         expect![[r#"
-        Sale
+        Paying
         > 1 Whole wheat bread 500 g
         not sold: 777
         due 2.85
-        Refused: 1 scan was not added. Press again to pay anyway.
     "#]],
     );
     check(
         "777 <Enter> {10001} <Enter> <F12> <F12>",
         expect![[r#"
-        Paying
+        RefusedScans: cash 2.85?
         > 1 Whole wheat bread 500 g
         not sold: 777
         due 2.85
@@ -175,6 +180,7 @@ fn refused_scans_stay_until_they_are_handled() {
         expect![[r#"
         Sale
         not sold: milkk
+        due 0.00
     "#]],
     );
     check(
@@ -483,11 +489,10 @@ fn a_price_override_requires_a_reason_and_permission() {
     check(
         "{10001} <Enter> 2,00 <F6> 2 <Enter>",
         expect![[r#"
-        Approver's employee ID?
+        PIN of a Supervisor?
         > 1 Whole wheat bread 500 g
         due 2.85
-        Refused: That needs a supervisor.
-        asked: override-price, Whole wheat bread 500 g: 2.00 instead of 2.79 (Damaged or short-dated)
+        asked: Price override · Whole wheat bread 500 g · −$0.80 (Damaged or short-dated)
     "#]],
     );
     check(
@@ -496,16 +501,17 @@ fn a_price_override_requires_a_reason_and_permission() {
         Sale
         > 1 Whole wheat bread 500 g
         due 2.05
+        Info: Sam Ortega approved.
     "#]],
     );
     check(
         "{10001} <Enter> 2,00 <F6> 2 <Enter> 201 <Enter> 3333 <Enter>",
         expect![[r#"
-        Approver's employee ID?
+        PIN of a Supervisor?
         > 1 Whole wheat bread 500 g
         due 2.85
         Refused: That employee ID and PIN do not match.
-        asked: override-price, Whole wheat bread 500 g: 2.00 instead of 2.79 (Damaged or short-dated)
+        asked: Price override · Whole wheat bread 500 g · −$0.80 (Damaged or short-dated)
     "#]],
     );
     // Scanning another item does not withdraw the approval request.
@@ -516,17 +522,17 @@ fn a_price_override_requires_a_reason_and_permission() {
         1 Whole wheat bread 500 g
         > 1 Milk 1 l
         due 3.96
-        asked: override-price, Whole wheat bread 500 g: 2.00 instead of 2.79 (Damaged or short-dated)
+        asked: Price override · Whole wheat bread 500 g · −$0.80 (Damaged or short-dated)
     "#]],
     );
     check(
-        "{10001} <Enter> 2,00 <F6> 2 <Enter> {10002} <Enter> !Approvals <Enter> 201 <Enter> 2222 <Enter>",
+        "{10001} <Enter> 2,00 <F6> 2 <Enter> {10002} <Enter> !Approvals 201 <Enter> 2222 <Enter>",
         expect![[r#"
         Sale
-        1 Whole wheat bread 500 g
-        > 1 Milk 1 l
+        > 1 Whole wheat bread 500 g
+        1 Milk 1 l
         due 3.16
-        Info: Approved.
+        Info: Sam Ortega approved.
     "#]],
     );
     check(
@@ -683,7 +689,7 @@ fn cash_is_taken_exactly_or_with_change() {
         Paying
         > 1 Whole wheat bread 500 g
         due 2.85
-        Info: Refund $1.00
+        Info: Refund $1.00 (Cash)
     "#]],
     );
     check(
@@ -697,10 +703,9 @@ fn cash_is_taken_exactly_or_with_change() {
     check(
         "{10001} <Enter> <F12> 3000 <Enter>",
         expect![[r#"
-        Paying
+        LargeCash: cash 3000.00?
         > 1 Whole wheat bread 500 g
         due 2.85
-        Info: $3000.00 for $2.85?
     "#]],
     );
     check(
@@ -766,8 +771,10 @@ fn payment_waits_for_earlier_scans() {
     check(
         "@hold {10001} <Enter> {10002} <Enter> <F12> <F12> @release",
         expect![[r#"
-        ChangeDue
-        receipt 1-000001, change 0.00
+        TotalChanged: cash 3.96?
+        1 Whole wheat bread 500 g
+        > 1 Milk 1 l
+        due 3.96
     "#]],
     );
 }
@@ -875,10 +882,9 @@ fn customers_are_found_by_name_and_number() {
     check(
         "<F5> eva <Enter> <F5>",
         expect![[r#"
-        Customer menu
-        due 0.00
-        Info: Customer: Eva Lind
-    "#]],
+            Customer menu
+            due 0.00
+        "#]],
     );
 }
 
@@ -887,7 +893,7 @@ fn items_are_found_by_name() {
     check(
         "milk",
         expect![[r#"
-        Items { quantity: None, auto_opened: true }: Milk 1 l
+        Items { purpose: Sell, quantity: None, auto_opened: true }: Milk 1 l
         typed milk
     "#]],
     );
@@ -935,7 +941,7 @@ fn items_are_found_by_name() {
     check(
         "<F2> nothing <Enter>",
         expect![[r#"
-        Items { quantity: None, auto_opened: false }: 
+        Items { purpose: Sell, quantity: None, auto_opened: false }: 
         typed nothing
     "#]],
     );
@@ -975,7 +981,6 @@ fn sales_can_be_suspended() {
         "{10001} <Enter> <F7> {10002} <Enter> <F7> <F7>",
         expect![[r#"
         SuspendedSales: S1-1, S1-2
-        Info: On hold as S1-2
     "#]],
     );
 }
@@ -994,11 +999,15 @@ fn items_can_be_returned_with_a_receipt() {
         receipt 1-000001, back {2: 1000}
     "#]],
     );
-    check(
-        "{10001} <Enter> 2*{10002} <Enter> <F12> <F12> !LastReceipt 2 <Enter> <Enter>",
-        expect![[r#"
-            Reason?
-        "#]],
+    // Enter returns the selection with the highlighted reason.
+    let mut checkout = TestCheckout::with_supervisor();
+    checkout.run_script(
+        "2*{10002} <Enter> <F12> <F12> !LastReceipt 1 <Enter> @hold <Right> <Right> <Enter>",
+    );
+    let sent = checkout.model.in_flight.as_ref();
+    assert_eq!(
+        sent.and_then(|sent| sent.command.reason()),
+        Some("Defective")
     );
     check(
         "{10001} <Enter> 2*{10002} <Enter> <F12> <F12> !LastReceipt <Enter>",
@@ -1018,12 +1027,9 @@ fn items_can_be_returned_with_a_receipt() {
 
 #[test]
 fn panels_open_and_close_one_step_at_a_time() {
-    check(
-        "<F1>",
-        expect![[r#"
-        help
-    "#]],
-    );
+    let mut help = TestCheckout::with_cashier();
+    help.run_script("<F1>");
+    assert!(help.describe().starts_with("# Shortcuts\n"));
     check(
         "<F1> <F1>",
         expect![[r#"
@@ -1057,15 +1063,19 @@ fn panels_open_and_close_one_step_at_a_time() {
     "#]],
     );
     check(
-        "!PayIn 5 <Enter>",
+        "{10001} <Enter> !Tax <Enter>",
         expect![[r#"
             Reason?
+            > 1 Whole wheat bread 500 g
+            due 2.85
         "#]],
     );
     check(
-        "!PayIn 5 <Enter> <Esc>",
+        "{10001} <Enter> !Tax <Enter> <Esc>",
         expect![[r#"
-            Amount?
+            Tax category?
+            > 1 Whole wheat bread 500 g
+            due 2.85
         "#]],
     );
     check(
@@ -1093,7 +1103,7 @@ fn locking_the_lane_keeps_the_sale() {
         Locked
         > 1 Whole wheat bread 500 g
         due 2.85
-        Refused: That employee ID and PIN do not match.
+        Refused: This register is locked.
     "#]],
     );
     check(
@@ -1121,10 +1131,9 @@ fn coupons_and_tenders_change_the_price() {
     check(
         "{10014} <Enter> <F12> <F12>",
         expect![[r#"
-            Paying
+            TotalChanged: cash 1.46?
             > 1 Dish soap 500 ml
             due 1.46
-            Refused: The total in cash is 1.46, but the customer was told 2.00.
         "#]],
     );
     check(
@@ -1152,50 +1161,5 @@ fn signing_out_is_refused_while_a_sale_is_open() {
         due 2.85
         Refused: A sale is open.
     "#]],
-    );
-}
-
-#[test]
-fn a_new_store_can_sell_right_after_setup() {
-    check_script_on(
-        TestCheckout::before_setup(),
-        "",
-        &expect![[r#"
-        Language?
-    "#]],
-    );
-    check_script_on(
-        TestCheckout::before_setup(),
-        "2 <Enter>",
-        &expect![[r#"
-            Diese Kasse einrichten?
-        "#]],
-    );
-    check_script_on(
-        TestCheckout::before_setup(),
-        "1 <Enter> 1 <Enter> Corner <Enter> 1 <Enter> 8,25 <Enter> Ann <Enter> 12 <Enter>",
-        &expect![[r#"
-            Choose a PIN of 4 to 8 digits?
-            Refused: That entry is not valid here.
-        "#]],
-    );
-    check_script_on(
-        TestCheckout::before_setup(),
-        &format!(
-            "{} 777 <Enter> !AddItem Honey <Enter> 4.50 <Enter> <Enter>",
-            reachability::SETUP_SCRIPT
-        ),
-        &expect![[r#"
-            Sale
-            > 1 Honey
-            due 4.87
-        "#]],
-    );
-    check_script_on(
-        TestCheckout::before_setup(),
-        "1 <Enter> 1 <Enter> Corner <Enter> <Esc> <Esc> <Esc> <Esc> <Esc>",
-        &expect![[r#"
-            Language?
-        "#]],
     );
 }

@@ -10,12 +10,24 @@ use ui::commands::COMMANDS;
 use super::harness::TestCheckout;
 
 /// The commands and queries that are available only through the API, each with the reason.
-const API_ONLY: &[(&str, &str)] = &[];
+const API_ONLY: &[(&str, &str)] = &[(
+    "return",
+    "the window sends `return-lines`, which needs one approval for all lines",
+)];
 
 /// The script that sends each command.
 const COMMAND_SCRIPTS: &[(&str, &str)] = &[
     ("sign-in", ""),
     ("sign-out", "!SignOut"),
+    ("lock", "!Lock"),
+    (
+        "begin-manager-access",
+        "!Employees 401 <Enter> 4444 <Enter>",
+    ),
+    (
+        "end-manager-access",
+        "!Employees 401 <Enter> 4444 <Enter> <Esc> <Esc> <Esc>",
+    ),
     ("open-cart", "!Reference PO-17 <Enter>"),
     ("scan", "4011 <Enter>"),
     ("sell", "{10016} <Enter> 4,00 <Enter>"),
@@ -47,36 +59,47 @@ const COMMAND_SCRIPTS: &[(&str, &str)] = &[
     ("open-day", "!OpenDay"),
     (
         "confirm-date",
-        "!ConfirmDate 27.11.2026 <Enter> 9.30 <Enter>",
+        "!ConfirmDate 2026-11-27 <Enter> 9.30 <Enter>",
     ),
-    ("close-day", "!CloseDay 1 <Enter>"),
-    ("close-store", "!CloseStore 1 <Enter>"),
+    (
+        "close-day",
+        "!EndOfDay [continue] [review] [commit] [close-day]",
+    ),
+    (
+        "close-store",
+        "!EndOfDay [continue] [review] [commit] [close-day] [continue] [close-store]",
+    ),
     ("open-drawer", "!OpenDrawer 100 <Enter>"),
     ("assign-drawer", "!AssignDrawer 101 <Enter>"),
     ("no-sale", "!NoSale <Enter>"),
     ("cash-drop", "!CashDrop 50 <Enter>"),
-    ("pay-in", "!PayIn 5 <Enter> <Enter>"),
-    ("pay-out", "!PayOut 5 <Enter> <Enter>"),
+    ("pay-in", "!PayIn 5 <Enter> <Right> <Enter> <Enter>"),
+    ("pay-out", "!PayOut 5 <Enter> <Right> <Enter> <Enter>"),
+    ("count-drawer", "!CountDrawer 1 [review] [commit]"),
     (
-        "count-drawer",
-        "!CountDrawer 1 <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter>",
+        "report-z",
+        "!EndOfDay [continue] [review] [commit] [close-day]",
     ),
-    ("report-z", "!ReportZ 1 <Enter>"),
     (
-        "return",
+        "return-lines",
         "{10001} <Enter> <F12> <F12> !LastReceipt <Enter> <Enter>",
     ),
     (
         "return-unreceipted",
-        "!ReturnWithoutReceipt 4011 <Enter> <Enter> <Enter> 1 <Enter>",
+        "!ReturnWithoutReceipt 4011 <Enter> <Enter> <Right> <Enter> <Enter>",
     ),
     ("bottle-return", "!BottleReturn {10005} <Enter>"),
-    ("override-refund-method", "!RefundToOtherTender <Enter>"),
+    (
+        "override-refund-method",
+        "!BottleReturn {10005} <Enter> !RefundToOtherTender <Enter>",
+    ),
     (
         "void-receipt",
         "{10001} <Enter> <F12> <F12> !VoidReceipt 1 <Enter>",
     ),
     ("tender", "{10001} <Enter> <F11>"),
+    ("record-refused-scan", "777 <Enter>"),
+    ("dismiss-scan", "777 <Enter> !VoidLast"),
     ("void-tender", "{10001} <Enter> 1 <F12> !VoidLast"),
     ("discount", "{10001} <Enter> 10% <F6> <Enter>"),
     (
@@ -88,8 +111,9 @@ const COMMAND_SCRIPTS: &[(&str, &str)] = &[
     ("reprice", "{10001} <Enter> !Reprice"),
     (
         "stock",
-        "!Stock {10001} <Enter> 1 <Enter> 12 <Enter> <Enter>",
+        "!Stock [stock-receive] {10001} <Enter> 12 <Enter> [review] [commit]",
     ),
+    ("custom-amount", "4.50 !CustomAmount <Enter>"),
     (
         "create-customer",
         "<F5> !NewCustomer Ada <Enter> <Enter> <Enter>",
@@ -100,7 +124,7 @@ const COMMAND_SCRIPTS: &[(&str, &str)] = &[
     ),
     (
         "merge-customers",
-        "<F5> eva <Enter> !MergeCustomer 17 <Enter> 1 <Enter>",
+        "<F5> eva <Enter> !MergeCustomer lund <Down> <Enter> <Down> <Enter>",
     ),
     (
         "erase-customer",
@@ -119,10 +143,6 @@ const COMMAND_SCRIPTS: &[(&str, &str)] = &[
 /// sent as `scan`.
 const SENT_AS_SCAN: &str = "coupon";
 
-/// The setup script: language, new store, store name, country, owner's name, PIN and initial items.
-pub const SETUP_SCRIPT: &str =
-    "1 <Enter> 1 <Enter> Corner <Enter> 5 <Enter> Ann <Enter> 1234 <Enter> 1 <Enter>";
-
 /// The script that sends each query.
 const QUERY_SCRIPTS: &[(&str, &str)] = &[
     ("items", "milk"),
@@ -133,12 +153,24 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
     ("receipt", "1-000001 <F8>"),
     ("suspended-sales", "<F7>"),
     ("open-sales", "!TakeOver"),
+    ("refund-options", "!BottleReturn {10005} <Enter>"),
+    (
+        "set-payment-types",
+        "!PaymentTypes 401 <Enter> 4444 <Enter> [save]",
+    ),
     ("gift-card", "{10001} <Enter> !GiftCard G-1 <Enter>"),
     ("price", "4011 <F10>"),
     ("explain-price", "{10001} <Enter> !ExplainPrice"),
-    ("report-x", "!ReportX"),
+    ("report-x", "!Reports [report-tab-x]"),
+    ("store-sales", "!Reports"),
+    ("print-report", "@printer !Reports [print]"),
+    ("end-of-day", "!EndOfDay"),
     ("exceptions", "!Exceptions"),
-    ("settle", "!Exceptions <Enter> 1 <Enter>"),
+    (
+        "settle",
+        "!Exceptions <Enter> <Right> <Enter> <Enter> <Enter>",
+    ),
+    ("receipts", "!Receipts"),
     ("print", "{10001} <Enter> <F12> <F12> !Print"),
     (
         "email",
@@ -146,27 +178,71 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
     ),
     ("redirect-print-jobs", "!RedirectPrinting"),
     ("ask-approval", "{10001} <Enter> 2.50 <F6> <Enter>"),
+    ("approve", "@request !Approvals 201 <Enter> 2222 <Enter>"),
     (
-        "approve",
-        "{10001} <Enter> 2.50 <F6> <Enter> <Esc> !Approvals <Enter> 201 <Enter> 2222 <Enter>",
+        "decline",
+        "@request !Approvals !DeclineApproval 201 <Enter> 2222 <Enter>",
+    ),
+    (
+        "withdraw-approval",
+        "!Lock 101 <Enter> 1234 <Enter> {10001} <Enter> 2.50 <F6> <Enter> <Esc>",
+    ),
+    ("employees", "!Employees"),
+    (
+        "save-employee",
+        "!Employees 401 <Enter> 4444 <Enter> [employee-101] [save]",
+    ),
+    (
+        "new-recovery-code",
+        "!Employees 401 <Enter> 4444 <Enter> [recovery] [create]",
+    ),
+    (
+        "print-recovery-code",
+        "@printer !Employees 401 <Enter> 4444 <Enter> [recovery] [create] [print]",
+    ),
+    (
+        "recover-pin",
+        "!Lock !ForgotPin [code=AAAABBBBCCCCDDDD] [pin=7391] [pin-again=7391] [recover]",
     ),
     (
         "add-item",
-        "777 <Enter> !AddItem Honey <Enter> 4.50 <Enter> <Enter>",
+        "777 <Enter> !AddItem Honey <Enter> 4.50 <Enter>",
     ),
-    ("item-files", "!ImportItems"),
-    ("import-items", "!ImportItems <Enter>"),
-    ("invite", "!Invite"),
+    ("item", "!Stock [stock-count] {10001} <Enter>"),
+    (
+        "edit-item",
+        "4053 !EditItem 401 <Enter> 4444 <Enter> 0.69 <Enter>",
+    ),
+    ("unknown-codes", "!Items 401 <Enter> 4444 <Enter>"),
+    ("catalog-items", "!Items 401 <Enter> 4444 <Enter> milk"),
+    (
+        "set-tiles",
+        "!ArrangeTiles 401 <Enter> 4444 <Enter> {10001} <Enter> [save]",
+    ),
+    ("item-files", "!ImportItems 401 <Enter> 4444 <Enter>"),
+    (
+        "import-items",
+        "!ImportItems 401 <Enter> 4444 <Enter> [file-1]",
+    ),
+    ("invite", "!Invite 401 <Enter> 4444 <Enter>"),
+    ("devices", "!Devices 401 <Enter> 4444 <Enter>"),
     (
         "continue-without-lanes",
-        "@waiting !ContinueWithoutLanes 1 <Enter> 401 <Enter> 4444 <Enter>",
+        "@waiting !ContinueWithoutLanes 401 <Enter> 4444 <Enter>",
     ),
-    ("set-up", SETUP_SCRIPT),
+    ("store-details", "!StoreDetails 401 <Enter> 4444 <Enter>"),
     (
-        "join",
-        "1 <Enter> 2 <Enter> 4F7K-2MPX <Enter> Lane~2 <Enter>",
+        "save-store-details",
+        "!StoreDetails 401 <Enter> 4444 <Enter> [save]",
     ),
-    ("unlock", "!Lock 1234 <Enter>"),
+    (
+        "remove-sample-data",
+        "!StoreDetails 401 <Enter> 4444 <Enter> [remove-sample] [confirm-removal]",
+    ),
+    ("machine-time-zone", ""),
+    ("set-up", super::setup::CREATE_STORE),
+    ("join", "[join-store] [code=4F7K] [next]"),
+    ("activity", "@later <F9>"),
 ];
 
 #[test]
@@ -188,13 +264,16 @@ fn every_command_and_query_is_reachable() {
         };
         // Sign in with a role that is allowed to run the command. The approval scripts need a cashier,
         // because a higher role would not need approval.
-        let needs_cashier = matches!(*name, "approved" | "ask-approval" | "approve" | "unlock");
-        let is_setup = matches!(*name, "set-up" | "join");
+        let needs_cashier = matches!(*name, "approved" | "ask-approval");
+        let is_setup = matches!(*name, "machine-time-zone" | "set-up" | "join");
         let mut checkout = if is_setup {
             TestCheckout::before_setup()
         } else if needs_cashier {
             TestCheckout::with_cashier()
-        } else if matches!(*name, "exceptions" | "settle") {
+        } else if matches!(
+            *name,
+            "exceptions" | "settle" | "end-of-day" | "close-day" | "report-z" | "close-store"
+        ) {
             TestCheckout::with_manager()
         } else {
             TestCheckout::with_supervisor()
@@ -243,7 +322,7 @@ const KEYSTROKE_BUDGETS: &[(&str, &str, &str, usize)] = &[
     ("", "4011 !Submit", "scan", 5),
     ("{10001} <Enter>", "!SuspendOrResume !SuspendOrResume", "resume", 2),
     // The receipt and the returned item have already been scanned.
-    ("{10001} <Enter> {10002} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "!Submit !Submit", "return", 2),
+    ("{10001} <Enter> {10002} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "!Submit", "return-lines", 1),
     // A supervisor would then approve the price override by scanning a badge, which takes no keystrokes.
     ("{10001} <Enter>", "2.50 !Price !Submit", "ask-approval", 6),
     ("{10001} <Enter>", "!Customer eva !Submit", "set-customer", 5),

@@ -9,13 +9,13 @@ use super::harness::TestCheckout;
 #[rustfmt::skip]
 const CASES: &[(&str, &str)] = &[
     ("@hold {10001} <Enter> <F3> 3 <Enter> @release", "> 3 Whole wheat"),
-    ("@hold {10001} <Enter> <F12> 20 <Enter> @release", "change 17.15"),
+    ("@hold {10001} <Enter> <F12> 20 <Enter> @release <Enter>", "change 17.15"),
     ("{10001} <Enter> @hold 777 <Enter> 3 <F3> <F4> @release", "> 1 Whole wheat"),
     ("{10001} <Enter> @hold 20 <F12> 6* @release {10002} <Enter>", "> 6 Milk"),
     ("{10001} <Enter> <F6> <Enter> 10% <Enter> <Enter>", "due 2.57"),
     ("{10001} <Enter> 2 <F6> <Enter> <F4> <F4>", "Enter it again"),
     ("{10001} <Enter> <F12> <F12> <F8> 1-000001 <Enter>", "receipt 1-000001, back"),
-    ("!CountDrawer 12.50 <Enter>", "$100.00"),
+    ("!CountDrawer 12 <Enter> 3", "350.00"),
     ("{10001} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "receipt 1-000001, back"),
 ];
 

@@ -1,9 +1,10 @@
-//! Regression tests for the numbered usability faults found in an earlier version of the window.
+//! Regression tests for usability faults found in an earlier version of the window.
 //!
-//! Faults 17 (filling the screen) and 37 (the window outliving its lane) need real processes, so they are
-//! tested in `tests/processes/window.rs`.
+//! Filling the screen and outliving the lane need real processes, so they are tested in
+//! `tests/processes/window.rs`.
 
 use egui::accesskit::Live;
+use egui_kittest::kittest::Queryable;
 use ui::fit::BANK_CARD_SIZE_MM;
 
 use super::*;
@@ -18,7 +19,7 @@ impl TestWindow {
     /// - `-text`, to assert that the text is not on screen
     /// - any other text, to type it
     #[track_caller]
-    fn play(&mut self, steps: &str) {
+    pub(super) fn play(&mut self, steps: &str) {
         for step in steps.split(", ") {
             let key = egui::Key::from_name(step).filter(|_| step.len() > 1);
             match (step.split_at(1), key) {
@@ -58,32 +59,36 @@ macro_rules! plays {
 }
 
 plays! {
-    f01_tenders_other_than_cash_are_available: "{10001}, Insert, +Gift card, +Points, +On account, +Voucher, F11, +Cancel";
-    f02_returns_suspend_drawer_and_reports_are_available: "{10001}, F12, F12, 1-000001, F8, +Changed their mind, Escape, {10001}, F7, \
-        +On hold, F9, [Drawer], +Close drawer, Escape, [Day and reports], +Z report";
-    f04_a_comma_works_as_the_decimal_separator: "4131, Enter, 1,35, Enter, +1.350 kg, 5,00, F12, +Change due";
-    f05_a_refused_scan_stays_on_screen: "777, Enter, 778, Enter, {10001}, +Item not found: 777, +Item not found: 778";
-    f06_a_key_has_the_same_meaning_during_payment: "{10001}, {10002}, F12, F4, +Voided: Milk, -Change due, -Refund";
-    f07_escape_does_not_void_a_tender: "{10001}, F12, 0.50, Enter, 77, Escape, +$2.35, -Refund, -Change due";
-    f08_unlikely_numbers_are_confirmed: "4225, Enter, 4011, F3, +Quantity 4011?, 3000, F12, +$3000.00 for";
-    f09_an_approval_request_survives_a_scan: "{10001}, 2.00, F6, Enter, {10002}, [Approve], +2.00 instead of 2.79";
-    f12_percent_by_touch: "{10001}, [Discount], [% off this line], [1], [0], [%], +10%";
-    f14_outdated_notices_disappear: "{10001}, 2, F6, Enter, +needs a supervisor, 201, Enter, 2222, Enter, -needs a supervisor, \
-        F9, [Void sale], [Other], +was voided, {10001}, -was voided";
-    f24_a_refund_is_shown_without_a_minus_sign: "F8, [Bottle return], {10005}, +Refund due, F12, -Amount due, -Refund due −, -Refund due -";
-    f26_refused_scans_are_dismissed_individually: "777, Enter, 778, Enter, [Dismiss], -Item not found: 777, +Item not found: 778";
-    f27_the_selection_moves_to_the_neighboring_line: "{10001}, {10002}, {10003}, Home, F4, 2.00, F6, Enter, +Milk 1 l: 2.00";
-    f28_search_names_departments: "[Bakery], F2, milk, +Dairy, -dairy";
-    f29_the_price_explanation_names_items_and_promotions: "4225, Enter, F9, [Price details], +Fruit Friday, -fruit-friday, -line 1";
-    f30_zero_amounts_are_hidden: "{10001}, +$2.85, -0.00, -deposit, -saved";
-    f31_identical_items_share_a_row: "{10004}, {10004}, {10004}, +3× Butter, +7.47, F4, +2× Butter, 12, F3, \
+    tenders_other_than_cash_are_available: "{10001}, Insert, +Gift card, +Store credit, +On account, +Voucher, F11, +Cancel";
+    returns_suspend_drawer_and_reports_are_available: "{10001}, F12, F12, 1-000001, F8, +Changed their mind, Escape, {10001}, F7, \
+        +On hold, F9, [Drawer], +Close drawer, Escape, [Manager], +Sales and reports, +End of day";
+    a_comma_works_as_the_decimal_separator: "4131, Enter, 1,35, Enter, +1.350 kg, 5,00, F12, +Change due";
+    a_refused_scan_stays_on_screen: "777, Enter, 778, Enter, {10001}, +Item not found: 777, +Item not found: 778";
+    a_key_has_the_same_meaning_during_payment: "{10001}, {10002}, F12, F4, +Voided: Milk, -Change due, -Refund";
+    escape_does_not_void_a_tender: "{10001}, F12, 0.50, Enter, 77, Escape, +$2.35, -Refund, -Change due";
+    unlikely_numbers_are_confirmed: "4225, Enter, 4011, F3, +Quantity 4011?, 3000, F12, +$3000.00 for";
+    an_approval_request_survives_a_scan: "{10001}, 2.00, F6, Enter, {10002}, +Milk 1 l, [Approve], \
+        +$2.00 instead of $2.79";
+    percent_by_touch: "{10001}, [Discount], [% off this line], [1], [0], [%], +10%";
+    outdated_notices_disappear: "{10001}, 2, F6, Enter, +Supervisor approval, 201, Enter, 2222, Enter, \
+        -Supervisor approval, F9, [Void sale], [Other], +was voided, {10001}, -was voided";
+    a_refund_is_shown_without_a_minus_sign: "F8, [Bottle return], {10005}, +Refund due, F12, -Amount due, -Refund due −, -Refund due -";
+    refused_scans_are_dismissed_individually: "777, Enter, 778, Enter, [Dismiss], -Item not found: 777, +Item not found: 778";
+    the_selection_moves_to_the_neighboring_line: "{10001}, {10002}, {10003}, Home, F4, 2.00, F6, Enter, \
+        +Milk 1 l, +$2.00 instead of $1.09";
+    search_names_departments: "[Bakery], F2, milk, +Dairy, -dairy";
+    the_price_explanation_names_items_and_promotions: "4225, Enter, F9, [Sale options], [Price details], \
+        +Fruit Friday, -fruit-friday, -line 1";
+    zero_amounts_are_hidden: "{10001}, +$2.85, -0.00, -deposit, -saved";
+    identical_items_share_a_row: "{10004}, {10004}, {10004}, +3× Butter, +7.47, F4, +2× Butter, 12, F3, \
         +12× Butter, 1, F3, +1 item, -× Butter, SPRING, Enter, +Coupon SPRING";
-    f33_a_pin_typed_first_is_hidden: "F9, [Sign out], 8642, -8642, Enter, -8642";
-    f36_manager_actions_are_hidden_from_cashiers: "F9, [Day and reports], -Needs attention, -Add a register, F9, [Sign out], 401, \
-        Enter, 4444, Enter, F9, [Day and reports], +Needs attention, +Add a register";
-    f38_text_can_be_entered_by_touch: "{10017}, [Shift], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
-    f39_ending_training_clears_the_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Training], {10001}, 20, F12, \
-        +Change due, F9, [Training], -Change due, -Training mode";
+    a_pin_typed_first_is_hidden: "F9, [Sign out], 8642, -8642, Enter, -8642";
+    manager_actions_need_a_managers_pin: "F9, [Manager], [Add a register], +needs a manager's PIN, Escape, \
+        [Needs attention], +needs a manager's PIN, -overspent, Escape, F9, [Sign out], 401, Enter, 4444, Enter, \
+        F9, [Manager], [Needs attention], -needs a manager's PIN, +overspent";
+    text_can_be_entered_by_touch: "{10017}, [Shift], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
+    ending_training_clears_the_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Manager], [Training], \
+        {10001}, 20, F12, +Change due, F9, [Manager], [Training], -Change due, -Training mode";
     a_long_receipt_has_pages: "{10001}, {10002}, {10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, F12, \
         F12, 1-000001, F8, -Spaghetti, [Down], +Spaghetti, {10002}, +Milk, +returning 1 of 1";
     customer_savings_are_shown: "{10010}, F5, eva, +saves $1.53, Enter, +saved $1.53";
@@ -92,20 +97,22 @@ plays! {
 }
 
 #[test]
-fn f03_a_store_without_employees_starts_setup() {
+fn a_store_without_employees_starts_setup() {
     let mut window = TestWindow::new(SCREENS[0], Language::English);
     window.dispatch(Message::Lane(api::Update::FirstRun(
         api::FirstRun::NoEmployees,
     )));
-    window.play("-Sign in, [Calibrate screen], +credit card, [Enter], [English], +Store name");
+    window.play(
+        "-Sign in, [Calibrate screen], +credit card, [Enter], [Create a new store], +Country",
+    );
 }
 
 #[test]
-fn f10_f23_approvals_and_head_office_lag_do_not_shift_the_layout() {
+fn approvals_and_head_office_lag_do_not_shift_the_layout() {
     let mut window = TestWindow::signed_in();
     window.play("{10001}, [1 2 3]");
     let before = button_bounds(&window);
-    window.play("2, F6, Enter, Escape, +Approve");
+    window.play("2, F6, Enter, [Keep selling], +Approve");
     assert!(before.is_subset(&button_bounds(&window)));
     let screen_text = window.visible_text();
     assert_eq!(
@@ -121,9 +128,16 @@ fn an_open_exception_is_indicated_without_shifting_the_layout() {
     let before = button_bounds(&window);
     window.set(|state| state.exceptions = 1);
     assert!(before.is_subset(&button_bounds(&window)));
-    window.play("[Manager review needed], +Ask a manager to sign in, -overspent");
+    window.play("[Manager review needed], +needs a manager's PIN, -overspent, Escape");
     window.play("F9, [Sign out], 401, Enter, 4444, Enter, [Manager review needed], +A balance was overspent");
-    window.play("Enter, +Gift card G-1 was overspent., [Corrected]");
+    window.play("[Resolve], +Gift card G-1 was overspent.");
+    let choice = egui::accesskit::Role::RadioButton;
+    window
+        .screen
+        .get_by_role_and_label(choice, "Corrected")
+        .click();
+    window.screen.run();
+    window.play("[Resolve], +Marked as resolved");
     window.set(|state| state.exceptions = 0);
     window.play("-Manager review needed");
 }
@@ -131,21 +145,24 @@ fn an_open_exception_is_indicated_without_shifting_the_layout() {
 #[test]
 fn input_and_notices_are_visible_on_the_change_screen() {
     let mut window = TestWindow::signed_in();
-    window.set(|state| state.exceptions = 1);
-    window.play("{10001}, 50, F12, +Change due, -Ask a manager to sign in");
-    window.play("[Manager review needed], +Ask a manager to sign in, +Change due");
+    let model = window.screen.state().checkout.model();
+    let notice = model.localize("notice-no-approvals");
+    window.play("{10001}, 50, F12, +Change due");
+    assert!(!window.visible_text().contains(notice));
+    window.dispatch(Message::Do(Action::Approvals));
+    window.assert_shows(&[notice, "Change due"]);
     window.play("37*, +37*, +Change due");
 }
 
 #[test]
-fn f11_closing_requires_confirmation() {
+fn closing_requires_confirmation() {
     let mut window = TestWindow::signed_in();
     window.dispatch(Message::CloseRequested);
     window.play("+Shut down this register?, Enter, +Shut down this register?");
 }
 
 #[test]
-fn f13_a_promotion_on_many_lines_is_shown_once() {
+fn a_promotion_on_many_lines_is_shown_once() {
     let mut window = TestWindow::signed_in();
     window.play("4225, Enter, 4053, Enter, 4430, Enter");
     assert_eq!(window.visible_text().matches("Fruit Friday").count(), 1);
@@ -153,11 +170,11 @@ fn f13_a_promotion_on_many_lines_is_shown_once() {
 
 /// Uses a 15.6-inch full-HD screen, which is 345 mm wide.
 #[test]
-fn f15_a_calibrated_screen_has_correct_physical_sizes() {
+fn a_calibrated_screen_has_correct_physical_sizes() {
     let (screen, mm_per_pixel) = (vec2(1920.0, 1080.0), 345.0 / 1920.0);
     let mut window = TestWindow::signed_in();
     window.play(&format!(
-        "F9, [Calibrate screen], {}Up, Up, Up, Up, Enter, Escape",
+        "F9, [Display settings], [Calibrate screen], {}Up, Up, Up, Up, Enter, Escape, Escape",
         "PageUp, ".repeat(12)
     ));
     let appearance = window.screen.state().checkout.model().appearance;
@@ -178,7 +195,7 @@ fn f15_a_calibrated_screen_has_correct_physical_sizes() {
 }
 
 #[test]
-fn f16_f20_buttons_keep_their_shape_and_labels_on_narrow_screens() {
+fn buttons_keep_their_shape_and_labels_on_narrow_screens() {
     for screen in [SCREENS[1], SCREENS[4]] {
         let mut window = TestWindow::signed_in_at(size_in_points(screen), Language::English);
         window.play("{10002}, [1 2 3]");
@@ -193,13 +210,13 @@ fn f16_f20_buttons_keep_their_shape_and_labels_on_narrow_screens() {
 }
 
 #[test]
-fn f18_the_screen_uses_a_single_language() {
+fn the_screen_uses_a_single_language() {
     TestWindow::signed_in_at(SCREENS[0], Language::German)
         .play("{10001}, +2,85, -2.85, -Discount, -Connected");
 }
 
 #[test]
-fn f19_the_fonts_cover_every_text() {
+fn the_fonts_cover_every_text() {
     let window = TestWindow::signed_in();
     let items = include_str!("../../../../crates/demo/sample/items.csv");
     let texts = Language::ALL
@@ -224,7 +241,21 @@ fn f19_the_fonts_cover_every_text() {
 }
 
 #[test]
-fn f21_f22_f25_the_status_bar_says_what_to_do() {
+fn a_printer_error_without_waiting_jobs_is_shown_alone() {
+    let error = Some("The drawer did not open: switch the printer on".to_owned());
+    TestWindow::signed_in()
+        .set(|state| {
+            state.printer = Some(PrinterStatus {
+                name: None,
+                waiting: 0,
+                error,
+            })
+        })
+        .play("+The drawer did not open: switch the printer on, -print job");
+}
+
+#[test]
+fn the_status_bar_says_what_to_do() {
     let mut window = TestWindow::signed_in();
     let error = Some("the printer cannot be reached: switch it on".to_owned());
     window
@@ -246,11 +277,11 @@ fn f21_f22_f25_the_status_bar_says_what_to_do() {
         .play("+3 sales to sync. Gift cards");
     window
         .set(|state| state.warnings.push("Receipts are not signed.".to_owned()))
-        .play("[Registers and devices], +Receipts are not signed.");
+        .play("[Registers], +Receipts are not signed.");
 }
 
 #[test]
-fn f32_a_new_line_and_the_total_appear_in_the_same_frame() {
+fn a_new_line_and_the_total_appear_in_the_same_frame() {
     let mut window = TestWindow::signed_in();
     window.play(&("{10001}, {10002}, ".repeat(6) + "4225"));
     window.screen.key_down(egui::Key::Enter);
@@ -262,7 +293,7 @@ fn f32_a_new_line_and_the_total_appear_in_the_same_frame() {
 }
 
 #[test]
-fn f34_a_screen_reader_hears_the_total_and_refusals() {
+fn a_screen_reader_hears_the_total_and_refusals() {
     let mut window = TestWindow::signed_in();
     window.play("{10001}, 777, Enter");
     for (live, expected) in [(Live::Polite, "$2.85"), (Live::Assertive, "777")] {
@@ -280,7 +311,7 @@ fn f34_a_screen_reader_hears_the_total_and_refusals() {
 }
 
 #[test]
-fn f35_the_title_follows_the_store_name() {
+fn the_title_follows_the_store_name() {
     let mut window = TestWindow::signed_in();
     let mut view = window.screen.state().checkout.model().view.clone().unwrap();
     std::sync::Arc::make_mut(&mut view).store_name = "Quayside".to_owned();

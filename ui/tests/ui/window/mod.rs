@@ -18,9 +18,16 @@ use ui::state::{Appearance, ColorScheme};
 use ui::texts::TEXTS;
 use ui::theme;
 
+mod coverage;
 mod faults;
+mod fit;
+mod items;
+mod payments;
+mod registers;
 #[path = "../../../examples/pictures/scenes.rs"]
 mod scenes;
+#[path = "../../../examples/support/wording.rs"]
+mod wording;
 
 use crate::support;
 use scenes::SCENES;
@@ -240,7 +247,7 @@ fn a_return_takes_a_scan_and_two_touches() {
     window.assert_shows(&["Refund to: Cash"]);
     window.touch("Milk 1 l").touch("Changed their mind");
     let state = window.handle.0.borrow();
-    assert!(state.received.contains(&"return"));
+    assert!(state.received.contains(&"return-lines"));
 }
 
 #[test]
@@ -288,30 +295,31 @@ fn all_four_lane_modes_are_shown() {
 fn a_manager_continues_without_an_absent_register_by_touch() {
     const CONTINUE: &str = "Continue without a register";
     let mut window = TestWindow::signed_in();
-    window.scan_item("10001").touch("Registers and devices");
+    window.scan_item("10001").touch("Registers");
     assert!(!window.visible_text().contains(CONTINUE));
-    window.touch("More").touch("Day and reports");
+    window.touch("Done");
+    window.touch("More").touch("Manager");
     assert!(!window.visible_text().contains(CONTINUE));
     window.set(|state| state.wait_for_lane_2());
     window.assert_shows(&["Switch on Lane 2", CONTINUE]);
-    for (credentials, outcome) in [
-        ("101 1234", "Switch on Lane 2"),
-        ("401 4444", "working again"),
-    ] {
-        window.touch("Registers and devices");
-        window.assert_shows(&["needed: switch it on", "switched off"]);
-        // A stray Enter does not accept the risk.
-        window.touch(CONTINUE).press(egui::Key::Enter);
-        window.assert_shows(&["without Lane 2", "per register per day", "$1000.00"]);
-        window.touch("Accept the risk");
-        for number in credentials.split(' ') {
-            for digit in number.chars() {
-                window.touch(&digit.to_string());
-            }
-            window.touch("Enter");
+    window.touch("Registers");
+    window.assert_shows(&["Needed: switch it on", "Switched off"]);
+    // A stray Enter does not accept the risk.
+    window.touch(CONTINUE).press(egui::Key::Enter);
+    window.assert_shows(&["without Lane 2", "per register per day", "$1000.00"]);
+    let enter = |window: &mut TestWindow, number: &str| {
+        for digit in number.chars() {
+            window.touch(&digit.to_string());
         }
-        window.assert_shows(&[outcome, "Whole wheat bread 500 g"]);
-    }
+        window.touch("Enter");
+    };
+    enter(&mut window, "101");
+    enter(&mut window, "1234");
+    window.assert_shows(&["Switch on Lane 2", "Accept the risk"]);
+    window.press(egui::Key::ArrowUp);
+    enter(&mut window, "401");
+    enter(&mut window, "4444");
+    window.assert_shows(&["working again", "Whole wheat bread 500 g"]);
     let state = window.handle.0.borrow();
     let cashier = state.register.cashier.as_ref().expect("a cashier");
     assert_eq!(cashier.employee.0, "101");
@@ -400,6 +408,21 @@ fn is_sale_line_label(window: &TestWindow, label: &str) -> bool {
     lines.iter().any(|line| line.description == label)
 }
 
+/// Returns the part of a button that can be touched. A sheet's scroll area hides the rest.
+fn visible_part(window: &TestWindow, button: Rect) -> Rect {
+    let model = window.screen.state().checkout.model();
+    if model.screen_state() != ui::commands::ScreenState::Sheet {
+        return button;
+    }
+    window.screen.ctx.viewport(|viewport| {
+        let mut widgets = viewport.prev_pass.widgets.layers().flat_map(|(_, all)| all);
+        let is_button =
+            |rect: Rect| rect.min.distance(button.min) < 0.5 && rect.max.distance(button.max) < 0.5;
+        let found = widgets.find(|widget| widget.sense.senses_click() && is_button(widget.rect));
+        found.map_or(button, |widget| widget.interact_rect)
+    })
+}
+
 #[test]
 fn buttons_are_large_enough_on_screen_and_do_not_overlap() {
     let mut window = TestWindow::signed_in();
@@ -420,6 +443,10 @@ fn buttons_are_large_enough_on_screen_and_do_not_overlap() {
                 let place = format!("{name} at {screen:?}: '{label}' at {rect:?}");
                 let least = rect.width().min(rect.height()) * drawn;
                 assert!(least >= TOUCH_MIN_PX, "too small: {place}");
+                let rect = visible_part(&window, rect);
+                if !rect.is_positive() {
+                    continue;
+                }
                 assert!(whole.contains_rect(rect), "not on the screen: {place}");
                 for (other, at) in &places {
                     let shared = at.intersect(rect);
@@ -435,49 +462,17 @@ fn buttons_are_large_enough_on_screen_and_do_not_overlap() {
 #[test]
 fn only_the_demo_lists_pins_on_the_sign_in_screen() {
     let mut window = TestWindow::new(SCREENS[0], Language::English);
-    assert!(!window.visible_text().contains("Demo employees"));
+    window.play("+Ann Miller, +Cashier · 101, -· PIN, -1234");
     let employee = ui::DemoEmployee {
-        id: "301".to_owned(),
-        name: "Nia Fairweather".to_owned(),
+        id: "101".to_owned(),
+        name: "Ann Miller".to_owned(),
         role: catalog::Role::Cashier,
-        pin: "1357".to_owned(),
+        pin: "1234".to_owned(),
     };
     let checkout = &mut window.screen.state_mut().checkout;
     checkout.set_demo_employees(vec![employee]);
     window.screen.run();
-    window.assert_shows(&[
-        "Demo employees",
-        "Nia Fairweather",
-        "Cashier",
-        "301",
-        "1357",
-    ]);
-}
-
-#[test]
-fn no_text_is_truncated_in_any_language() {
-    let mut truncated = Vec::new();
-    let mut window = TestWindow::signed_in();
-    for language in Language::ALL {
-        for screen in [SCREENS[0], SCREENS[1], SCREENS[2], SCREENS[4]] {
-            for (name, steps) in SCENES {
-                window.open(size_in_points(screen), language, steps);
-                for text_shown in window.screen.state().checkout.truncated_texts() {
-                    // Check only the window's own UI text for truncation. Item names are exempt, because they
-                    // can be too long for any screen.
-                    let own = TEXTS.fluent_source(language).lines();
-                    let mut own = own.filter_map(|row| Some(row.split_once(" = ")?.1));
-                    let is_own = own.any(|text| text == text_shown);
-                    if is_own {
-                        truncated.push(format!("{language:?}, {name} at {screen:?}: {text_shown}"));
-                    }
-                }
-            }
-        }
-    }
-    truncated.sort();
-    truncated.dedup();
-    assert!(truncated.is_empty(), "{}", truncated.join("\n"));
+    window.play("+Cashier · 101 · PIN 1234, -401 · PIN");
 }
 
 /// Returns the label and bounds of every button.
@@ -542,8 +537,14 @@ fn permanent_buttons_never_move() {
         assert!(moved.is_empty(), "{scene}: {moved:?} moved or disappeared");
     };
     for (name, steps) in SCENES {
-        if *name != "change" {
-            window.open(SCREENS[0], Language::English, steps);
+        window.open(SCREENS[0], Language::English, steps);
+        let model = window.screen.state().checkout.model();
+        let fills_window = model.sheet().is_some() || model.is_asking_for_pin();
+        // A refund has its own payment keys, and a search by touch needs their room for its keyboard.
+        let replaces_keys = model.balance_due().is_some_and(|due| due.is_negative())
+            || matches!(model.panels.last(), Some(ui::panel::Panel::List(list)) if list.kind.is_search() && model.by_touch);
+        let is_paid = model.screen_state() == ui::commands::ScreenState::ChangeDue;
+        if !fills_window && !replaces_keys && !is_paid {
             assert_unmoved(name, &window);
         }
     }

@@ -1,0 +1,289 @@
+//! The fake lane's employees, recovery code and approval requests.
+
+use api::{EmployeeEdit, EmployeeSummary, Query, QueryReply, RecoveryCode};
+use catalog::{Employee, EmployeeId, Role};
+use model::{ApprovalOutcome, ApprovalRequest, Approver, ClosedApproval, Pin, Refusal};
+use sale::{DecideError, OpenApprovalRequest};
+
+use super::FakeLaneState;
+
+/// The recovery code that the fake store starts with.
+const FIRST_RECOVERY_CODE: &str = "AAAA-BBBB-CCCC-DDDD";
+
+pub struct FakeStaff {
+    pub employees: Vec<Employee>,
+    recovery_code: RecoveryCode,
+    /// This cashier's open approval request.
+    pub request: Option<OpenApprovalRequest>,
+    pub closed: Option<Box<ClosedApproval>>,
+}
+
+impl Default for FakeStaff {
+    fn default() -> FakeStaff {
+        let people = [
+            ("101", "Ann Miller", Role::Cashier, "1234"),
+            ("401", "Mia Novak", Role::Manager, "4444"),
+            ("201", "Sam Ortega", Role::Supervisor, "2222"),
+        ];
+        let employees = people.map(|(id, name, role, pin)| Employee {
+            id: id.into(),
+            name: name.to_owned(),
+            role,
+            pin_hash: pin.to_owned(),
+            left: false,
+        });
+        FakeStaff {
+            employees: employees.into(),
+            recovery_code: RecoveryCode(FIRST_RECOVERY_CODE.to_owned()),
+            request: None,
+            closed: None,
+        }
+    }
+}
+
+impl FakeStaff {
+    /// Adds more cashiers than fit on one page of the sign-in screen.
+    pub fn hire_cashiers(&mut self) {
+        let first = ["Nia", "Tomás", "Priya", "Jonas", "Amélie", "Wei"];
+        let names = ["Fairweather", "Okafor", "Lind", "Haddad"]
+            .into_iter()
+            .flat_map(|last| first.map(|first| format!("{first} {last}")));
+        for (id, name) in (301..).zip(names) {
+            let id = EmployeeId(format!("{id}"));
+            self.employees.push(Employee {
+                id,
+                name,
+                ..self.employees[0].clone()
+            });
+        }
+    }
+
+    fn close_request(&mut self, outcome: ApprovalOutcome) {
+        if let Some(open) = self.request.take() {
+            let request = open.request;
+            self.closed = Some(Box::new(ClosedApproval { request, outcome }));
+        }
+    }
+
+    fn replace_recovery_code(&mut self) -> QueryReply {
+        let seed = self.recovery_code.0.as_bytes()[0];
+        let bytes = std::array::from_fn(|at| seed.wrapping_add(7 * at as u8));
+        self.recovery_code = RecoveryCode::from_random(bytes);
+        QueryReply::RecoveryCode(self.recovery_code.clone())
+    }
+
+    fn save(&mut self, edit: EmployeeEdit) -> Result<QueryReply, Refusal> {
+        let id = edit
+            .id
+            .unwrap_or_else(|| EmployeeId(format!("1{:02}", self.employees.len())));
+        let (before, mut all): (Vec<_>, Vec<_>) =
+            self.employees.iter().cloned().partition(|one| one.id == id);
+        let pin = edit
+            .pin
+            .map(|pin| pin.0)
+            .or(before.first().map(|one| one.pin_hash.clone()));
+        let saved = Employee {
+            id,
+            name: edit.name,
+            role: edit.role,
+            pin_hash: pin.ok_or(Refusal::BadPin)?,
+            left: !edit.is_active,
+        };
+        all.push(saved.clone());
+        if !all.iter().any(Employee::is_active_manager) {
+            return Err(Refusal::LastManager);
+        }
+        all.sort_by_key(|one| one.name.clone());
+        self.employees = all;
+        Ok(QueryReply::EmployeeSaved(saved.into()))
+    }
+}
+
+fn refusal(error: DecideError) -> Refusal {
+    match error {
+        DecideError::Refused(refusal) => refusal,
+        DecideError::Needs(needs) => panic!("the fake lane cannot fetch {needs:?}"),
+    }
+}
+
+impl FakeLaneState {
+    pub fn staff(&mut self) -> &mut FakeStaff {
+        &mut self.store.staff
+    }
+
+    /// Withdraws the cashier's request if the register has changed, as a real lane does.
+    pub(super) fn expire_request(&mut self) {
+        let staff = &mut self.store.staff;
+        if staff
+            .request
+            .iter()
+            .any(|open| !open.is_valid_for(&self.register))
+        {
+            staff.close_request(ApprovalOutcome::Withdrawn);
+        }
+    }
+
+    /// Simulates the supervisor answering the cashier's request at another register. Returns whether there
+    /// was a request.
+    pub fn answer_remotely(&mut self, approves: bool) -> bool {
+        let Some(open) = self.staff().request.take() else {
+            return false;
+        };
+        let by = "Sam Ortega".to_owned();
+        let outcome = if approves {
+            let approver = Approver {
+                employee: "201".into(),
+                name: by.clone(),
+                role: Role::Supervisor,
+            };
+            let events = open.apply_remote_approval(&self.register, &approver, 2, &self.context());
+            self.apply(&events.expect("a supervisor can approve the request"));
+            ApprovalOutcome::Approved { by }
+        } else {
+            ApprovalOutcome::Declined { by }
+        };
+        self.staff().request = Some(open);
+        self.staff().close_request(outcome);
+        true
+    }
+
+    /// Simulates a cashier at another register asking for approval of a three-line return.
+    pub fn add_peer_request(&mut self, lane_number: u32) {
+        let items = [
+            ("Whole milk, 1 gal", 1, "3.49"),
+            ("Avocado, small", 3, "2.97"),
+            ("Ground coffee, 12 oz", 1, "8.99"),
+        ];
+        let items = items.map(|(description, pieces, amount)| model::ApprovalItem {
+            description: description.to_owned(),
+            quantity: money::Quantity::each(pieces),
+            amount: Some(super::usd(amount)),
+        });
+        let locale = self.store.settings.locale();
+        self.peer_approval_requests.push(ApprovalRequest {
+            id: format!("peer{lane_number}"),
+            lane_number,
+            lane_name: format!("Register {lane_number}"),
+            cashier: "302".into(),
+            cashier_name: "Nia Fairweather".to_owned(),
+            command: "return-lines".to_owned(),
+            summary: model::ApprovalSummary {
+                action: i18n::action::RETURN.localize(locale).to_owned(),
+                details: i18n::approval::Receipt {
+                    receipt: "2-000011",
+                }
+                .localize(locale),
+                items: items.into(),
+                amount: Some(super::usd("15.45")),
+            },
+            reason: "Damaged".to_owned(),
+            required_role: Role::Supervisor,
+            at: super::NOW,
+        });
+    }
+
+    fn answer_request(
+        &mut self,
+        id: &str,
+        (employee, pin): (&EmployeeId, &Pin),
+        approves: bool,
+    ) -> Result<QueryReply, Refusal> {
+        let own = self.store.staff.request.iter().map(|open| &open.request);
+        let request = own
+            .chain(&self.peer_approval_requests)
+            .find(|request| request.id == id);
+        let request = request.ok_or(Refusal::ApprovalWithdrawn)?;
+        let answer = if approves {
+            sale::approve_remotely
+        } else {
+            sale::decline_request
+        };
+        answer(&self.register, request, employee, pin, &self.context())?;
+        if self
+            .peer_approval_requests
+            .iter()
+            .any(|request| request.id == id)
+        {
+            self.peer_approval_requests
+                .retain(|request| request.id != id);
+        } else if let Some(open) = self.store.staff.request.as_ref().filter(|_| approves) {
+            let events = open.approve(&self.register, employee, pin, &self.context());
+            self.apply(&events.map_err(refusal)?);
+        } else {
+            self.answer_remotely(false);
+        }
+        Ok(if approves {
+            QueryReply::Approved
+        } else {
+            QueryReply::Declined
+        })
+    }
+
+    /// Answers a query about employees or approvals.
+    pub(super) fn run_staff_query(&mut self, query: Query) -> Result<QueryReply, Refusal> {
+        let present = self
+            .register
+            .cashier
+            .iter()
+            .chain(self.register.manager.as_deref());
+        let is_manager = present.map(|person| person.role).max() == Some(Role::Manager);
+        match query {
+            Query::AskApproval { command, reason } => {
+                let id = format!("q{}", self.received.len());
+                let open = OpenApprovalRequest::new(
+                    &self.register,
+                    id,
+                    &command,
+                    &reason,
+                    &self.context(),
+                )?;
+                let asked = Box::new(open.request.clone());
+                self.staff().request = Some(open);
+                Ok(QueryReply::ApprovalRequested(asked))
+            }
+            Query::Approve { id, employee, pin } => {
+                self.answer_request(&id, (&employee, &pin), true)
+            }
+            Query::Decline { id, employee, pin } => {
+                self.answer_request(&id, (&employee, &pin), false)
+            }
+            Query::WithdrawApproval { id } => {
+                if self
+                    .staff()
+                    .request
+                    .iter()
+                    .any(|open| open.request.id == id)
+                {
+                    self.staff().close_request(ApprovalOutcome::Withdrawn);
+                }
+                Ok(QueryReply::Acknowledged)
+            }
+            Query::Activity => Ok(QueryReply::Acknowledged),
+            Query::Employees => {
+                let all = self.staff().employees.iter().cloned();
+                Ok(QueryReply::Employees(
+                    all.map(EmployeeSummary::from).collect(),
+                ))
+            }
+            Query::RecoverPin {
+                code,
+                employee,
+                pin,
+            } => {
+                let is_correct = code.normalized() == self.staff().recovery_code.normalized();
+                sale::recover_pin(&self.register, &employee, is_correct, &self.context())?;
+                let all = self.staff().employees.iter_mut();
+                all.filter(|one| one.id == employee)
+                    .for_each(|one| one.pin_hash.clone_from(&pin.0));
+                Ok(self.staff().replace_recovery_code())
+            }
+            _ if !is_manager => Err(Refusal::NotAllowed {
+                needs: Role::Manager,
+            }),
+            Query::SaveEmployee(edit) => self.staff().save(edit),
+            Query::NewRecoveryCode => Ok(self.staff().replace_recovery_code()),
+            Query::PrintRecoveryCode { .. } => Ok(QueryReply::Printing),
+            other => panic!("{} is not about staff", other.name()),
+        }
+    }
+}

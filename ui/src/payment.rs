@@ -1,0 +1,311 @@
+//! The state of a payment at the register, and the panels that it uses. This module does not depend on egui.
+
+use api::RequestId;
+use model::{
+    Command, ExpectedSale, PaymentMethod, RefundOption, RefusedScan, Tender, TenderCommand,
+    custom_tender_kind,
+};
+use money::{Currency, Money};
+
+use crate::commands::{Action, Menu, command_info};
+use crate::entry::is_barcode;
+use crate::panel::Panel;
+use crate::state::Model;
+
+/// The window's state for payments.
+#[derive(Clone, Debug, Default)]
+pub struct PaymentScreen {
+    /// Whether the running job was entered before the sale's current balance was on screen.
+    pub is_balance_unseen: bool,
+    /// The tenders that the sale can be refunded to. Empty until the lane has replied.
+    pub refund_options: Vec<RefundOption>,
+    /// The sale that `refund_options` were requested for, and whether its refund method was overridden.
+    pub refund_sale: Option<(ExpectedSale, bool)>,
+    pub refund_ticket: Option<RequestId>,
+    /// A scan that was refused during payment. It is recorded unless the query finds a gift card.
+    pub gift_card_lookup: Option<(RequestId, RefusedScan)>,
+    /// The tenders that the command in flight removes from the sale.
+    pub removed_tenders: Vec<Tender>,
+    /// Whether the cashier asked to cancel the pending card request, which the terminal reports as a decline.
+    pub is_card_canceled: bool,
+    /// The page of refused scans that is shown.
+    pub refused_page: usize,
+}
+
+/// A tender that the cashier has asked for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PaymentAttempt {
+    /// The payment method, or `None` for cash.
+    pub with: Option<PaymentMethod>,
+    pub amount: Option<String>,
+    pub sale: ExpectedSale,
+}
+
+impl PaymentAttempt {
+    /// Returns the attempt behind a tender command.
+    pub fn from_command(command: &Command) -> Option<PaymentAttempt> {
+        let (with, amount, expect) = match command {
+            Command::Tender(TenderCommand::TenderCash { amount, expect }) => (None, amount, expect),
+            Command::Tender(TenderCommand::Tender {
+                with,
+                amount,
+                expect,
+            }) => (Some(with), amount, expect),
+            _ => return None,
+        };
+        Some(PaymentAttempt {
+            with: with.cloned(),
+            amount: amount.clone(),
+            sale: (*expect)?,
+        })
+    }
+
+    pub fn into_command(self) -> Command {
+        let (amount, expect) = (self.amount, Some(self.sale));
+        Command::Tender(match self.with {
+            None => TenderCommand::TenderCash { amount, expect },
+            Some(with) => TenderCommand::Tender {
+                with,
+                amount,
+                expect,
+            },
+        })
+    }
+
+    /// Returns the key that started the attempt. Pressing it again confirms a warning.
+    pub fn key(&self) -> Option<Action> {
+        match self.with {
+            None => Some(Action::Total),
+            Some(PaymentMethod::Card { .. }) => Some(Action::Card),
+            Some(_) => None,
+        }
+    }
+
+    /// Returns the tender's kind. See [`Tender::kind`].
+    pub fn kind(&self) -> String {
+        match &self.with {
+            None => "cash".to_owned(),
+            Some(PaymentMethod::Custom { name }) => custom_tender_kind(name),
+            Some(with) => with.kind().to_owned(),
+        }
+    }
+
+    /// Returns the amount that was entered, or else the balance. It is never negative.
+    pub fn money(&self) -> Money {
+        let currency = match &self.with {
+            Some(PaymentMethod::ForeignCash { currency }) => currency.parse().ok(),
+            _ => None,
+        };
+        let currency = currency.unwrap_or(self.sale.due.currency());
+        let entered = self
+            .amount
+            .as_deref()
+            .and_then(|text| Money::parse(text, currency).ok());
+        entered.unwrap_or(magnitude(self.sale.due))
+    }
+}
+
+/// Returns an amount without its sign.
+pub fn magnitude(amount: Money) -> Money {
+    if amount.is_negative() {
+        -amount
+    } else {
+        amount
+    }
+}
+
+/// A reason to ask before sending a tender. They are checked in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum PaymentWarning {
+    TotalChanged,
+    /// A change to the sale is still being entered or waiting for approval.
+    UnfinishedChange,
+    /// The cash tendered is implausibly large.
+    LargeCash,
+    RefusedScans,
+}
+
+/// An entry in the list of payment methods.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MethodEntry {
+    Do(Action),
+    Custom(String),
+    Foreign(Currency),
+}
+
+impl MethodEntry {
+    pub fn label(&self, model: &Model) -> String {
+        match self {
+            MethodEntry::Do(action) => model.localize(command_info(*action).label_id).to_owned(),
+            MethodEntry::Custom(name) => name.clone(),
+            MethodEntry::Foreign(currency) => currency.to_string(),
+        }
+    }
+}
+
+/// A step of a payment, shown in place of the item tiles. Each `amount` was typed before the tender was chosen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PaymentPanel {
+    Methods {
+        entries: Vec<MethodEntry>,
+        amount: Option<String>,
+    },
+    /// Asks for the number of the gift card, store credit, voucher or check that `action` stands for.
+    Number {
+        action: Action,
+        amount: Option<String>,
+    },
+    /// Asks for the amount. `balance` is a gift card's balance, which the query `ticket` fetches.
+    Amount {
+        with: PaymentMethod,
+        ticket: Option<RequestId>,
+        balance: Option<Money>,
+    },
+    Confirm {
+        warning: PaymentWarning,
+        attempt: PaymentAttempt,
+    },
+    /// Asks for the outcome on the standalone card terminal.
+    Standalone {
+        attempt: PaymentAttempt,
+    },
+    Declined {
+        amount: Money,
+        reason: String,
+    },
+}
+
+impl PaymentPanel {
+    /// Returns the message id of the input line's placeholder.
+    pub fn placeholder_id(&self) -> &'static str {
+        match self {
+            PaymentPanel::Methods { .. } => "prompt-number",
+            PaymentPanel::Number {
+                action: Action::GiftCard,
+                ..
+            } => "prompt-gift-card",
+            PaymentPanel::Number {
+                action: Action::Voucher,
+                ..
+            } => "prompt-voucher",
+            PaymentPanel::Number {
+                action: Action::Check,
+                ..
+            } => "prompt-check",
+            PaymentPanel::Number { .. } => "prompt-store-credit",
+            PaymentPanel::Amount {
+                with: PaymentMethod::ForeignCash { .. },
+                ..
+            } => "payment-foreign-amount",
+            PaymentPanel::Amount { .. } => "payment-amount-optional",
+            PaymentPanel::Confirm { .. } | PaymentPanel::Standalone { .. } => {
+                "payment-confirm-keys"
+            }
+            PaymentPanel::Declined { .. } => "payment-choose-method",
+        }
+    }
+}
+
+/// Returns the tender kind of an action in the list of payment methods.
+pub fn action_tender_kind(action: Action) -> Option<&'static str> {
+    Some(match action {
+        Action::GiftCard => "gift-card",
+        Action::Points => "points",
+        Action::Voucher => "voucher",
+        Action::StoreCredit => "store-credit",
+        Action::Account => "account",
+        Action::Check => "check",
+        Action::ForeignCash => "foreign-cash",
+        Action::Ebt => "ebt",
+        _ => return None,
+    })
+}
+
+impl Model {
+    /// Returns the open sale's refused scans, oldest first.
+    pub fn refused_scans(&self) -> &[RefusedScan] {
+        self.cart().map_or(&[], |cart| &cart.refused_scans)
+    }
+
+    /// Returns the cart and the balance that are on screen.
+    pub fn shown_sale(&self) -> Option<ExpectedSale> {
+        let (cart, due) = (self.cart()?.id, self.balance_due()?);
+        Some(ExpectedSale { cart, due })
+    }
+
+    /// Returns whether the sale owes the customer money.
+    pub fn is_refund(&self) -> bool {
+        self.balance_due().is_some_and(Money::is_negative)
+    }
+
+    pub fn payment_panel(&self) -> Option<&PaymentPanel> {
+        match self.panels.last()? {
+            Panel::Payment(panel) => Some(panel),
+            _ => None,
+        }
+    }
+
+    /// Returns whether the input line holds the amount for a payment key, as opposed to a value for the open
+    /// panel, such as a PIN.
+    pub fn is_entering_amount(&self) -> bool {
+        match self.panels.last() {
+            Some(Panel::Payment(PaymentPanel::Number { .. })) => false,
+            None | Some(Panel::Menu(_) | Panel::List(_) | Panel::Payment(_)) => true,
+            Some(_) => false,
+        }
+    }
+
+    /// Returns the amount in the input line.
+    pub fn typed_amount(&self) -> Option<String> {
+        let text = self.entry.text().trim();
+        self.locale()
+            .parse_amount(text)
+            .filter(|_| !is_barcode(text))
+    }
+
+    /// Returns the amount that can be refunded with a tender of one of these kinds.
+    pub fn refundable_with(&self, kinds: &[&str]) -> Option<Money> {
+        let mut options = self.payment.refund_options.iter();
+        options
+            .find(|option| kinds.contains(&option.kind.as_str()))
+            .map(|option| option.amount)
+    }
+
+    /// Returns the entries of the Other payment panel that apply to this store and sale.
+    pub fn payment_methods(&self) -> Vec<MethodEntry> {
+        let Some(tenders) = self.view.as_ref().map(|view| &view.tenders) else {
+            return Vec::new();
+        };
+        // A refund goes back to the tender that paid, even if the store has since turned it off.
+        let is_offered = |kind: &str| match kind {
+            "voucher" | "check" | "foreign-cash" if self.is_refund() => false,
+            _ => tenders.accepts(kind) || self.refundable_with(&[kind]).is_some(),
+        };
+        let actions = Menu::Pay.entries().map(|row| row.action);
+        let (methods, others): (Vec<_>, Vec<_>) =
+            actions.partition(|action| action_tender_kind(*action).is_some());
+        let methods = methods
+            .into_iter()
+            .filter(|action| action_tender_kind(*action).is_some_and(is_offered));
+        let mut custom = tenders.types.custom.clone();
+        let paid_with = self.payment.refund_options.iter();
+        for name in paid_with.filter_map(|option| model::custom_tender_name(&option.kind)) {
+            if !custom.iter().any(|known| known == name) {
+                custom.push(name.to_owned());
+            }
+        }
+        let others = others.into_iter().filter(|action| match action {
+            Action::RefundToOtherTender => self.is_refund(),
+            Action::PriceForTender => !self.is_refund() && !self.has_tenders(),
+            Action::CancelPayment => self.has_tenders(),
+            Action::AbandonCardPayment => self.pending_card_request().is_some(),
+            _ => true,
+        });
+        let custom = custom.into_iter().map(MethodEntry::Custom);
+        methods
+            .map(MethodEntry::Do)
+            .chain(custom)
+            .chain(others.map(MethodEntry::Do))
+            .collect()
+    }
+}

@@ -1,0 +1,272 @@
+//! The fields of a sheet and their values.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use catalog::Locale;
+use money::{Currency, Money};
+
+/// The value of a toggle that is switched on. A toggle that is switched off is empty.
+const ON: &str = "on";
+
+#[derive(Clone, Debug)]
+pub struct SheetField {
+    pub id: String,
+    pub label: String,
+    pub kind: SheetFieldKind,
+    /// An explanation below the field. An error replaces it.
+    pub hint: String,
+    /// The text shown while the field is empty.
+    pub placeholder: String,
+    /// A unit or a currency, shown after the value.
+    pub suffix: String,
+    pub is_required: bool,
+    /// Whether the text is a password.
+    pub is_masked: bool,
+    /// Whether a scanned barcode is a value for this field.
+    pub accepts_scans: bool,
+    /// The id of the button that Enter presses.
+    pub submits: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SheetFieldKind {
+    Text,
+    /// Text that filters the page. It receives whatever is typed outside of another field, and it is
+    /// discarded without a confirmation.
+    Search,
+    /// Text that is usually entered on the keypad, such as a barcode or an employee ID.
+    Digits,
+    /// A decimal number that is not negative.
+    Amount,
+    /// A whole number that is not negative.
+    Count,
+    /// Masked digits, or a scanned badge.
+    Pin,
+    Toggle,
+    /// A few options, all of which are visible.
+    Choice(Vec<FieldOption>),
+    /// Many options, which open as a searchable list.
+    List(Vec<FieldOption>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FieldOption {
+    pub value: String,
+    pub label: String,
+}
+
+impl SheetFieldKind {
+    /// Returns whether the field is edited by typing.
+    pub fn is_typed(&self) -> bool {
+        self.uses_keypad() || matches!(self, Self::Text | Self::Search)
+    }
+
+    pub fn uses_keypad(&self) -> bool {
+        matches!(self, Self::Digits | Self::Amount | Self::Count | Self::Pin)
+    }
+
+    pub fn options(&self) -> &[FieldOption] {
+        match self {
+            Self::Choice(options) | Self::List(options) => options,
+            _ => &[],
+        }
+    }
+}
+
+fn collect_options(
+    options: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
+) -> Vec<FieldOption> {
+    let options = options.into_iter().map(|(value, label)| FieldOption {
+        value: value.into(),
+        label: label.into(),
+    });
+    options.collect()
+}
+
+impl SheetField {
+    fn new(id: impl Into<String>, label: impl Into<String>, kind: SheetFieldKind) -> SheetField {
+        SheetField {
+            id: id.into(),
+            label: label.into(),
+            accepts_scans: !matches!(kind, SheetFieldKind::Amount | SheetFieldKind::Count),
+            kind,
+            hint: String::new(),
+            placeholder: String::new(),
+            suffix: String::new(),
+            is_required: false,
+            is_masked: false,
+            submits: None,
+        }
+    }
+
+    pub fn text(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::Text)
+    }
+
+    /// Returns a search field, which shows its label as the placeholder.
+    pub fn search(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::Search)
+    }
+
+    pub fn digits(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::Digits)
+    }
+
+    pub fn amount(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::Amount)
+    }
+
+    pub fn count(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::Count)
+    }
+
+    pub fn pin(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::Pin)
+    }
+
+    pub fn toggle(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::Toggle)
+    }
+
+    /// Returns a choice between a few options, given as pairs of value and label.
+    pub fn choice(
+        id: impl Into<String>,
+        label: impl Into<String>,
+        options: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
+    ) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::Choice(collect_options(options)))
+    }
+
+    /// Returns a searchable choice between many options, given as pairs of value and label.
+    pub fn list(
+        id: impl Into<String>,
+        label: impl Into<String>,
+        options: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
+    ) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::List(collect_options(options)))
+    }
+
+    pub fn required(mut self) -> SheetField {
+        self.is_required = true;
+        self
+    }
+
+    pub fn masked(mut self) -> SheetField {
+        self.is_masked = true;
+        self
+    }
+
+    pub fn hint(mut self, hint: impl Into<String>) -> SheetField {
+        self.hint = hint.into();
+        self
+    }
+
+    pub fn placeholder(mut self, placeholder: impl Into<String>) -> SheetField {
+        self.placeholder = placeholder.into();
+        self
+    }
+
+    pub fn suffix(mut self, suffix: impl Into<String>) -> SheetField {
+        self.suffix = suffix.into();
+        self
+    }
+
+    /// Keeps scanned barcodes out of a text field.
+    pub fn without_scans(mut self) -> SheetField {
+        self.accepts_scans = false;
+        self
+    }
+
+    /// Makes Enter in this field press a button. A scanned barcode only moves the focus.
+    pub fn submits(mut self, button: impl Into<String>) -> SheetField {
+        self.submits = Some(button.into());
+        self
+    }
+
+    /// Returns the value as the user sees it: masked for a PIN, and the label for an option.
+    pub fn display_value(&self, values: &FieldValues) -> String {
+        let value = values.raw(&self.id);
+        match &self.kind {
+            SheetFieldKind::Pin => "•".repeat(value.chars().count()),
+            SheetFieldKind::Choice(options) | SheetFieldKind::List(options) => {
+                let chosen = options.iter().find(|option| option.value == value);
+                chosen
+                    .map(|option| option.label.clone())
+                    .unwrap_or_default()
+            }
+            _ if self.is_masked => "•".repeat(value.chars().count()),
+            _ => value.to_owned(),
+        }
+    }
+
+    /// Returns the message id of the reason why the field's value is invalid.
+    pub(crate) fn problem(&self, values: &FieldValues) -> Option<&'static str> {
+        let id = &self.id;
+        match &self.kind {
+            SheetFieldKind::Choice(_) | SheetFieldKind::List(_) => {
+                let is_missing = self.is_required && self.display_value(values).is_empty();
+                is_missing.then_some("sheet-choice-required")
+            }
+            SheetFieldKind::Toggle => {
+                (self.is_required && !values.is_on(id)).then_some("sheet-toggle-required")
+            }
+            _ if values.text(id).is_empty() => self.is_required.then_some("sheet-value-required"),
+            SheetFieldKind::Amount if values.number(id).is_none() => Some("sheet-number-invalid"),
+            SheetFieldKind::Count if values.count(id).is_none() => Some("sheet-count-invalid"),
+            _ => None,
+        }
+    }
+}
+
+/// The values of a sheet's fields, by id. A value outlives the page that showed its field. The `Debug` output
+/// shows only the ids, because a value may be a PIN.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct FieldValues(BTreeMap<String, String>);
+
+impl FieldValues {
+    /// Returns a field's text without surrounding spaces, or the value of its chosen option.
+    pub fn text(&self, id: &str) -> &str {
+        self.raw(id).trim()
+    }
+
+    /// Returns a field's text, or `None` if the field is empty.
+    pub fn optional(&self, id: &str) -> Option<String> {
+        Some(self.text(id).to_owned()).filter(|text| !text.is_empty())
+    }
+
+    /// Returns a number with `.` as its decimal separator, as commands expect it.
+    pub fn number(&self, id: &str) -> Option<String> {
+        i18n::parse_decimal(self.text(id))
+    }
+
+    pub fn money(&self, id: &str, currency: Currency, locale: Locale) -> Option<Money> {
+        Money::parse(&locale.parse_amount(self.text(id))?, currency).ok()
+    }
+
+    pub fn count(&self, id: &str) -> Option<u32> {
+        self.text(id).parse().ok()
+    }
+
+    pub fn is_on(&self, id: &str) -> bool {
+        self.raw(id) == ON
+    }
+
+    pub fn set(&mut self, id: impl Into<String>, value: impl Into<String>) {
+        self.0.insert(id.into(), value.into());
+    }
+
+    pub fn set_on(&mut self, id: impl Into<String>, is_on: bool) {
+        self.set(id, if is_on { ON } else { "" });
+    }
+
+    pub(crate) fn raw(&self, id: &str) -> &str {
+        self.0.get(id).map_or("", String::as_str)
+    }
+}
+
+impl fmt::Debug for FieldValues {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_set().entries(self.0.keys()).finish()
+    }
+}

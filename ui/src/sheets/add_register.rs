@@ -1,0 +1,126 @@
+//! Shows an invitation code for a new register, and reports when that register has joined.
+
+use api::{Query, QueryReply};
+use lucide_icons::Icon;
+
+use crate::sheet::{
+    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, Tone,
+};
+use crate::state::Model;
+use crate::texts::localize_with_args;
+
+const NEW_CODE: &str = "new-code";
+const DONE: &str = "done";
+
+#[derive(Clone, Default)]
+pub struct AddRegisterSheet {
+    stage: Stage,
+    /// The highest lane number when the code was requested. Numbers are never reused.
+    last_number: u32,
+}
+
+#[derive(Clone, Default)]
+enum Stage {
+    #[default]
+    Requesting,
+    Inviting {
+        code: String,
+        valid_minutes: u32,
+    },
+    Expired,
+    Failed,
+    /// The register with this name has joined.
+    Joined(String),
+}
+
+impl AddRegisterSheet {
+    fn request_code(&mut self, cx: &mut SheetContext<'_>) {
+        let lanes = cx.model.view.iter().flat_map(|view| &view.status.lanes);
+        self.last_number = lanes.map(|lane| lane.number).max().unwrap_or_default();
+        self.stage = Stage::Requesting;
+        cx.query("invite", Query::Invite);
+    }
+}
+
+fn instructions(model: &Model, code: &str, valid_minutes: u32) -> Vec<PageBlock> {
+    let format = |id, name, value: &str| localize_with_args(model.locale(), id, &[(name, value)]);
+    let steps = [
+        model.localize("invite-step-connect").to_owned(),
+        format("invite-step-choose", "join", model.localize("join-title")),
+        model.localize("invite-step-enter").to_owned(),
+    ];
+    let steps = (1..)
+        .zip(steps)
+        .map(|(number, step)| PageBlock::text(format!("{number}. {step}")));
+    let validity = format("invite-validity", "count", &valid_minutes.to_string());
+    let code = [
+        PageBlock::Code(code.to_owned()),
+        PageBlock::note(validity, Tone::Muted),
+        PageBlock::note(model.localize("invite-waiting"), Tone::Info),
+    ];
+    steps.chain(code).collect()
+}
+
+impl Sheet for AddRegisterSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        let page = Page::new(model.localize("action-invite"));
+        let button = |id, label| SheetButton::new(id, model.localize(label));
+        let problem = |title, text| {
+            let (title, text) = (model.localize(title), model.localize(text));
+            PageBlock::hero(Icon::MonitorX, Tone::Warning, title, text)
+        };
+        match &self.stage {
+            Stage::Requesting => page.block(PageBlock::text(model.localize("invite-requesting"))),
+            Stage::Inviting {
+                code,
+                valid_minutes,
+            } => page.blocks(instructions(model, code, *valid_minutes)),
+            Stage::Expired => page
+                .block(problem("invite-expired", "invite-expired-text"))
+                .button(button(NEW_CODE, "invite-new-code").primary()),
+            Stage::Failed => page
+                .block(problem("invite-failed", "invite-failed-text"))
+                .button(button(NEW_CODE, "invite-new-code").primary()),
+            Stage::Joined(name) => {
+                let title = localize_with_args(model.locale(), "invite-joined", &[("name", name)]);
+                let text = model.localize("invite-joined-text");
+                page.block(PageBlock::hero(Icon::CircleCheck, Tone::Good, title, text))
+                    .button(button(NEW_CODE, "invite-another"))
+                    .button(button(DONE, "invite-done").primary())
+            }
+        }
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        let is_inviting = matches!(self.stage, Stage::Inviting { .. });
+        match event {
+            SheetEvent::Opened | SheetEvent::Pressed(NEW_CODE) => self.request_code(cx),
+            SheetEvent::Pressed(DONE) => cx.close(),
+            SheetEvent::Reply(
+                _,
+                QueryReply::Invited {
+                    code,
+                    valid_minutes,
+                },
+            ) => {
+                cx.set_timer(u64::from(valid_minutes) * 60_000);
+                self.stage = Stage::Inviting {
+                    code,
+                    valid_minutes,
+                };
+            }
+            SheetEvent::Failed(..) => {
+                cx.clear_banner();
+                self.stage = Stage::Failed;
+            }
+            SheetEvent::Timer if is_inviting => self.stage = Stage::Expired,
+            SheetEvent::ViewChanged | SheetEvent::Resumed if is_inviting => {
+                let mut lanes = cx.model.view.iter().flat_map(|view| &view.status.lanes);
+                if let Some(new) = lanes.find(|lane| lane.number > self.last_number) {
+                    self.stage = Stage::Joined(new.name.clone());
+                }
+            }
+            _ => {}
+        }
+    }
+}

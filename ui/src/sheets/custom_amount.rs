@@ -1,0 +1,136 @@
+//! Sells something that is not in the catalog, by department and price.
+
+use model::{Command, ItemCommand, Reason, Refusal};
+use money::Money;
+
+use super::item_fields::{
+    DEPARTMENT, NO_DEPARTMENT, PRICE, PriceDoubt, TAX, department_options, entered_price,
+    follow_department, price_field, tax_field,
+};
+use crate::sheet::{
+    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField, Tone,
+};
+use crate::state::Model;
+use crate::texts::localize_with_args;
+
+const SELL: &str = "sell";
+const QUANTITY: &str = "quantity";
+
+#[derive(Clone, Default)]
+pub struct CustomAmountSheet {
+    /// The barcode that was not found.
+    code: Option<String>,
+    /// The amount that was typed before the sheet opened.
+    amount: String,
+    /// The age limit of the chosen department.
+    age_min: Option<u8>,
+    doubt: Option<PriceDoubt>,
+}
+
+impl CustomAmountSheet {
+    pub fn new(code: Option<String>, amount: String) -> CustomAmountSheet {
+        CustomAmountSheet {
+            code,
+            amount,
+            ..CustomAmountSheet::default()
+        }
+    }
+
+    fn check_price(&mut self, cx: &mut SheetContext<'_>) {
+        let Some(price) = entered_price(cx) else {
+            return;
+        };
+        if price.is_zero() {
+            let (message, _) = Refusal::bad_amount(Reason::ZeroPrice).localize(cx.model.locale());
+            return cx.set_error(PRICE, message);
+        }
+        if cx
+            .values()
+            .count(QUANTITY)
+            .is_none_or(|count| !(1..100).contains(&count))
+        {
+            return cx.set_error(
+                QUANTITY,
+                cx.model.localize("custom-amount-quantity-invalid"),
+            );
+        }
+        self.doubt = PriceDoubt::about(price, cx.values().text(PRICE), None);
+        if self.doubt.is_none() {
+            self.sell(price, cx);
+        }
+    }
+
+    /// Queues the sale like a scan, so that an age check or an approval appears in its usual place.
+    fn sell(&self, price: Money, cx: &mut SheetContext<'_>) {
+        let values = cx.values();
+        let department = Some(values.text(DEPARTMENT)).filter(|id| *id != NO_DEPARTMENT);
+        let command = ItemCommand::CustomAmount {
+            price: price.to_string(),
+            quantity: values.optional(QUANTITY),
+            code: self.code.clone(),
+            department: department.map(Into::into),
+            tax: Some(values.text(TAX).into()),
+            age_min: self.age_min,
+        };
+        cx.close();
+        cx.send(Command::Item(command));
+    }
+}
+
+impl Sheet for CustomAmountSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        let title = model.localize("action-custom-amount");
+        if let Some(doubt) = &self.doubt {
+            return doubt.page(model, title);
+        }
+        let quantity = SheetField::count(QUANTITY, model.localize("action-quantity"));
+        let departments = department_options(model);
+        let department = (departments.len() > 1)
+            .then(|| SheetField::list(DEPARTMENT, model.localize("item-department"), departments));
+        let note = |id, name, value: &str, tone| {
+            PageBlock::note(
+                localize_with_args(model.locale(), id, &[(name, value)]),
+                tone,
+            )
+        };
+        let age = self.age_min.map(|years| years.to_string());
+        Page::new(title)
+            .block(PageBlock::Fields(vec![
+                price_field(model, SELL),
+                quantity.submits(SELL),
+            ]))
+            .block(PageBlock::Fields(Vec::from_iter(
+                department.into_iter().chain([tax_field(model)]),
+            )))
+            .blocks(age.map(|years| note("custom-amount-age", "years", &years, Tone::Warning)))
+            .blocks(
+                self.code
+                    .iter()
+                    .map(|code| note("custom-amount-code", "code", code, Tone::Muted)),
+            )
+            .button(SheetButton::new(SELL, model.localize("custom-amount-sell")).primary())
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Opened => {
+                cx.set(PRICE, self.amount.clone());
+                cx.set(QUANTITY, "1");
+                cx.set(DEPARTMENT, NO_DEPARTMENT);
+                follow_department(cx);
+            }
+            SheetEvent::Changed(DEPARTMENT) => {
+                self.age_min = follow_department(cx).and_then(|department| department.age_min);
+            }
+            SheetEvent::Pressed(SELL) => self.check_price(cx),
+            SheetEvent::Pressed(button) => {
+                if let Some(price) = self.doubt.take().and_then(|doubt| doubt.answer(button, cx)) {
+                    self.sell(price, cx);
+                }
+            }
+            _ => {}
+        }
+        // A price is quicker to type again than to confirm discarding.
+        cx.set_unsaved(false);
+    }
+}

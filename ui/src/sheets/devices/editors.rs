@@ -1,0 +1,350 @@
+//! The pages that set up one device each.
+
+use api::{
+    AdyenSetup, DeviceCandidate, DeviceChange, DeviceKind, DeviceSecret, DeviceSetup,
+    DiscoveredDevices, PrinterSetup, ScaleSetup, TerminalSetup,
+};
+use catalog::{MailSecurity, MailServer};
+use lucide_icons::Icon;
+
+use crate::sheet::{FieldValues, Page, PageBlock, SheetButton, SheetContext, SheetField, Tone};
+use crate::state::Model;
+use crate::texts::localize_with_args;
+
+pub const ADDRESS: &str = "address";
+pub const SAVE: &str = "save";
+/// The field for a password or a passphrase.
+pub const SECRET: &str = "secret";
+/// The prefix that turns a discovered address into the id of its tile.
+pub const CANDIDATE: &str = "found:";
+const REMOVE: &str = "remove";
+
+const ENCRYPTIONS: [(&str, MailSecurity); 3] = [
+    ("starttls", MailSecurity::Starttls),
+    ("tls", MailSecurity::Tls),
+    ("none", MailSecurity::None),
+];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Editor {
+    Printer,
+    TerminalKind,
+    Nexo,
+    Adyen,
+    Scale,
+    Mail,
+}
+
+impl Editor {
+    /// Fills in the fields with a device's current setup.
+    pub fn open(kind: DeviceKind, setup: &DeviceSetup, cx: &mut SheetContext<'_>) -> Editor {
+        cx.set(ADDRESS, super::address(setup, kind).unwrap_or_default());
+        cx.set(SECRET, "");
+        match kind {
+            DeviceKind::Printer => {
+                let is_narrow = setup.printer.as_ref().is_some_and(|it| it.narrow_paper);
+                cx.set("paper", if is_narrow { "58" } else { "80" });
+                Editor::Printer
+            }
+            DeviceKind::Scale => {
+                let in_pounds = setup.scale.as_ref().map(|it| it.in_pounds);
+                cx.set(
+                    "unit",
+                    in_pounds.map_or("", |in_pounds| if in_pounds { "lb" } else { "kg" }),
+                );
+                Editor::Scale
+            }
+            DeviceKind::Terminal => {
+                cx.set("version", "1");
+                if let TerminalSetup::Integrated { name, adyen, .. } = &setup.terminal {
+                    cx.set("name", name);
+                    if let Some(adyen) = adyen {
+                        cx.set("key", &adyen.key_identifier);
+                        cx.set("version", adyen.key_version.to_string());
+                    }
+                }
+                Editor::TerminalKind
+            }
+            DeviceKind::Mail => {
+                let mail = &setup.mail;
+                let encryption = ENCRYPTIONS.iter().find(|(_, of)| *of == mail.security);
+                cx.set("encryption", encryption.map_or("", |(id, _)| id));
+                cx.set(
+                    "port",
+                    if mail.port == 0 {
+                        String::new()
+                    } else {
+                        mail.port.to_string()
+                    },
+                );
+                cx.set("from", &mail.from);
+                cx.set("user", &mail.user);
+                Editor::Mail
+            }
+        }
+    }
+
+    pub fn kind(self) -> DeviceKind {
+        match self {
+            Editor::Printer => DeviceKind::Printer,
+            Editor::TerminalKind | Editor::Nexo | Editor::Adyen => DeviceKind::Terminal,
+            Editor::Scale => DeviceKind::Scale,
+            Editor::Mail => DeviceKind::Mail,
+        }
+    }
+
+    /// Returns the change that a button asks for, or `None` after marking an invalid field.
+    pub fn change(self, button: &str, cx: &mut SheetContext<'_>) -> Option<DeviceChange> {
+        let values = cx.values().clone();
+        let text = |id| values.text(id).to_owned();
+        let (address, is_kept) = (text(ADDRESS), button != REMOVE);
+        Some(match self {
+            Editor::Printer => {
+                let narrow_paper = text("paper") == "58";
+                DeviceChange::Printer(is_kept.then_some(PrinterSetup {
+                    address,
+                    narrow_paper,
+                }))
+            }
+            Editor::Scale => {
+                let in_pounds = text("unit") == "lb";
+                DeviceChange::Scale(is_kept.then_some(ScaleSetup { address, in_pounds }))
+            }
+            Editor::TerminalKind if is_kept => DeviceChange::Terminal(TerminalSetup::Standalone),
+            Editor::TerminalKind => DeviceChange::Terminal(TerminalSetup::None),
+            Editor::Nexo | Editor::Adyen => DeviceChange::Terminal(TerminalSetup::Integrated {
+                name: text("name"),
+                address,
+                adyen: (self == Editor::Adyen).then(|| AdyenSetup {
+                    key_identifier: text("key"),
+                    key_version: values.count("version").unwrap_or_default(),
+                    passphrase: DeviceSecret(text(SECRET)),
+                    certificate_file: text("certificate"),
+                }),
+            }),
+            Editor::Mail if is_kept => {
+                let Ok(port) = u16::try_from(values.count("port").unwrap_or(0)) else {
+                    let message = cx.model.localize("devices-port-invalid");
+                    cx.set_error("port", message);
+                    return None;
+                };
+                let encryption = ENCRYPTIONS.iter().find(|(id, _)| *id == text("encryption"));
+                let server = MailServer {
+                    server: address,
+                    port,
+                    security: encryption
+                        .map(|(_, security)| *security)
+                        .unwrap_or_default(),
+                    from: text("from"),
+                    user: text("user"),
+                };
+                DeviceChange::Mail {
+                    server,
+                    password: DeviceSecret(text(SECRET)),
+                }
+            }
+            Editor::Mail => DeviceChange::Mail {
+                server: MailServer::default(),
+                password: DeviceSecret::default(),
+            },
+        })
+    }
+
+    pub fn page(
+        self,
+        model: &Model,
+        values: &FieldValues,
+        setup: &DeviceSetup,
+        found: Option<&DiscoveredDevices>,
+    ) -> Page {
+        let t = |id| model.localize(id);
+        let address = |label, example| address_field(model, label, example);
+        let mut page = match self {
+            Editor::TerminalKind => return terminal_kinds(model, &setup.terminal),
+            Editor::Printer => Page::new(t("devices-printer"))
+                .block(candidates(model, values, found.map(|it| &*it.printers)))
+                .block(PageBlock::Fields(vec![
+                    address("devices-address", "192.168.1.50")
+                        .hint(t("devices-printer-address-help")),
+                    SheetField::choice(
+                        "paper",
+                        t("devices-paper"),
+                        [("80", "80 mm"), ("58", "58 mm")],
+                    ),
+                ])),
+            Editor::Scale => Page::new(t("devices-scale"))
+                .block(candidates(model, values, found.map(|it| &*it.scales)))
+                .block(PageBlock::Fields(vec![
+                    address("devices-address", "192.168.1.60:4001").hint(t("devices-scale-help")),
+                    SheetField::choice(
+                        "unit",
+                        t("devices-scale-unit"),
+                        [("kg", "kg"), ("lb", "lb")],
+                    )
+                    .required(),
+                ])),
+            Editor::Nexo | Editor::Adyen => {
+                let title = if self == Editor::Nexo {
+                    "devices-nexo"
+                } else {
+                    "devices-adyen"
+                };
+                Page::new(t(title)).block(PageBlock::Fields(vec![
+                    address("devices-address", "192.168.1.20").hint(t("devices-terminal-help")),
+                    SheetField::text("name", t("devices-terminal-id")).required(),
+                ]))
+            }
+            Editor::Mail => mail_page(
+                model,
+                setup,
+                address("devices-mail-server", "smtp.example.com"),
+            ),
+        };
+        if self == Editor::Adyen {
+            page = page.blocks(adyen_fields(model, setup, found));
+        }
+        if matches!(self, Editor::Printer | Editor::Scale | Editor::Adyen) {
+            let search = SheetButton::new("search", t("devices-search"));
+            page = page.button(search.icon(Icon::RefreshCw).enabled(found.is_some()));
+        }
+        if super::address(setup, self.kind()).is_some() && self.kind() != DeviceKind::Terminal {
+            page = page.button(SheetButton::new(REMOVE, t("devices-remove")));
+        }
+        page.button(SheetButton::new(SAVE, t("devices-save")).primary())
+    }
+}
+
+/// Returns a tile for each discovered device.
+fn candidates(model: &Model, values: &FieldValues, found: Option<&[DeviceCandidate]>) -> PageBlock {
+    let found = match found {
+        None => return PageBlock::note(model.localize("devices-searching"), Tone::Info),
+        Some([]) => return PageBlock::note(model.localize("devices-none-found"), Tone::Info),
+        Some(found) => found,
+    };
+    let tiles = found.iter().map(|one| {
+        let is_port = one.address.starts_with('/');
+        SheetButton::new(format!("{CANDIDATE}{}", one.address), &one.name)
+            .icon(if is_port { Icon::Usb } else { Icon::Network })
+            .detail(if is_port { "" } else { &one.address })
+            .selected(values.text(ADDRESS) == one.address)
+    });
+    PageBlock::Tiles(tiles.collect())
+}
+
+fn terminal_kinds(model: &Model, current: &TerminalSetup) -> Page {
+    let current = match current {
+        TerminalSetup::None => REMOVE,
+        TerminalSetup::Standalone => "standalone",
+        TerminalSetup::Integrated { adyen: None, .. } => "nexo",
+        TerminalSetup::Integrated { .. } => "adyen",
+    };
+    let tiles = [
+        (
+            "standalone",
+            Icon::Calculator,
+            "devices-standalone",
+            "devices-standalone-help",
+        ),
+        (
+            "nexo",
+            Icon::Network,
+            "devices-nexo",
+            "devices-integrated-help",
+        ),
+        (
+            "adyen",
+            Icon::CreditCard,
+            "devices-adyen",
+            "devices-integrated-help",
+        ),
+        (
+            REMOVE,
+            Icon::Ban,
+            "devices-terminal-none",
+            "devices-terminal-none-help",
+        ),
+    ];
+    let tiles = tiles.map(|(id, icon, label, detail)| {
+        let tile = SheetButton::new(id, model.localize(label)).icon(icon);
+        tile.detail(model.localize(detail)).selected(id == current)
+    });
+    Page::new(model.localize("devices-terminal"))
+        .block(PageBlock::Tiles(tiles.into()))
+        .block(PageBlock::note(
+            model.localize("devices-terminal-kinds-help"),
+            Tone::Info,
+        ))
+}
+
+fn address_field(model: &Model, label: &'static str, example: &str) -> SheetField {
+    let example = localize_with_args(model.locale(), "devices-example", &[("value", example)]);
+    SheetField::text(ADDRESS, model.localize(label))
+        .placeholder(example)
+        .required()
+}
+
+fn secret_field(model: &Model, label: &'static str, is_stored: bool) -> SheetField {
+    let placeholder = if is_stored {
+        model.localize("devices-unchanged")
+    } else {
+        ""
+    };
+    SheetField::text(SECRET, model.localize(label))
+        .masked()
+        .placeholder(placeholder)
+}
+
+fn adyen_fields(
+    model: &Model,
+    setup: &DeviceSetup,
+    found: Option<&DiscoveredDevices>,
+) -> [PageBlock; 2] {
+    let is_stored = matches!(
+        setup.terminal,
+        TerminalSetup::Integrated { adyen: Some(_), .. }
+    );
+    let files = found.iter().flat_map(|found| &found.certificates);
+    let files = files.map(|file| (file.address.as_str(), file.name.as_str()));
+    let kept = is_stored.then(|| ("", model.localize("devices-unchanged")));
+    let certificate = SheetField::list(
+        "certificate",
+        model.localize("devices-certificate"),
+        kept.into_iter().chain(files),
+    );
+    [
+        PageBlock::Fields(vec![
+            SheetField::text("key", model.localize("devices-key-id")).required(),
+            SheetField::count("version", model.localize("devices-key-version")).required(),
+        ]),
+        PageBlock::Fields(vec![
+            secret_field(model, "devices-passphrase", is_stored),
+            certificate
+                .hint(model.localize("devices-certificate-help"))
+                .required(),
+        ]),
+    ]
+}
+
+fn mail_page(model: &Model, setup: &DeviceSetup, server: SheetField) -> Page {
+    let t = |id| model.localize(id);
+    let encryptions = [
+        ("starttls", "STARTTLS"),
+        ("tls", "TLS"),
+        ("none", t("devices-unencrypted")),
+    ];
+    Page::new(t("devices-mail"))
+        .block(PageBlock::Fields(vec![
+            SheetField::text("from", t("devices-mail-from")).required(),
+            server,
+        ]))
+        .block(PageBlock::Fields(vec![
+            SheetField::text("user", t("devices-mail-user")),
+            secret_field(model, "devices-mail-password", setup.has_mail_password),
+        ]))
+        .block(PageBlock::Fields(vec![
+            SheetField::choice("encryption", t("devices-mail-encryption"), encryptions),
+            SheetField::count("port", t("devices-mail-port"))
+                .placeholder(t("devices-port-standard")),
+        ]))
+        .block(PageBlock::note(t("devices-mail-help"), Tone::Muted))
+}

@@ -1,0 +1,301 @@
+//! Counts the drawer: every denomination on one page, then a review, and only then the result.
+//!
+//! The count is blind. The lane reveals the expected amounts only in response to the finished count, which
+//! cannot be changed afterward.
+
+use std::collections::BTreeMap;
+
+use lucide_icons::Icon;
+use model::{Command, CountedCash, DrawerCommand, DrawerCountTotals, Event, Tally, TrainingEvent};
+use money::{Currency, Money};
+
+use super::report_tables::{ReportTables, store_currency};
+use crate::numbers::denominations;
+use crate::sheet::{
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    SheetField, TableColumn, TableRow,
+};
+use crate::state::Model;
+use crate::texts::localize_with_args;
+
+const OPEN: &str = "open-drawer";
+const REVIEW: &str = "review";
+const EDIT: &str = "edit";
+const COMMIT: &str = "commit";
+const FLOAT: &str = "float";
+const DONE: &str = "done";
+/// The most bills or coins of one denomination that are plausible. More than that is a typo or a scan.
+const PIECES_MAX: u32 = 99_999;
+
+/// One field of the count.
+struct CountEntry {
+    id: String,
+    label: String,
+    currency: Currency,
+    locale: catalog::Locale,
+    /// The value of one bill or coin, or `None` if the field holds a total.
+    denomination: Option<Money>,
+    /// See [`CountedCash::kind`].
+    kind: Option<String>,
+}
+
+impl CountEntry {
+    /// Returns the value and the number of pieces, unless the field is empty, zero or invalid.
+    fn counted(&self, values: &FieldValues) -> Option<(Money, u32)> {
+        let counted = match self.denomination {
+            Some(value) => (value, values.count(&self.id).filter(|n| *n <= PIECES_MAX)?),
+            None => (values.money(&self.id, self.currency, self.locale)?, 1),
+        };
+        Some(counted).filter(|(value, pieces)| !value.is_zero() && *pieces > 0)
+    }
+
+    fn is_valid(&self, values: &FieldValues) -> bool {
+        let is_zero = values.text(&self.id).chars().all(|c| "0.,".contains(c));
+        is_zero || self.counted(values).is_some()
+    }
+
+    fn field(&self) -> SheetField {
+        match self.denomination {
+            Some(_) => SheetField::count(&self.id, format!("{} ×", self.label)),
+            None => SheetField::amount(&self.id, &self.label),
+        }
+    }
+}
+
+/// Returns the bills and coins, followed by the totals of everything else that the drawer can hold.
+fn entries(model: &Model) -> Vec<CountEntry> {
+    let (locale, currency) = (model.locale(), store_currency(model));
+    let digits = currency.minor_digits();
+    let no_cents = format!(
+        "{}{}",
+        locale.decimal_separator(),
+        "0".repeat(digits as usize)
+    );
+    let pieces = denominations(currency).into_iter().map(|minor| {
+        let value = Money::from_minor(minor, currency);
+        let label = locale.format_money(value);
+        CountEntry {
+            id: value.to_string(),
+            label: if digits > 0 {
+                label.replace(&no_cents, "")
+            } else {
+                label
+            },
+            locale,
+            currency,
+            denomination: Some(value),
+            kind: None,
+        }
+    });
+    let total = |kind: Option<&str>, label: String, currency| CountEntry {
+        id: kind.unwrap_or("other-cash").to_owned(),
+        label,
+        locale,
+        currency,
+        denomination: None,
+        kind: kind.map(str::to_owned),
+    };
+    let mut entries = Vec::from_iter(pieces);
+    entries.push(total(
+        None,
+        model.localize("drawer-count-other-cash").to_owned(),
+        currency,
+    ));
+    let Some(view) = &model.view else {
+        return entries;
+    };
+    for (kind, label) in [
+        ("check", "drawer-count-checks"),
+        ("voucher", "drawer-count-vouchers"),
+    ] {
+        if view.tenders.accepts(kind) {
+            entries.push(total(
+                Some(kind),
+                model.localize(label).to_owned(),
+                currency,
+            ));
+        }
+    }
+    for foreign in &view.foreign_cash {
+        let label = localize_with_args(
+            locale,
+            "drawer-count-foreign",
+            &[("currency", foreign.code())],
+        );
+        entries.push(total(Some(foreign.code()), label, *foreign));
+    }
+    entries
+}
+
+/// Returns the running total of the cash in the store's currency, with its label.
+fn cash_total(model: &Model, values: &FieldValues) -> String {
+    let entries = entries(model);
+    let cash = entries.iter().filter(|entry| entry.kind.is_none());
+    let cash = cash.filter_map(|entry| entry.counted(values));
+    let cash = cash.map(|(value, pieces)| value.times(pieces.into()));
+    let total = cash.fold(Money::zero(store_currency(model)), Money::saturating_add);
+    let amount = model.locale().format_money(total);
+    localize_with_args(model.locale(), "drawer-count-total", &[("amount", &amount)])
+}
+
+/// Whether nobody has entered the starting cash, as is usual on a store's first day.
+fn lacks_float(model: &Model) -> bool {
+    model
+        .view
+        .as_ref()
+        .is_some_and(|view| view.register.drawer.is_none())
+}
+
+/// The pages for entering and reviewing a count. The end of day has them too.
+#[derive(Clone, Default)]
+pub(super) struct DrawerCounter {
+    pub is_reviewing: bool,
+}
+
+impl DrawerCounter {
+    /// Adds the current stage's contents to `page`.
+    pub fn fill(&self, page: Page, model: &Model, values: &FieldValues) -> Page {
+        let page = page.summary(cash_total(model, values));
+        if self.is_reviewing {
+            return review_page(page, model, values);
+        }
+        let (pieces, totals): (Vec<_>, Vec<_>) = entries(model)
+            .into_iter()
+            .partition(|entry| entry.denomination.is_some());
+        let grid =
+            |entries: Vec<_>| PageBlock::Fields(entries.iter().map(CountEntry::field).collect());
+        let open = SheetButton::new(OPEN, model.localize("drawer-count-open"));
+        page.subtitle(model.localize("drawer-count-instructions"))
+            .blocks([grid(pieces), grid(totals)])
+            .button(open)
+            .button(SheetButton::new(REVIEW, model.localize("drawer-count-review")).primary())
+    }
+
+    /// Handles an event. Returns the lane's events once it has recorded the count.
+    pub fn handle<'a>(
+        &mut self,
+        event: &SheetEvent<'a>,
+        cx: &mut SheetContext<'_>,
+    ) -> Option<&'a [Event]> {
+        match *event {
+            SheetEvent::Pressed(OPEN) => {
+                let reason = cx.model.localize("drawer-count-step").to_owned();
+                cx.submit(OPEN, Command::Drawer(DrawerCommand::NoSale { reason }));
+            }
+            SheetEvent::Done(OPEN, _) => cx.set_unsaved(true),
+            SheetEvent::Pressed(REVIEW) => {
+                match entries(cx.model)
+                    .iter()
+                    .find(|entry| !entry.is_valid(cx.values()))
+                {
+                    Some(entry) => {
+                        cx.set_error(&entry.id, cx.model.localize("drawer-count-invalid"))
+                    }
+                    None => self.is_reviewing = true,
+                }
+            }
+            SheetEvent::Pressed(EDIT) => self.is_reviewing = false,
+            SheetEvent::Pressed(COMMIT) if lacks_float(cx.model) => {
+                let float = cx.model.locale().parse_amount(cx.values().text(FLOAT));
+                let float = float.unwrap_or_else(|| "0".to_owned());
+                cx.submit(FLOAT, Command::Drawer(DrawerCommand::OpenDrawer { float }));
+            }
+            SheetEvent::Pressed(COMMIT) | SheetEvent::Done(FLOAT, _) => {
+                let counted = entries(cx.model).into_iter().filter_map(|entry| {
+                    let (value, pieces) = entry.counted(cx.values())?;
+                    let (value, kind) = (value.to_string(), entry.kind);
+                    Some(CountedCash {
+                        value,
+                        pieces,
+                        kind,
+                    })
+                });
+                let counted = counted.collect();
+                cx.submit(
+                    COMMIT,
+                    Command::Drawer(DrawerCommand::CountDrawer { counted }),
+                );
+            }
+            SheetEvent::Done(COMMIT, events) => {
+                self.is_reviewing = false;
+                cx.clear_banner();
+                return Some(events);
+            }
+            _ => {}
+        }
+        None
+    }
+}
+
+fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {
+    let text = |id| model.localize(id);
+    let rows = entries(model).into_iter().filter_map(|entry| {
+        let (value, pieces) = entry.counted(values)?;
+        let count = entry.denomination.map(|_| pieces.to_string());
+        let row = TableRow::new()
+            .cell(entry.label)
+            .cell(count.unwrap_or_default());
+        Some(row.cell(model.locale().format_money(value.times(pieces.into()))))
+    });
+    let table = PageTable::new([
+        TableColumn::left(text("drawer-count-counted"), 3.0),
+        TableColumn::right(text("report-count"), 1.5),
+        TableColumn::right(text("report-amount"), 2.0),
+    ]);
+    let float = SheetField::amount(FLOAT, text("action-starting-cash"))
+        .hint(text("drawer-count-float-hint"));
+    page.subtitle(text("drawer-count-final"))
+        .blocks(lacks_float(model).then_some(float))
+        .block(table.rows(rows).when_empty(text("drawer-count-empty")))
+        .back(EDIT)
+        .button(SheetButton::new(EDIT, text("drawer-count-edit")).icon(Icon::Pencil))
+        .button(SheetButton::new(COMMIT, text("drawer-count-confirm")).danger())
+}
+
+/// Counts and closes the drawer without ending the day, as at the end of a shift.
+#[derive(Clone, Default)]
+pub struct DrawerCountSheet {
+    counter: DrawerCounter,
+    result: Option<BTreeMap<String, DrawerCountTotals>>,
+}
+
+impl Sheet for DrawerCountSheet {
+    fn page(&self, model: &Model, values: &FieldValues) -> Page {
+        let steps = [
+            "drawer-count-step",
+            "drawer-count-review",
+            "drawer-count-result",
+        ];
+        let step = self
+            .result
+            .as_ref()
+            .map_or(self.counter.is_reviewing.into(), |_| 2);
+        let page = Page::new(model.localize("action-count-drawer"))
+            .steps(steps.map(|id| model.localize(id)), step);
+        match &self.result {
+            None => self.counter.fill(page, model, values),
+            Some(counts) => page
+                .subtitle(model.localize("drawer-count-closed"))
+                .blocks(ReportTables::new(model).drawer_counts(counts))
+                .button(SheetButton::new(DONE, model.localize("end-of-day-done")).primary()),
+        }
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match (self.counter.handle(&event, cx), event) {
+            // The events of a count that was approved at another register do not reach this window.
+            (Some([]), _) | (_, SheetEvent::Pressed(DONE)) => cx.close(),
+            (Some(events), _) => {
+                let mut tally = Tally::default();
+                for event in events {
+                    match event {
+                        Event::Training(TrainingEvent::Training { event }) => tally.add(event),
+                        _ => tally.add(event),
+                    }
+                }
+                self.result = Some(tally.counts);
+            }
+            (None, _) => {}
+        }
+    }
+}

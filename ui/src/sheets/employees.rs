@@ -1,0 +1,213 @@
+//! The manager's list of employees, and the sheet that adds or edits one.
+
+use api::{EmployeeEdit, EmployeeSummary, LaneProblem, Query, QueryReply};
+use catalog::Role;
+use lucide_icons::Icon;
+use model::{Pin, Refusal};
+
+use super::recovery::NewCodeSheet;
+use crate::sheet::{
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    SheetField, TableCell, TableColumn, TableRow, Tone,
+};
+use crate::staff::role_label_id;
+use crate::state::{Model, NoticeKind};
+use crate::texts::localize_with_args;
+
+const ROLES: [(&str, Role); 3] = [
+    ("cashier", Role::Cashier),
+    ("supervisor", Role::Supervisor),
+    ("manager", Role::Manager),
+];
+
+#[derive(Clone, Default)]
+pub struct EmployeesSheet {
+    employees: Vec<EmployeeSummary>,
+}
+
+impl Sheet for EmployeesSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        let text = |id| model.localize(id);
+        let rows = self.employees.iter().map(|one| {
+            let status = if one.is_active {
+                TableCell::from(text("employee-active"))
+            } else {
+                TableCell::toned(text("employee-inactive"), Tone::Muted)
+            };
+            TableRow::pickable(format!("employee-{}", one.id))
+                .cell(one.name.as_str())
+                .cell(text(role_label_id(one.role)))
+                .cell(one.id.to_string())
+                .cell(status)
+        });
+        let table = PageTable::new([
+            TableColumn::left(text("employee-name"), 3.0),
+            TableColumn::left(text("employee-role"), 2.0),
+            TableColumn::left(text("prompt-employee"), 2.0),
+            TableColumn::left(text("employee-status"), 1.5),
+        ]);
+        Page::new(text("action-employees"))
+            .subtitle(text("employee-list-hint"))
+            .block(table.rows(rows))
+            .button(SheetButton::new("recovery", text("recovery-code")).icon(Icon::KeyRound))
+            .button(
+                SheetButton::new("add", text("employee-add"))
+                    .icon(Icon::UserPlus)
+                    .primary(),
+            )
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Opened | SheetEvent::Resumed => cx.query("list", Query::Employees),
+            SheetEvent::Reply(_, QueryReply::Employees(all)) => self.employees = all,
+            SheetEvent::Pressed("add") => cx.open(EmployeeSheet { before: None }),
+            SheetEvent::Pressed("recovery") => cx.open(NewCodeSheet::default()),
+            SheetEvent::Picked(row) => {
+                let id = row.strip_prefix("employee-");
+                let before = self
+                    .employees
+                    .iter()
+                    .find(|one| Some(one.id.0.as_str()) == id);
+                cx.open(EmployeeSheet {
+                    before: before.cloned(),
+                });
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Adds an employee, or edits `before`.
+#[derive(Clone)]
+struct EmployeeSheet {
+    before: Option<EmployeeSummary>,
+}
+
+/// Returns the two fields for a new PIN. Enter in the second one presses `submit`.
+pub(super) fn new_pin_fields(model: &Model, is_required: bool, submit: &str) -> PageBlock {
+    let hint = if is_required {
+        "employee-pin-hint"
+    } else {
+        "employee-pin-keep-hint"
+    };
+    let fields = [
+        SheetField::pin("pin", model.localize("employee-new-pin")).hint(model.localize(hint)),
+        SheetField::pin("pin-again", model.localize("employee-pin-again")).submits(submit),
+    ];
+    let fields = fields.map(|field| SheetField {
+        is_required,
+        ..field.without_scans()
+    });
+    PageBlock::Fields(fields.into())
+}
+
+/// Returns the PIN from [`new_pin_fields`]. If it is weak or was not repeated exactly, shows why and clears
+/// both fields, because masked text cannot be corrected.
+pub(super) fn checked_new_pin(cx: &mut SheetContext<'_>) -> Option<Pin> {
+    let pin = Pin(cx.values().text("pin").to_owned());
+    let problem = match pin.check_new() {
+        Err(refusal) => {
+            let (message, hint) = refusal.localize(cx.model.locale());
+            format!("{message} {hint}")
+        }
+        Ok(()) if cx.values().text("pin-again") == pin.0 => return Some(pin),
+        Ok(()) => cx.model.localize("employee-pins-differ").to_owned(),
+    };
+    cx.set("pin", "");
+    cx.set("pin-again", "");
+    cx.set_error("pin", problem);
+    None
+}
+
+impl EmployeeSheet {
+    fn save(&self, cx: &mut SheetContext<'_>) {
+        let keeps_pin = ["pin", "pin-again"]
+            .iter()
+            .all(|id| cx.values().text(id).is_empty());
+        let pin = if keeps_pin { None } else { checked_new_pin(cx) };
+        if pin.is_none() && !keeps_pin {
+            return;
+        }
+        let values = cx.values();
+        let role = ROLES
+            .iter()
+            .find(|(value, _)| *value == values.text("role"));
+        let edit = EmployeeEdit {
+            id: self.before.as_ref().map(|before| before.id.clone()),
+            name: values.text("name").to_owned(),
+            role: role.map_or(Role::Cashier, |(_, role)| *role),
+            is_active: values.is_on("active"),
+            pin,
+        };
+        cx.request("save", Query::SaveEmployee(edit));
+    }
+}
+
+impl Sheet for EmployeeSheet {
+    fn page(&self, model: &Model, values: &FieldValues) -> Page {
+        let text = |id| model.localize(id);
+        let roles = ROLES.map(|(value, role)| (value, text(role_label_id(role))));
+        let role_hint = match values.text("role") {
+            "manager" => "employee-manager-hint",
+            "supervisor" => "employee-supervisor-hint",
+            _ => "employee-cashier-hint",
+        };
+        let title = self
+            .before
+            .as_ref()
+            .map_or(text("employee-add"), |one| &one.name);
+        let active = SheetField::toggle("active", text("employee-active"))
+            .hint(text("employee-active-hint"));
+        Page::new(title)
+            .block(
+                SheetField::text("name", text("employee-name"))
+                    .required()
+                    .without_scans(),
+            )
+            .block(SheetField::choice("role", text("employee-role"), roles).hint(text(role_hint)))
+            .block(new_pin_fields(model, self.before.is_none(), "save"))
+            .blocks(self.before.is_some().then_some(active))
+            .button(SheetButton::new("save", text("employee-save")).primary())
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Opened => {
+                let before = self.before.as_ref();
+                let role = ROLES
+                    .iter()
+                    .find(|(_, role)| Some(*role) == before.map(|one| one.role));
+                cx.set("name", before.map_or("", |one| &one.name));
+                cx.set("role", role.unwrap_or(&ROLES[0]).0);
+                cx.set_on("active", before.is_none_or(|one| one.is_active));
+                if before.is_some() {
+                    cx.focus("pin");
+                }
+            }
+            SheetEvent::Pressed("save") => self.save(cx),
+            SheetEvent::Reply(_, QueryReply::EmployeeSaved(saved)) => {
+                let id = if self.before.is_some() {
+                    "employee-saved"
+                } else {
+                    "employee-added"
+                };
+                let args = [("name", saved.name.as_str()), ("id", saved.id.0.as_str())];
+                let message = localize_with_args(cx.model.locale(), id, &args);
+                cx.notify(NoticeKind::Info, message, "");
+                cx.close();
+            }
+            SheetEvent::Failed(
+                _,
+                LaneProblem::Refused {
+                    refusal: Refusal::LastManager,
+                    ..
+                },
+            ) => {
+                cx.set("role", "manager");
+                cx.set_on("active", true);
+            }
+            _ => {}
+        }
+    }
+}

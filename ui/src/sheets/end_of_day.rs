@@ -1,0 +1,310 @@
+//! The guided end of day: open sales, the drawer count and its result, the Z report, and the store's day.
+//!
+//! The lane knows which steps are done, so a flow that was interrupted continues where it stopped, and no
+//! step is repeated.
+
+use api::{EndOfDayStatus, PrintableReport, Query, QueryReply, StoreSales, SuspendedSaleSummary};
+use lucide_icons::Icon;
+use model::{Command, DocumentKind, DrawerCommand, LaneDayStatus};
+
+use super::drawer_count::DrawerCounter;
+use super::report_tables::ReportTables;
+use super::reports::{PRINT, announce_printing, print_button};
+use crate::sheet::{
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    TableCell, TableColumn, TableRow, Tone,
+};
+use crate::state::Model;
+use crate::texts::localize_with_args;
+
+const STATUS: &str = "status";
+const SALES: &str = "sales";
+const CONTINUE: &str = "continue";
+const BACK: &str = "back-a-step";
+const CLOSE_DAY: &str = "close-day";
+const REPORT_Z: &str = "report-z";
+const CLOSE_STORE: &str = "close-store";
+const DONE: &str = "done";
+/// How often a step that depends on other registers is reloaded.
+const REFRESH_MS: u64 = 2_000;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum ClosingStep {
+    #[default]
+    OpenSales,
+    Count,
+    Result,
+    ZReport,
+    Store,
+}
+
+const STEP_NAMES: [&str; 5] = [
+    "end-of-day-open-sales",
+    "drawer-count-step",
+    "drawer-count-result",
+    "end-of-day-z-report",
+    "end-of-day-store",
+];
+
+#[derive(Clone, Default)]
+pub struct EndOfDaySheet {
+    step: ClosingStep,
+    counter: DrawerCounter,
+    status: Option<Box<EndOfDayStatus>>,
+    sales: Option<Box<StoreSales>>,
+}
+
+fn button(model: &Model, id: &str, label: &'static str) -> SheetButton {
+    SheetButton::new(id, model.localize(label))
+}
+
+fn unfinished_row(model: &Model, sale: &SuspendedSaleSummary) -> TableRow {
+    let locale = model.locale();
+    let state = match (&sale.open_at, sale.kind) {
+        (Some(at), _) => {
+            localize_with_args(locale, "end-of-day-open-at", &[("name", &at.lane_name)])
+        }
+        (None, None) => model.localize("end-of-day-on-hold").to_owned(),
+        (None, Some(DocumentKind::Quote)) => model.localize("action-save-quote").to_owned(),
+        (None, Some(DocumentKind::Order)) => model.localize("action-save-order").to_owned(),
+    };
+    let name = sale.customer_name.as_ref().or(sale.first_item.as_ref());
+    let money = |amount: Option<_>| {
+        amount
+            .map(|amount| locale.format_money(amount))
+            .unwrap_or_default()
+    };
+    TableRow::new()
+        .cell(TableCell::with_detail(
+            state,
+            locale.format_date_time(sale.opened_at),
+        ))
+        .cell(name.cloned().unwrap_or_default())
+        .cell(money(sale.due))
+        .cell(money(sale.paid))
+}
+
+fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
+    let text = |id| model.localize(id);
+    if model.cart().is_some() {
+        let (title, advice) = (
+            text("end-of-day-sale-open"),
+            text("end-of-day-sale-open-advice"),
+        );
+        return page
+            .block(PageBlock::hero(
+                Icon::ShoppingCart,
+                Tone::Warning,
+                title,
+                advice,
+            ))
+            .button(button(model, DONE, "end-of-day-back-to-sale").primary());
+    }
+    let page = page.button(button(model, CONTINUE, "end-of-day-continue").primary());
+    if status.unfinished.is_empty() {
+        let next = status
+            .counts
+            .as_ref()
+            .map_or("end-of-day-count-next", |_| "drawer-count-closed");
+        let (title, next) = (text("end-of-day-no-open-sales"), text(next));
+        return page.block(PageBlock::hero(Icon::CircleCheck, Tone::Good, title, next));
+    }
+    let table = PageTable::new([
+        TableColumn::left(text("report-status"), 3.0),
+        TableColumn::left(text("end-of-day-sale"), 4.0),
+        TableColumn::right(text("report-amount"), 1.8),
+        TableColumn::right(text("end-of-day-paid"), 1.8),
+    ]);
+    page.block(PageBlock::note(text("end-of-day-unfinished"), Tone::Info))
+        .block(
+            table.rows(
+                status
+                    .unfinished
+                    .iter()
+                    .map(|sale| unfinished_row(model, sale)),
+            ),
+        )
+}
+
+fn replication_note(model: &Model, status: &EndOfDayStatus) -> Option<PageBlock> {
+    let count = status.unreplicated_receipts.to_string();
+    let text = localize_with_args(model.locale(), "end-of-day-unsynced", &[("count", &count)]);
+    (status.unreplicated_receipts > 0).then(|| PageBlock::note(text, Tone::Warning))
+}
+
+fn result_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
+    let counts = status.counts.iter();
+    let synced = || PageBlock::note(model.localize("end-of-day-synced"), Tone::Good);
+    page.blocks(counts.flat_map(|counts| ReportTables::new(model).drawer_counts(counts)))
+        .block(replication_note(model, status).unwrap_or_else(synced))
+        .button(button(model, CLOSE_DAY, "end-of-day-close-register").primary())
+}
+
+fn z_report_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
+    let Some((number, report)) = &status.z_report else {
+        return page;
+    };
+    let (tables, print) = (ReportTables::new(model), print_button(model));
+    let id = if print.is_enabled {
+        "end-of-day-z-printed"
+    } else {
+        "end-of-day-z-saved"
+    };
+    let note = localize_with_args(model.locale(), id, &[("number", &number.to_string())]);
+    page.block(PageBlock::note(note, Tone::Good))
+        .blocks([
+            tables.headline(&report.totals),
+            tables.details(&report.totals),
+        ])
+        .button(print)
+        .button(button(model, CONTINUE, "end-of-day-continue").primary())
+}
+
+fn store_page(page: Page, model: &Model, status: &EndOfDayStatus, sales: &StoreSales) -> Page {
+    let (tables, totals) = (ReportTables::new(model), &sales.figures.totals);
+    let is_last = sales
+        .lanes
+        .iter()
+        .all(|lane| lane.status == LaneDayStatus::Closed);
+    let done = button(model, DONE, "end-of-day-done");
+    let (note, tone, buttons) = if sales.is_closed {
+        (
+            "end-of-day-store-closed",
+            Tone::Good,
+            [print_button(model), done.primary()],
+        )
+    } else if is_last {
+        let close = button(model, CLOSE_STORE, "end-of-day-close-store");
+        let later = button(model, DONE, "end-of-day-later");
+        (
+            "end-of-day-last-register",
+            Tone::Info,
+            [later, close.primary()],
+        )
+    } else {
+        let close = button(model, CLOSE_STORE, "end-of-day-close-store-anyway");
+        (
+            "end-of-day-others-open",
+            Tone::Info,
+            [close, done.primary()],
+        )
+    };
+    let page = page
+        .block(PageBlock::note(model.localize(note), tone))
+        .blocks(replication_note(model, status))
+        .blocks(tables.missing_registers(sales))
+        .blocks([
+            tables.headline(totals),
+            tables.registers(sales),
+            tables.details(totals),
+        ]);
+    buttons.into_iter().fold(page, Page::button)
+}
+
+impl EndOfDaySheet {
+    /// Moves to the first step that the lane has not completed, unless the user is past it for other reasons.
+    fn follow(&mut self, status: Box<EndOfDayStatus>, cx: &mut SheetContext<'_>) {
+        self.step = if cx.model.cart().is_some() {
+            ClosingStep::OpenSales
+        } else if status.z_report.is_some() {
+            self.step.max(ClosingStep::ZReport)
+        } else if status.counts.is_some() && self.step > ClosingStep::OpenSales {
+            ClosingStep::Result
+        } else {
+            self.step.min(ClosingStep::Count)
+        };
+        if self.step == ClosingStep::Store {
+            cx.query(
+                SALES,
+                Query::StoreSales {
+                    day: Some(status.day),
+                },
+            );
+        }
+        if matches!(self.step, ClosingStep::Result | ClosingStep::Store) {
+            cx.set_timer(REFRESH_MS);
+        }
+        self.status = Some(status);
+    }
+
+    fn press(&mut self, id: &str, cx: &mut SheetContext<'_>) {
+        let Some(status) = &self.status else {
+            return cx.query(STATUS, Query::EndOfDay);
+        };
+        match (id, self.step) {
+            (DONE, _) => cx.close(),
+            (BACK, _) => self.step = ClosingStep::ZReport,
+            (CONTINUE, ClosingStep::OpenSales) if status.counts.is_none() => {
+                self.step = ClosingStep::Count
+            }
+            (CONTINUE, ClosingStep::OpenSales) => {
+                self.step = ClosingStep::Result;
+                cx.query(STATUS, Query::EndOfDay);
+            }
+            (CONTINUE, _) => {
+                self.step = ClosingStep::Store;
+                cx.clear_banner();
+                cx.query(STATUS, Query::EndOfDay);
+            }
+            (CLOSE_DAY, _) => cx.submit(CLOSE_DAY, Command::Drawer(DrawerCommand::CloseDay)),
+            (CLOSE_STORE, _) => {
+                let day = Some(status.day.to_string());
+                cx.submit(
+                    CLOSE_STORE,
+                    Command::Drawer(DrawerCommand::CloseStore { day }),
+                );
+            }
+            (PRINT, step) => {
+                let report = match (&status.z_report, step) {
+                    (Some((number, _)), ClosingStep::ZReport) => PrintableReport::Z(*number),
+                    _ => PrintableReport::Store(status.day),
+                };
+                cx.request(PRINT, Query::PrintReport { report });
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Sheet for EndOfDaySheet {
+    fn page(&self, model: &Model, values: &FieldValues) -> Page {
+        let page = Page::new(model.localize("action-close-day"));
+        let Some(status) = &self.status else {
+            return page.button(button(model, CONTINUE, "end-of-day-continue"));
+        };
+        let page = page
+            .subtitle(model.locale().format_date(status.day))
+            .steps(STEP_NAMES.map(|id| model.localize(id)), self.step as usize);
+        match (self.step, &self.sales) {
+            (ClosingStep::OpenSales, _) => open_sales_page(page, model, status),
+            (ClosingStep::Count, _) => self.counter.fill(page, model, values),
+            (ClosingStep::Result, _) => result_page(page, model, status),
+            (ClosingStep::ZReport, _) => z_report_page(page, model, status),
+            (ClosingStep::Store, None) => page.back(BACK),
+            (ClosingStep::Store, Some(sales)) => store_page(page.back(BACK), model, status, sales),
+        }
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        if self.counter.handle(&event, cx).is_some() {
+            // Leave the count at once, so that it cannot be submitted twice.
+            self.step = ClosingStep::Result;
+            return cx.request(STATUS, Query::EndOfDay);
+        }
+        match event {
+            SheetEvent::Opened | SheetEvent::Timer => cx.query(STATUS, Query::EndOfDay),
+            SheetEvent::Pressed(id) => self.press(id, cx),
+            SheetEvent::Done(CLOSE_DAY, _) => {
+                cx.submit(REPORT_Z, Command::Drawer(DrawerCommand::ReportZ))
+            }
+            SheetEvent::Done(REPORT_Z | CLOSE_STORE, _) => {
+                cx.clear_banner();
+                cx.request(STATUS, Query::EndOfDay);
+            }
+            SheetEvent::Reply(_, QueryReply::EndOfDay(status)) => self.follow(status, cx),
+            SheetEvent::Reply(_, QueryReply::StoreSales(sales)) => self.sales = Some(sales),
+            SheetEvent::Reply(PRINT, _) => announce_printing(cx),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! The keyboard reference, which explains what each key does on its own and after digits have been typed.
+
+use model::{Command, ItemCommand};
+
+use crate::commands::{Action, COMMANDS, CommandInfo, Key};
+use crate::sheet::{
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    TableCell, TableColumn, TableRow, Tone,
+};
+use crate::state::Model;
+
+/// Standard editing and navigation keys, which need no explanation.
+const STANDARD_KEYS: [Action; 12] = [
+    Action::Up,
+    Action::Down,
+    Action::Left,
+    Action::Right,
+    Action::PageUp,
+    Action::PageDown,
+    Action::First,
+    Action::Last,
+    Action::NextControl,
+    Action::PreviousControl,
+    Action::Erase,
+    Action::Clear,
+];
+
+#[derive(Clone)]
+pub(crate) struct HelpSheet;
+
+fn table(model: &Model, commands: &[&CommandInfo]) -> Vec<PageBlock> {
+    let rows = commands.iter().map(|command| {
+        let key = command.key.map(Key::name).unwrap_or_default();
+        let help = command.help_id.map_or("", |id| model.localize(id));
+        TableRow::new()
+            .cell(TableCell::toned(key, Tone::Info))
+            .cell(TableCell::with_detail(
+                model.localize(command.label_id),
+                help,
+            ))
+    });
+    let columns = [TableColumn::left("", 1.0), TableColumn::left("", 4.2)];
+    vec![PageTable::new(columns).rows(rows).into()]
+}
+
+impl Sheet for HelpSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        let listed = COMMANDS
+            .iter()
+            .filter(|row| row.key.is_some() && !STANDARD_KEYS.contains(&row.action));
+        let listed: Vec<&CommandInfo> = listed.collect();
+        let halves = listed.chunks(listed.len().div_ceil(2));
+        Page::new(model.localize("action-help"))
+            .block(PageBlock::Columns(
+                halves.map(|half| table(model, half)).collect(),
+            ))
+            .button(
+                SheetButton::new("close", model.localize("help-close"))
+                    .key(Key::F(1))
+                    .primary(),
+            )
+            .scans()
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Pressed(_) => cx.close(),
+            SheetEvent::Scanned(code) => {
+                cx.close();
+                // The scan is meant for the sale only if nothing else is open.
+                if cx.model.sheets.is_empty() && cx.model.sheet_user().is_some() {
+                    let (code, quantity) = (code.to_owned(), None);
+                    cx.send(Command::Item(ItemCommand::Scan { code, quantity }));
+                }
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,382 @@
+//! Adds, edits, archives and restores an item. Only the fields that were changed are sent to the lane.
+
+use api::{ItemChanges, LaneProblem, NewItem, Query, QueryReply};
+use catalog::{Item, ItemCode};
+use lucide_icons::Icon;
+use model::{CartPhase, Command, ItemCommand, PricingCommand, Refusal};
+use money::{Currency, Money, Unit};
+
+use super::item_fields::{
+    DEPARTMENT, NO_DEPARTMENT, PRICE, PriceDoubt, TAX, currency, department_options, entered_price,
+    follow_department, price_field, tax_field,
+};
+use crate::sheet::{
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    SheetField, TableColumn, TableRow, Tone,
+};
+use crate::state::{Model, NoticeKind};
+use crate::texts::localize_with_args;
+
+const LOAD: &str = "load";
+const SAVE: &str = "save";
+const ARCHIVE: &str = "archive";
+const NAME: &str = "name";
+const UNIT: &str = "unit";
+const AGE: &str = "age";
+const BARCODE: &str = "barcode";
+/// The value of the option for a new department, and the id of the field for its name.
+const NEW_DEPARTMENT: &str = "(new)";
+const REMOVE_CODE_PREFIX: &str = "remove-code-";
+const AGE_MAX: u8 = 99;
+
+/// Each unit with its option value and the message id of its name.
+const UNITS: [(Unit, &str, &str); 6] = [
+    (Unit::Each, "each", "item-unit-each"),
+    (Unit::Kilogram, "kg", "item-unit-kg"),
+    (Unit::Pound, "lb", "item-unit-lb"),
+    (Unit::Meter, "m", "item-unit-m"),
+    (Unit::Liter, "l", "item-unit-l"),
+    (Unit::Hour, "h", "item-unit-h"),
+];
+
+/// The details of a custom amount, from which a new item starts.
+#[derive(Clone)]
+pub struct ItemDraft {
+    pub price: Money,
+    pub department: catalog::DepartmentId,
+    pub tax: catalog::TaxId,
+}
+
+#[derive(Clone, Default)]
+pub struct ItemEditor {
+    /// The code that the editor was opened with.
+    code: String,
+    is_loading: bool,
+    /// The item as it was loaded, or `None` for a new item.
+    item: Option<Item>,
+    draft: Option<ItemDraft>,
+    removed_codes: Vec<ItemCode>,
+    doubt: Option<PriceDoubt>,
+}
+
+impl ItemEditor {
+    /// Edits the item with this code. If there is no such item, adds one.
+    pub fn for_code(code: impl Into<String>) -> ItemEditor {
+        ItemEditor {
+            is_loading: true,
+            ..ItemEditor::new_item(code, None)
+        }
+    }
+
+    /// Adds an item. The code may be empty.
+    pub fn new_item(code: impl Into<String>, draft: Option<ItemDraft>) -> ItemEditor {
+        ItemEditor {
+            code: code.into(),
+            draft,
+            ..ItemEditor::default()
+        }
+    }
+
+    fn start_new_item(&mut self, cx: &mut SheetContext<'_>) {
+        self.is_loading = false;
+        cx.set(BARCODE, self.code.clone());
+        cx.set(UNIT, UNITS[0].1);
+        let draft = self.draft.take();
+        set_department(draft.as_ref().map_or("", |draft| &draft.department.0), cx);
+        fill_department_defaults(cx);
+        if let Some(draft) = draft {
+            cx.set(PRICE, cx.model.locale().format_decimal(draft.price));
+            cx.set(TAX, draft.tax.0);
+        }
+        cx.focus(NAME);
+    }
+
+    fn show_item(&mut self, item: Item, cx: &mut SheetContext<'_>) {
+        cx.set(NAME, item.description.clone());
+        // Keep the digits that were typed while the item was loading.
+        if cx.values().text(PRICE).is_empty() {
+            cx.set(PRICE, cx.model.locale().format_decimal(item.price));
+            cx.focus(PRICE);
+        }
+        let unit = UNITS.iter().find(|(unit, ..)| *unit == item.sold_by);
+        cx.set(UNIT, unit.map_or("", |(_, value, _)| value));
+        set_department(&item.department.0, cx);
+        cx.set(TAX, item.tax.0.clone());
+        cx.set(
+            AGE,
+            item.age_min
+                .map(|years| years.to_string())
+                .unwrap_or_default(),
+        );
+        (self.item, self.is_loading) = (Some(item), false);
+    }
+
+    fn check_and_save(&mut self, cx: &mut SheetContext<'_>) {
+        if cx
+            .values()
+            .count(AGE)
+            .is_some_and(|years| years > AGE_MAX.into())
+        {
+            return cx.set_error(AGE, cx.model.localize("item-age-invalid"));
+        }
+        let Some(price) = entered_price(cx) else {
+            return;
+        };
+        let old = self.item.as_ref().map(|item| item.price);
+        self.doubt = PriceDoubt::about(price, cx.values().text(PRICE), old);
+        if self.doubt.is_none() {
+            cx.request(SAVE, self.save_query(price, cx.values()));
+        }
+    }
+
+    fn save_query(&self, price: Money, values: &FieldValues) -> Query {
+        let (name, tax) = (values.text(NAME), values.text(TAX));
+        let unit = UNITS
+            .iter()
+            .find(|(_, value, _)| *value == values.text(UNIT));
+        let unit = unit.map(|(unit, ..)| *unit);
+        let years = values.text(AGE).parse::<u8>().unwrap_or(0);
+        // For an empty text, the lane chooses the default department and names it in the store's language.
+        let department = match values.text(DEPARTMENT) {
+            NO_DEPARTMENT => "",
+            NEW_DEPARTMENT => values.text(NEW_DEPARTMENT),
+            id => id,
+        };
+        let Some(item) = &self.item else {
+            return Query::AddItem(NewItem {
+                code: values.text(BARCODE).to_owned(),
+                description: name.to_owned(),
+                price: price.to_string(),
+                tax: Some(tax.into()),
+                department: Some(department.to_owned()),
+                sold_by: unit,
+                age_min: Some(years),
+            });
+        };
+        let has_same_department = department == item.department.0
+            || (department.is_empty() && item.department.0 == catalog::DepartmentId::OTHER);
+        let changes = ItemChanges {
+            description: (name != item.description).then(|| name.to_owned()),
+            price: (price != item.price).then(|| price.to_string()),
+            sold_by: unit.filter(|unit| *unit != item.sold_by),
+            department: (!has_same_department).then(|| department.to_owned()),
+            tax: (tax != item.tax.0).then(|| tax.into()),
+            age_min: (years != item.age_min.unwrap_or(0)).then_some(years),
+            add_codes: Vec::from_iter(values.optional(BARCODE)),
+            remove_codes: self.removed_codes.clone(),
+            archived: None,
+        };
+        edit_query(item, changes)
+    }
+
+    /// Closes the editor, and brings the open sale up to date with the saved item.
+    fn finish(&self, saved: &Item, cx: &mut SheetContext<'_>) {
+        let locale = cx.model.locale();
+        let message = if saved.archived {
+            "item-was-archived"
+        } else {
+            "item-was-saved"
+        };
+        let price = locale.format_money(saved.price);
+        let args = [("item", saved.description.as_str()), ("price", &price)];
+        let cart = cx.model.cart();
+        let has_new_price = self
+            .item
+            .as_ref()
+            .is_some_and(|old| old.price != saved.price);
+        let is_paying = cart.is_some_and(|cart| cart.phase != CartPhase::Selling);
+        let reprices = has_new_price && cart.is_some() && !is_paying;
+        let hint = match (has_new_price, is_paying) {
+            (true, true) => cx.model.localize("item-price-next-sale"),
+            _ => "",
+        };
+        let was_refused = cx
+            .model
+            .refused_scans()
+            .iter()
+            .any(|scan| scan.code == self.code);
+        cx.notify(
+            NoticeKind::Info,
+            localize_with_args(locale, message, &args),
+            hint,
+        );
+        cx.close();
+        if reprices {
+            cx.send(Command::Pricing(PricingCommand::Reprice));
+        }
+        if was_refused && !saved.archived {
+            let (code, quantity) = (self.code.clone(), None);
+            cx.send(Command::Item(ItemCommand::Scan { code, quantity }));
+        }
+    }
+
+    fn press(&mut self, button: &str, cx: &mut SheetContext<'_>) {
+        if let Some(doubt) = self.doubt.take() {
+            if let Some(price) = doubt.answer(button, cx) {
+                cx.request(SAVE, self.save_query(price, cx.values()));
+            }
+            return;
+        }
+        match (button, &self.item) {
+            (SAVE, _) => self.check_and_save(cx),
+            (ARCHIVE, Some(item)) => {
+                let changes = ItemChanges {
+                    archived: Some(!item.archived),
+                    ..ItemChanges::default()
+                };
+                cx.request(SAVE, edit_query(item, changes));
+            }
+            (_, Some(item)) => {
+                let place = button.strip_prefix(REMOVE_CODE_PREFIX);
+                let code = place.and_then(|place| item.codes.get(place.parse::<usize>().ok()?));
+                self.removed_codes.extend(code.cloned());
+                cx.set_unsaved(true);
+            }
+            (_, None) => {}
+        }
+    }
+
+    fn unit_field(&self, model: &Model) -> SheetField {
+        let weight = if currency(model) == Currency::USD {
+            Unit::Pound
+        } else {
+            Unit::Kilogram
+        };
+        let current = self.item.as_ref().map(|item| item.sold_by);
+        let units = UNITS
+            .iter()
+            .filter(|(unit, ..)| [Unit::Each, weight].contains(unit) || current == Some(*unit));
+        let options = units.map(|(_, value, label)| (*value, model.localize(label)));
+        SheetField::choice(UNIT, model.localize("item-sold-by"), options)
+    }
+
+    fn codes_table(&self, model: &Model) -> Option<PageTable> {
+        let codes = self.item.as_ref()?.codes.iter().enumerate();
+        let kept = codes.filter(|(_, code)| !self.removed_codes.contains(code));
+        let rows = Vec::from_iter(kept.map(|(place, code)| {
+            let code = code.to_printed();
+            let label = localize_with_args(model.locale(), "item-remove", &[("item", &code)]);
+            let remove = SheetButton::new(format!("{REMOVE_CODE_PREFIX}{place}"), label);
+            TableRow::new()
+                .cell(code)
+                .cell(remove.icon_only(Icon::Trash2))
+        }));
+        let columns = [
+            TableColumn::left(model.localize("item-barcodes"), 4.0),
+            TableColumn::right("", 1.0),
+        ];
+        (!rows.is_empty()).then(|| PageTable::new(columns).rows(rows))
+    }
+}
+
+fn edit_query(item: &Item, changes: ItemChanges) -> Query {
+    Query::EditItem {
+        item: item.id.clone(),
+        changes: Box::new(changes),
+    }
+}
+
+fn set_department(id: &str, cx: &mut SheetContext<'_>) {
+    let is_listed = cx.model.tiles.departments.iter().any(|one| one.id.0 == id);
+    let is_none = id.is_empty() || (id == catalog::DepartmentId::OTHER && !is_listed);
+    cx.set(DEPARTMENT, if is_none { NO_DEPARTMENT } else { id });
+}
+
+fn fill_department_defaults(cx: &mut SheetContext<'_>) {
+    if let Some(years) = follow_department(cx).and_then(|department| department.age_min) {
+        cx.set(AGE, years.to_string());
+    }
+}
+
+impl Sheet for ItemEditor {
+    fn page(&self, model: &Model, values: &FieldValues) -> Page {
+        if let Some(doubt) = &self.doubt {
+            return doubt.page(model, values.text(NAME));
+        }
+        let text = |id| model.localize(id);
+        let is_new = self.item.is_none() && !self.is_loading;
+        let name = SheetField::text(NAME, text("prompt-item-name"))
+            .required()
+            .without_scans();
+        let mut departments = department_options(model);
+        departments.insert(
+            1,
+            (
+                NEW_DEPARTMENT.to_owned(),
+                text("item-new-department").to_owned(),
+            ),
+        );
+        let department = SheetField::list(DEPARTMENT, text("item-department"), departments);
+        let new_department = (values.text(DEPARTMENT) == NEW_DEPARTMENT).then(|| {
+            SheetField::text(NEW_DEPARTMENT, text("item-department-name"))
+                .required()
+                .without_scans()
+        });
+        let age = SheetField::count(AGE, text("item-age")).placeholder(text("item-no-age"));
+        let barcode = if is_new {
+            SheetField::digits(BARCODE, text("item-barcode")).hint(text("item-barcode-hint"))
+        } else {
+            SheetField::digits(BARCODE, text("item-add-barcode"))
+        };
+        let is_archived = self.item.as_ref().is_some_and(|item| item.archived);
+        let mut page = Page::new(text(if is_new {
+            "action-add-item"
+        } else {
+            "action-edit-item"
+        }))
+        .blocks(is_archived.then(|| PageBlock::note(text("item-archived-note"), Tone::Warning)))
+        .block(PageBlock::Fields(vec![name, price_field(model, SAVE)]))
+        .block(PageBlock::Fields(vec![department, tax_field(model)]))
+        .blocks(new_department)
+        .block(PageBlock::Fields(vec![self.unit_field(model), age]))
+        .block(PageBlock::Columns(vec![
+            vec![barcode.into()],
+            Vec::from_iter(self.codes_table(model).map(PageBlock::from)),
+        ]));
+        page.takes_scans = is_new;
+        if self.item.is_some() {
+            let (label, icon) = if is_archived {
+                ("item-restore", Icon::ArchiveRestore)
+            } else {
+                ("item-archive", Icon::Archive)
+            };
+            page = page.button(SheetButton::new(ARCHIVE, text(label)).icon(icon));
+        }
+        page.button(
+            SheetButton::new(SAVE, text("item-save"))
+                .primary()
+                .enabled(!self.is_loading),
+        )
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Opened if self.is_loading => {
+                let code = self.code.clone();
+                cx.query(LOAD, Query::Item { code });
+                cx.focus(PRICE);
+            }
+            SheetEvent::Opened => self.start_new_item(cx),
+            SheetEvent::Reply(LOAD, QueryReply::Item(found)) => self.show_item(found.item, cx),
+            SheetEvent::Failed(
+                LOAD,
+                LaneProblem::Refused {
+                    refusal: Refusal::UnknownCode { .. },
+                    ..
+                },
+            ) => {
+                cx.clear_banner();
+                self.start_new_item(cx);
+            }
+            SheetEvent::Failed(LOAD, _) => cx.close(),
+            SheetEvent::Scanned(code) => cx.set(BARCODE, code),
+            SheetEvent::Changed(DEPARTMENT) if cx.values().text(DEPARTMENT) == NEW_DEPARTMENT => {
+                cx.focus(NEW_DEPARTMENT);
+            }
+            SheetEvent::Changed(DEPARTMENT) if self.item.is_none() => fill_department_defaults(cx),
+            SheetEvent::Pressed(button) => self.press(button, cx),
+            SheetEvent::Reply(SAVE, QueryReply::Item(saved)) => self.finish(&saved.item, cx),
+            _ => {}
+        }
+    }
+}

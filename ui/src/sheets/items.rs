@@ -1,0 +1,123 @@
+//! Finds an item to edit, and lists the barcodes that were sold as custom amounts and still need a name.
+
+use api::{Query, QueryReply, UnknownBarcode};
+use lucide_icons::Icon;
+
+use super::item_editor::{ItemDraft, ItemEditor};
+use super::item_search::{ItemFinder, SEARCH};
+use super::tiles::TilesSheet;
+use crate::sheet::{
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    TableColumn, TableRow, Tone,
+};
+use crate::state::Model;
+
+const UNKNOWN: &str = "unknown";
+const ADD: &str = "add";
+const TILES: &str = "tiles";
+
+#[derive(Clone)]
+pub struct ItemsSheet {
+    finder: ItemFinder,
+    unknown: Vec<UnknownBarcode>,
+}
+
+impl Default for ItemsSheet {
+    fn default() -> ItemsSheet {
+        ItemsSheet {
+            finder: ItemFinder::with_archived(),
+            unknown: Vec::new(),
+        }
+    }
+}
+
+impl ItemsSheet {
+    fn unknown_blocks(&self, model: &Model) -> Vec<PageBlock> {
+        let (locale, text) = (model.locale(), |id| model.localize(id));
+        if self.unknown.is_empty() {
+            let (title, help) = (text("items-help-title"), text("items-help"));
+            return vec![PageBlock::hero(Icon::ScanBarcode, Tone::Muted, title, help)];
+        }
+        let rows = self.unknown.iter().map(|sold| {
+            let mut departments = model.tiles.departments.iter();
+            let department = departments.find(|one| one.id == sold.department);
+            TableRow::pickable(format!("{UNKNOWN}-{}", sold.code))
+                .cell(sold.code.as_str())
+                .cell(department.map_or("", |one| &one.name))
+                .cell(locale.format_date_time(sold.at))
+                .cell(sold.sales.to_string())
+                .cell(locale.format_money(sold.price))
+        });
+        let columns = [
+            TableColumn::left(text("item-barcode"), 3.0),
+            TableColumn::left(text("item-department"), 3.0),
+            TableColumn::left(text("items-last-sold"), 3.0),
+            TableColumn::right(text("items-times-sold"), 1.5),
+            TableColumn::right(text("item-price"), 1.5),
+        ];
+        vec![
+            PageBlock::heading(text("items-unknown")),
+            PageBlock::note(text("items-unknown-help"), Tone::Muted),
+            PageTable::new(columns).rows(rows).into(),
+        ]
+    }
+
+    /// Opens the editor, prefilled from the last sale if the code is an unknown barcode.
+    fn edit(&self, code: &str, cx: &mut SheetContext<'_>) {
+        let is_same = |sold: &&UnknownBarcode| {
+            sold.code.trim_start_matches('0') == code.trim_start_matches('0')
+        };
+        cx.open(match self.unknown.iter().find(is_same) {
+            Some(sold) => {
+                let draft = ItemDraft {
+                    price: sold.price,
+                    department: sold.department.clone(),
+                    tax: sold.tax.clone(),
+                };
+                ItemEditor::new_item(code, Some(draft))
+            }
+            None => ItemEditor::for_code(code),
+        });
+    }
+}
+
+impl Sheet for ItemsSheet {
+    fn page(&self, model: &Model, values: &FieldValues) -> Page {
+        let page = Page::new(model.localize("action-items"))
+            .scans()
+            .block(ItemFinder::field(model))
+            .blocks(self.unknown_blocks(model))
+            .button(
+                SheetButton::new(TILES, model.localize("action-arrange-tiles"))
+                    .icon(Icon::LayoutGrid),
+            )
+            .button(
+                SheetButton::new(ADD, model.localize("action-add-item"))
+                    .icon(Icon::Plus)
+                    .primary(),
+            );
+        self.finder.overlay(page, model, values)
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        if let Some(code) = self.finder.handle(&event, cx) {
+            return self.edit(&code, cx);
+        }
+        match event {
+            SheetEvent::Opened => cx.query(UNKNOWN, Query::UnknownCodes),
+            SheetEvent::Resumed => {
+                cx.query(UNKNOWN, Query::UnknownCodes);
+                cx.focus(SEARCH);
+            }
+            SheetEvent::Reply(UNKNOWN, QueryReply::UnknownCodes(sold)) => self.unknown = sold,
+            SheetEvent::Picked(id) => {
+                if let Some((UNKNOWN, code)) = id.split_once('-') {
+                    self.edit(code, cx);
+                }
+            }
+            SheetEvent::Pressed(ADD) => cx.open(ItemEditor::new_item("", None)),
+            SheetEvent::Pressed(TILES) => cx.open(TilesSheet::default()),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,264 @@
+//! The searchable list of the store's receipts, with a preview and the actions on a receipt.
+
+use api::{
+    ListedReceipt, Query, QueryReply, ReceiptList, ReceiptLookup, ReceiptSearch, ReceiptVariant,
+};
+use lucide_icons::Icon;
+use model::{Command, ItemCommand, ReceiptCode, ReturnCommand};
+
+use super::form::{FormSheet, Submission, reason_field};
+use crate::commands::Key;
+use crate::form::RECEIPT_REASONS;
+use crate::sheet::{
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    SheetField, TableCell, TableColumn, TableRow, Tone,
+};
+use crate::state::{Model, NoticeKind};
+use crate::texts::localize_with_args;
+
+const SEARCH: &str = "search";
+const PREVIEW: &str = "preview";
+
+/// The search continues by itself until it has found this many receipts or made [`STEPS_MAX`] requests.
+const MATCHES_WANTED: usize = 10;
+const STEPS_MAX: u32 = 10;
+
+/// The maximum number of rows. Beyond that, the newest make room for older ones.
+const ROWS_MAX: usize = 150;
+
+#[derive(Clone, Default)]
+pub(crate) struct ReceiptsSheet {
+    search: ReceiptSearch,
+    list: ReceiptList,
+    /// The number of requests that the running search has made, or 0 if none is running.
+    steps: u32,
+    selected: Option<Box<ReceiptLookup>>,
+}
+
+impl ReceiptsSheet {
+    /// Starts a new search. A word that is a date limits the search to that business day.
+    fn restart(&mut self, cx: &mut SheetContext<'_>) {
+        let locale = cx.model.locale();
+        let mut search = ReceiptSearch::default();
+        for word in cx.values().text(SEARCH).split_whitespace() {
+            let date = locale
+                .parse_date(word)
+                .filter(|_| word.contains(['.', '/', '-']));
+            match date.and_then(|date| date.parse().ok()) {
+                Some(day) => search.day = Some(day),
+                None => search.text = format!("{} {word}", search.text),
+            }
+        }
+        (self.search, self.steps) = (search, 0);
+        self.request_step(cx);
+    }
+
+    fn request_step(&mut self, cx: &mut SheetContext<'_>) {
+        self.steps += 1;
+        cx.query(SEARCH, Query::Receipts(self.search.clone()));
+    }
+
+    fn add_results(&mut self, found: ReceiptList, cx: &mut SheetContext<'_>) {
+        let rows = &mut self.list.receipts;
+        if self.search.after.is_none() {
+            rows.clear();
+        }
+        let had_rows = !rows.is_empty();
+        rows.extend(found.receipts);
+        rows.drain(..rows.len().saturating_sub(ROWS_MAX));
+        match rows.first() {
+            Some(first) if !had_rows => preview(&first.receipt, cx),
+            Some(_) => {}
+            None => self.selected = None,
+        }
+        self.list.next.clone_from(&found.next);
+        self.search.after = found.next;
+        if self.search.after.is_some() && rows.len() < MATCHES_WANTED && self.steps < STEPS_MAX {
+            self.request_step(cx);
+        } else {
+            self.steps = 0;
+        }
+    }
+
+    fn row(&self, model: &Model, listed: &ListedReceipt) -> TableRow {
+        let locale = model.locale();
+        let when = format!(
+            "{} {}",
+            locale.format_date(listed.day),
+            locale.format_time(listed.at)
+        );
+        let items = if listed.is_voided {
+            TableCell::toned(model.localize("receipts-voided"), Tone::Warning)
+        } else {
+            TableCell::toned(listed.items.join(", "), Tone::Muted)
+        };
+        let selected = self.selected.as_ref();
+        TableRow::pickable(&listed.receipt)
+            .cell(TableCell::with_detail(&listed.receipt, when))
+            .cell(items)
+            .cell(locale.format_money(listed.total))
+            .selected(selected.is_some_and(|found| found.name == listed.receipt))
+    }
+
+    fn footer(&self, model: &Model) -> Vec<SheetButton> {
+        let selected = self.selected.as_deref();
+        let button =
+            |id, label| SheetButton::new(id, model.localize(label)).enabled(selected.is_some());
+        let is_live = selected.is_some_and(|found| found.receipt.detail.voided_by.is_none());
+        let lines = selected.iter().flat_map(|found| &found.returns);
+        let is_returnable = lines.into_iter().any(|line| line.returnable_milli > 0);
+        vec![
+            button("void", "action-void-receipt")
+                .icon(Icon::Ban)
+                .enabled(is_live),
+            button("email", "action-email").icon(Icon::Mail),
+            button("gift", "action-gift-receipt").icon(Icon::Gift),
+            button("print", "receipts-print")
+                .icon(Icon::Printer)
+                .key(Key::Ctrl('P')),
+            button("return", "action-return-items")
+                .key(Key::F(8))
+                .primary()
+                .enabled(is_live && is_returnable),
+        ]
+    }
+
+    fn act(&self, button: &str, cx: &mut SheetContext<'_>) {
+        let Some(found) = &self.selected else {
+            return;
+        };
+        let receipt = found.name.clone();
+        match button {
+            "void" => cx.open(void_form(cx.model, found)),
+            "email" => cx.open(email_form(cx.model, found)),
+            "return" => cx.leave_for(Query::Receipt { receipt }),
+            "gift" | "print" => {
+                let variant = match button {
+                    "gift" => ReceiptVariant::GiftReceipt,
+                    _ => ReceiptVariant::Receipt,
+                };
+                cx.request("print", Query::Print { receipt, variant });
+            }
+            _ => {}
+        }
+    }
+}
+
+fn preview(receipt: &str, cx: &mut SheetContext<'_>) {
+    let receipt = receipt.to_owned();
+    cx.query(PREVIEW, Query::Receipt { receipt });
+}
+
+/// Handles Enter in the search field. A receipt number is looked up directly, because it may be from another
+/// store. A barcode is scanned as usual, so that the lane verifies it.
+fn look_up(cx: &mut SheetContext<'_>) {
+    let code = cx.values().text(SEARCH).to_owned();
+    match ReceiptCode::parse(&code).map(|parsed| parsed.secret.is_some()) {
+        Some(true) => {
+            cx.close_all();
+            let quantity = None;
+            cx.send(Command::Item(ItemCommand::Scan { code, quantity }));
+        }
+        Some(false) => preview(&code, cx),
+        None => {}
+    }
+    cx.hide_keyboard();
+}
+
+fn void_form(model: &Model, found: &ReceiptLookup) -> FormSheet {
+    let total = model.locale().format_money(found.receipt.totals.total);
+    let args = [("receipt", found.receipt.id.as_str()), ("amount", &total)];
+    let warning = localize_with_args(model.locale(), "receipts-void-warning", &args);
+    let (title, receipt) = (model.localize("action-void-receipt"), found.name.clone());
+    let build = move |model: &Model, values: &FieldValues| {
+        Submission::Command(Command::Return(ReturnCommand::VoidReceipt {
+            receipt: receipt.clone(),
+            reason: super::form::reason(model, values, RECEIPT_REASONS),
+        }))
+    };
+    FormSheet::new(title, title, build)
+        .block(PageBlock::note(warning, Tone::Warning))
+        .block(reason_field(model, RECEIPT_REASONS))
+        .danger()
+        .returning_to_sale()
+}
+
+fn email_form(model: &Model, found: &ReceiptLookup) -> FormSheet {
+    let field = match found.receipt.customer {
+        Some(_) => SheetField::text("address", model.localize("prompt-email-other")),
+        None => SheetField::text("address", model.localize("prompt-email")).required(),
+    };
+    let receipt = found.name.clone();
+    let build = move |_: &Model, values: &FieldValues| {
+        let (receipt, to) = (receipt.clone(), values.text("address").to_owned());
+        Submission::Query(Query::Email { receipt, to })
+    };
+    FormSheet::new(
+        model.localize("action-email"),
+        model.localize("receipts-send"),
+        build,
+    )
+    .block(field.without_scans().submits(super::form::SUBMIT))
+    .done_message(model.localize("receipts-emailing"))
+}
+
+impl Sheet for ReceiptsSheet {
+    fn page(&self, model: &Model, values: &FieldValues) -> Page {
+        let empty_text = match (self.steps, &self.list.next, values.text(SEARCH)) {
+            (1.., ..) => "looking",
+            (0, Some(_), _) => "receipts-none-recent",
+            (0, None, "") => "notice-no-receipt",
+            (0, None, _) => "sheet-no-matches",
+        };
+        let columns = [
+            TableColumn::left("", 3.2),
+            TableColumn::left("", 4.4),
+            TableColumn::right("", 2.0),
+        ];
+        let table = PageTable::new(columns)
+            .rows(
+                self.list
+                    .receipts
+                    .iter()
+                    .map(|listed| self.row(model, listed)),
+            )
+            .when_empty(model.localize(empty_text));
+        let older = SheetButton::new("older", model.localize("receipts-older")).icon(Icon::History);
+        let mut page = Page::new(model.localize("action-receipts"))
+            .block(SheetField::search(
+                SEARCH,
+                model.localize("receipts-search"),
+            ))
+            .block(table)
+            .blocks((self.steps == 0 && self.list.next.is_some()).then_some(older))
+            .side(match &self.selected {
+                Some(found) => PageBlock::Tape(model.receipt_text(&found.receipt)),
+                None => PageBlock::hero(
+                    Icon::Receipt,
+                    Tone::Muted,
+                    "",
+                    model.localize("receipts-preview"),
+                ),
+            });
+        page.footer = self.footer(model);
+        page
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Opened | SheetEvent::Changed(SEARCH) => self.restart(cx),
+            SheetEvent::Entered(SEARCH) => look_up(cx),
+            SheetEvent::Picked(receipt) => preview(receipt, cx),
+            SheetEvent::Pressed("older") => self.request_step(cx),
+            SheetEvent::Pressed(button) => self.act(button, cx),
+            SheetEvent::Reply(_, QueryReply::Receipts(found)) => self.add_results(found, cx),
+            SheetEvent::Reply(_, QueryReply::Receipt(found)) => self.selected = Some(found),
+            SheetEvent::Reply(_, QueryReply::Printing) => {
+                cx.notify(NoticeKind::Info, cx.model.localize("notice-printing"), "");
+            }
+            SheetEvent::Failed(SEARCH, _) => self.steps = 0,
+            SheetEvent::Failed(PREVIEW, _) => self.selected = None,
+            _ => {}
+        }
+    }
+}

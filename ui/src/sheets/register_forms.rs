@@ -1,0 +1,218 @@
+//! The short forms for paying cash in and out, confirming the date, continuing without a register, and
+//! returning an item without a receipt.
+
+use model::{Command, DrawerCommand, ReturnCommand, SessionCommand};
+
+use super::form::{FormSheet, REASON, SUBMIT, Submission, reason, reason_field};
+use super::item_search::{self, ItemSearchSheet};
+use crate::form::RETURN_REASONS;
+use crate::sheet::{
+    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField,
+};
+use crate::state::Model;
+
+const MONEY_REASONS: &[&str] = &[
+    "reason-making-change",
+    "reason-bill",
+    "reason-store-purchase",
+    "reason-other",
+];
+
+pub(crate) fn pay_in_form(model: &Model) -> FormSheet {
+    cash_form(model, "action-pay-in", |amount, reason| {
+        DrawerCommand::PayIn { amount, reason }
+    })
+}
+
+pub(crate) fn pay_out_form(model: &Model) -> FormSheet {
+    cash_form(model, "action-pay-out", |amount, reason| {
+        DrawerCommand::PayOut { amount, reason }
+    })
+}
+
+fn cash_form(
+    model: &Model,
+    title_id: &'static str,
+    command: fn(String, String) -> DrawerCommand,
+) -> FormSheet {
+    let build = move |model: &Model, values: &FieldValues| {
+        let amount = model
+            .locale()
+            .parse_amount(values.text("amount"))
+            .unwrap_or_default();
+        let reason = reason(model, values, MONEY_REASONS);
+        let reason = match values.optional("note") {
+            Some(note) => format!("{reason}: {note}"),
+            None => reason,
+        };
+        Submission::Command(Command::Drawer(command(amount, reason)))
+    };
+    let currency = model
+        .view
+        .as_ref()
+        .map(|view| i18n::currency_symbol(view.currency));
+    let amount = SheetField::amount("amount", model.localize("prompt-amount")).required();
+    FormSheet::new(model.localize(title_id), model.localize(title_id), build)
+        .block(amount.suffix(currency.unwrap_or_default()))
+        .block(reason_field(model, MONEY_REASONS))
+        .block(
+            SheetField::text("note", model.localize("exceptions-note"))
+                .without_scans()
+                .submits(SUBMIT),
+        )
+}
+
+/// Parses a time such as `14:30`, `14.30`, `1430` or `2:30 PM`, and returns it as `14:30`.
+fn parse_time(text: &str) -> Option<String> {
+    let text = text.to_lowercase();
+    let parts: Vec<&str> = text
+        .split(|c: char| !c.is_ascii_digit())
+        .filter(|p| !p.is_empty())
+        .collect();
+    let (hour, minute) = match parts[..] {
+        [hour, minute] if minute.len() == 2 => (hour, minute),
+        [digits] if (3..=4).contains(&digits.len()) => digits.split_at(digits.len() - 2),
+        _ => return None,
+    };
+    let (hour, minute): (u8, u8) = (hour.parse().ok()?, minute.parse().ok()?);
+    let hour = match (text.contains('p'), text.contains('a')) {
+        (true, _) if hour <= 12 => hour % 12 + 12,
+        (_, true) if hour <= 12 => hour % 12,
+        _ => hour,
+    };
+    (hour < 24 && minute < 60).then(|| format!("{hour:02}:{minute:02}"))
+}
+
+pub(crate) fn confirm_date_form(model: &Model) -> FormSheet {
+    let build = |model: &Model, values: &FieldValues| {
+        let invalid = |field, id| Submission::Invalid {
+            field,
+            message: model.localize(id).to_owned(),
+        };
+        match (
+            model.locale().parse_date(values.text("day")),
+            parse_time(values.text("time")),
+        ) {
+            (None, _) => invalid("day", "date-invalid"),
+            (_, None) => invalid("time", "date-time-invalid"),
+            (Some(day), Some(time)) => {
+                Submission::Command(Command::Session(SessionCommand::ConfirmDate { day, time }))
+            }
+        }
+    };
+    let day = SheetField::text("day", model.localize("date-today"))
+        .placeholder(model.locale().date_placeholder());
+    let time = SheetField::text("time", model.localize("date-time"))
+        .placeholder(model.locale().format_time("14:30"));
+    FormSheet::new(
+        model.localize("action-confirm-date"),
+        model.localize("date-confirm"),
+        build,
+    )
+    .block(PageBlock::text(model.localize("date-help")))
+    .block(PageBlock::Fields(vec![
+        day.required(),
+        time.required().submits(SUBMIT),
+    ]))
+}
+
+/// Lets a manager accept the risk of continuing without the lanes that the store is waiting for.
+pub(crate) fn continue_form(model: &Model) -> FormSheet {
+    let build = |model: &Model, values: &FieldValues| {
+        let pin = model::Pin(values.text("pin").to_owned());
+        if values.text("manager").is_empty() && !pin.is_badge() {
+            let message = model.localize("sheet-value-required").to_owned();
+            return Submission::Invalid {
+                field: "manager",
+                message,
+            };
+        }
+        let employee = values.text("manager").into();
+        Submission::Query(api::Query::ContinueWithoutLanes { employee, pin })
+    };
+    let risk = model.view.as_ref().map(|view| {
+        let names = view.status.awaited_lane_names().join(", ");
+        let limit = model.locale().format_money(view.daily_risk_limit);
+        let args = [("names", names.as_str()), ("limit", &limit)];
+        crate::texts::localize_with_args(model.locale(), "prompt-continue-risk", &args)
+    });
+    let done = ["notice-continued", "notice-continued-hint"].map(|id| model.localize(id));
+    FormSheet::new(
+        model.localize("action-continue"),
+        model.localize("accept-risk"),
+        build,
+    )
+    .block(PageBlock::note(
+        risk.unwrap_or_default(),
+        crate::sheet::Tone::Warning,
+    ))
+    .block(PageBlock::Fields(vec![
+        SheetField::digits("manager", model.localize("prompt-manager")),
+        SheetField::pin("pin", model.localize("prompt-pin"))
+            .required()
+            .submits(SUBMIT),
+    ]))
+    .danger()
+    .returning_to_sale()
+    .done_message(done.join(" "))
+}
+
+#[derive(Clone)]
+pub(crate) struct ReturnWithoutReceiptSheet;
+
+impl Sheet for ReturnWithoutReceiptSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        let reasons = RETURN_REASONS.map(|(id, _)| id);
+        Page::new(model.localize("return-without-receipt"))
+            .block(PageBlock::Fields(vec![
+                SheetField::text("code", model.localize("prompt-item")).required(),
+                SheetField::amount("quantity", model.localize("prompt-quantity")).placeholder("1"),
+            ]))
+            .block(reason_field(model, &reasons))
+            .block(SheetField::text("document", model.localize("prompt-document")).submits(SUBMIT))
+            .button(item_search::find_button(model))
+            .button(SheetButton::new(SUBMIT, model.localize("action-return-items")).primary())
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Pressed(item_search::FIND) => cx.open(ItemSearchSheet::for_field("code")),
+            SheetEvent::Pressed(SUBMIT) => {
+                let values = cx.values();
+                let mut reasons = RETURN_REASONS.into_iter();
+                let Some((id, restock)) = reasons.find(|(id, _)| *id == values.text(REASON)) else {
+                    return;
+                };
+                let command = ReturnCommand::ReturnUnreceipted {
+                    code: values.text("code").to_owned(),
+                    quantity: values.number("quantity"),
+                    price: None,
+                    serial: None,
+                    document: values.optional("document"),
+                    reason: cx.model.localize(id).to_owned(),
+                    restock,
+                };
+                cx.submit(SUBMIT, Command::Return(command));
+            }
+            SheetEvent::Done(..) => cx.close(),
+            _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_times_in_local_formats() {
+        let check = |text, expected| assert_eq!(parse_time(text).as_deref(), expected, "{text}");
+        check("9.30", Some("09:30"));
+        check("14h05", Some("14:05"));
+        check("1430", Some("14:30"));
+        check("2:30 PM", Some("14:30"));
+        check("12:10 am", Some("00:10"));
+        check("24:00", None);
+        check("9", None);
+    }
+}

@@ -1,0 +1,160 @@
+//! The sheet that shows the store's registers, their open sales, head office and anything that needs attention.
+
+use api::{LaneView, OpenSaleLocation, PeerStatus, Query, QueryReply, SuspendedSaleSummary};
+use lucide_icons::Icon;
+use model::{CartCommand, Command, ItemCommand};
+
+use crate::commands::{Action, command_info};
+use crate::numbers::format_total;
+use crate::registers::RegisterCondition;
+use crate::sheet::{
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    TableCell, TableColumn, TableRow, Tone,
+};
+use crate::state::Model;
+use crate::status::{StatusLevel, head_office_text, printer_warning, status_text};
+use crate::texts::localize_with_args;
+
+/// How often the open sales are loaded, in milliseconds.
+const REFRESH_MS: u64 = 2_000;
+
+#[derive(Clone, Default)]
+pub struct RegistersSheet {
+    open_sales: Vec<SuspendedSaleSummary>,
+}
+
+fn take_over_id(at: &OpenSaleLocation) -> String {
+    format!("take-over-{}", at.lane)
+}
+
+impl RegistersSheet {
+    fn sales(&self) -> impl Iterator<Item = (&SuspendedSaleSummary, &OpenSaleLocation)> {
+        self.open_sales
+            .iter()
+            .filter_map(|sale| Some((sale, sale.open_at.as_ref()?)))
+    }
+
+    fn row(&self, model: &Model, view: &LaneView, lane: &PeerStatus) -> TableRow {
+        let (state, tone) = match RegisterCondition::of(lane) {
+            RegisterCondition::This => ("lane-this", Tone::Normal),
+            RegisterCondition::Connected => ("lane-reached", Tone::Good),
+            RegisterCondition::SwitchedOff => ("lane-switched-off", Tone::Muted),
+            RegisterCondition::Down if view.status.waiting_for.contains(&lane.number) => {
+                ("lane-awaited", Tone::Error)
+            }
+            RegisterCondition::Down => ("lane-away", Tone::Error),
+        };
+        let sale = self.sales().find(|(_, at)| at.lane == lane.number);
+        let summary = sale.map(|(sale, at)| {
+            let items = localize_with_args(
+                model.locale(),
+                "registers-open-sale",
+                &[("count", &at.items.to_string())],
+            );
+            let total = sale.due.map(|due| format_total(due, model.locale()));
+            TableCell::with_detail(items, total.unwrap_or_default())
+        });
+        let button = sale.filter(|_| !lane.reachable).map(|(_, at)| {
+            let button = SheetButton::new(take_over_id(at), model.localize("takeover-accept"));
+            TableCell::Button(button.enabled(model.cart().is_none()))
+        });
+        TableRow::new()
+            .cell(lane.number.to_string())
+            .cell(lane.name.as_str())
+            .cell(TableCell::toned(model.localize(state), tone))
+            .cell(summary.unwrap_or("".into()))
+            .cell(button.unwrap_or("".into()))
+    }
+}
+
+/// Returns the blocks that say how this register is doing.
+fn condition_blocks(model: &Model, view: &LaneView) -> Vec<PageBlock> {
+    let status = status_text(view);
+    let tone = match status.level {
+        StatusLevel::Good => Tone::Good,
+        StatusLevel::Notice => Tone::Info,
+        StatusLevel::Offline => Tone::Warning,
+        StatusLevel::Stopped => Tone::Error,
+    };
+    let mut blocks = vec![PageBlock::note(status.headline, tone)];
+    if !status.detail.is_empty() && !model.is_waiting_for_lanes() {
+        blocks.push(PageBlock::text(status.detail));
+    }
+    let printer = view
+        .status
+        .printer
+        .as_ref()
+        .and_then(|printer| printer_warning(view, printer));
+    let warnings = view.status.warnings.iter().cloned().chain(printer);
+    blocks.extend(warnings.map(|warning| PageBlock::note(warning, Tone::Warning)));
+    if view.status.hq.configured {
+        blocks.push(PageBlock::heading(model.localize("head-office")));
+        blocks.push(PageBlock::text(head_office_text(view)));
+    }
+    blocks
+}
+
+impl Sheet for RegistersSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        let mut page = Page::new(model.localize("action-registers"));
+        let Some(view) = &model.view else {
+            return page;
+        };
+        let columns = [0.6, 2.2, 3.0, 2.8, 2.2].map(|weight| TableColumn::left("", weight));
+        let rows = view
+            .status
+            .lanes
+            .iter()
+            .map(|lane| self.row(model, view, lane));
+        page.side = condition_blocks(model, view);
+        let button =
+            |id, action| SheetButton::new(id, model.localize(command_info(action).label_id));
+        if model.is_waiting_for_lanes() {
+            page = page.button(button("continue", Action::ContinueWithoutLanes).icon(Icon::Unplug));
+        }
+        page.scans()
+            .subtitle(&view.store_name)
+            .block(PageTable::new(columns).rows(rows))
+            .button(button("devices", Action::Devices).icon(Icon::Printer))
+            .button(SheetButton::new("done", model.localize("devices-done")).primary())
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Opened | SheetEvent::Timer => cx.query("sales", Query::OpenSales),
+            SheetEvent::Reply(_, QueryReply::SuspendedSales(sales)) => {
+                self.open_sales = sales;
+                cx.set_timer(REFRESH_MS);
+            }
+            SheetEvent::Failed("sales", _) => cx.set_timer(REFRESH_MS),
+            SheetEvent::Pressed("continue") => {
+                cx.close();
+                cx.perform(Action::ContinueWithoutLanes);
+            }
+            SheetEvent::Pressed("devices") => {
+                cx.close();
+                cx.perform(Action::Devices);
+            }
+            // The sheet has no input to lose, so a scan goes on to the sale.
+            SheetEvent::Scanned(code) => {
+                let code = code.to_owned();
+                cx.close();
+                cx.send(Command::Item(ItemCommand::Scan {
+                    code,
+                    quantity: None,
+                }));
+            }
+            SheetEvent::Pressed("done") => cx.close(),
+            SheetEvent::Pressed(id) => {
+                if let Some((_, at)) = self.sales().find(|(_, at)| take_over_id(at) == id) {
+                    cx.close_all();
+                    cx.send(Command::Cart(CartCommand::TakeOver {
+                        lane: at.lane,
+                        cart: Some(at.cart),
+                    }));
+                }
+            }
+            _ => {}
+        }
+    }
+}

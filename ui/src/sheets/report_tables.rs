@@ -1,0 +1,429 @@
+//! The tables and figures that reports and the end of day have in common.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use api::{ReportFigures, StoreSales};
+use i18n::{Text, printout};
+use model::{DrawerCountTotals, LaneDayStatus, Sum, Sums, Tally};
+use money::{Currency, Money, Quantity, Rounding};
+
+use crate::sheet::{Figure, PageBlock, PageTable, TableCell, TableColumn, TableRow, Tone};
+use crate::state::Model;
+use crate::texts::localize_with_args;
+
+/// Builds report blocks in the store's locale and currency.
+pub(super) struct ReportTables<'a> {
+    model: &'a Model,
+    currency: Currency,
+}
+
+pub(super) fn store_currency(model: &Model) -> Currency {
+    model.view.as_ref().map_or(Currency::USD, |v| v.currency)
+}
+
+fn largest_first(sums: &Sums) -> Vec<(&String, &Sum)> {
+    let mut rows = Vec::from_iter(sums);
+    rows.sort_by_key(|(_, sum)| Reverse(sum.amount));
+    rows
+}
+
+impl ReportTables<'_> {
+    pub fn new(model: &Model) -> ReportTables<'_> {
+        let currency = store_currency(model);
+        ReportTables { model, currency }
+    }
+
+    fn money(&self, minor: i64) -> String {
+        let amount = Money::from_minor(minor, self.currency);
+        self.model.locale().format_money(amount)
+    }
+
+    fn number(&self, count: u64) -> String {
+        self.model.locale().format_amount(count)
+    }
+
+    /// Returns a label that the printed report uses too.
+    fn printed(&self, text: Text) -> &'static str {
+        text.localize(self.model.locale())
+    }
+
+    /// Returns the name of a tender kind, or the kind itself if it is a currency code.
+    pub fn tender_name(&self, kind: &str) -> String {
+        let name = model::localize_tender_kind(kind, self.model.locale());
+        name.unwrap_or(kind).to_owned()
+    }
+
+    /// Returns a table with a wide first column and right-aligned columns after it.
+    fn table(&self, first: &'static str, others: &[(&'static str, f32)]) -> PageTable {
+        let text = |id| self.model.localize(id);
+        let others = others
+            .iter()
+            .map(|(id, weight)| TableColumn::right(text(id), *weight));
+        let table = PageTable::new(
+            [TableColumn::left(text(first), 3.0)]
+                .into_iter()
+                .chain(others),
+        );
+        table.when_empty(text("report-no-sales"))
+    }
+
+    /// Returns a table of counts and amounts, with each row's share of the total.
+    fn shares(&self, titles: [&'static str; 2], rows: Vec<(String, Sum)>) -> PageBlock {
+        let amounts = rows.iter().map(|(_, sum)| i128::from(sum.amount.max(0)));
+        let total = amounts.sum::<i128>().max(1);
+        let rows = rows.into_iter().map(|(name, sum)| {
+            let percent = (i128::from(sum.amount.max(0)) * 100 + total / 2) / total;
+            let share = self.model.locale().format_percent(format!("{percent}%"));
+            let row = TableRow::new().cell(name).cell(self.number(sum.count));
+            row.cell(self.money(sum.amount))
+                .cell(TableCell::toned(share, Tone::Muted))
+        });
+        let columns = [
+            (titles[1], 1.6),
+            ("report-amount", 2.2),
+            ("report-share", 1.3),
+        ];
+        self.table(titles[0], &columns).rows(rows).into()
+    }
+
+    /// Returns the key figures in large type.
+    pub fn headline(&self, totals: &Tally) -> PageBlock {
+        let (net, receipts) = (totals.sales().net, totals.receipts);
+        let count = i64::try_from(receipts.count.max(1)).unwrap_or(i64::MAX);
+        let total = Money::from_minor(receipts.amount, self.currency);
+        let average = total.mul_ratio(1, count, Rounding::HalfUp).minor();
+        PageBlock::Figures(vec![
+            Figure::new(self.printed(printout::NET_SALES), self.money(net)).tone(Tone::Good),
+            Figure::new(
+                self.model.localize("report-collected"),
+                self.money(receipts.amount),
+            ),
+            Figure::new(
+                self.printed(printout::RECEIPTS),
+                self.number(receipts.count),
+            ),
+            Figure::new(self.model.localize("report-average"), self.money(average)),
+        ])
+    }
+
+    /// Returns the sales, tenders, drawer movements and activity of an X or Z report.
+    pub fn details(&self, totals: &Tally) -> PageBlock {
+        PageBlock::Columns(vec![
+            vec![self.sales(totals), self.drawer(totals)],
+            vec![self.tenders(totals), self.activity(totals)],
+        ])
+    }
+
+    /// Returns the steps from gross sales to the total of all receipts.
+    fn sales(&self, totals: &Tally) -> PageBlock {
+        let sales = totals.sales();
+        let row = |label: &str, minor| TableRow::new().cell(label).cell(self.money(minor));
+        let optional = |rows: &[(Text, i64)]| {
+            let rows = rows.iter().filter(|(_, minor)| *minor != 0);
+            Vec::from_iter(rows.map(|(label, minor)| row(self.printed(*label), *minor)))
+        };
+        let table = self.table("report-sales", &[("report-amount", 2.0)]);
+        let table = table
+            .row(row(self.printed(printout::GROSS_SALES), sales.gross))
+            .rows(optional(&[
+                (printout::DISCOUNTS, sales.discounts.saturating_neg()),
+                (printout::RETURNS, sales.returns.amount.saturating_neg()),
+                (
+                    printout::RECEIPTS_VOIDED,
+                    sales.voids.amount.saturating_neg(),
+                ),
+            ]))
+            .row(row(self.printed(printout::NET_SALES), sales.net).strong())
+            .rows(optional(&[
+                (printout::DEPOSITS, totals.deposits.amount),
+                (printout::TAX_ADDED, totals.tax_added),
+                (printout::GIFT_CARDS_LOADED, sales.gift_cards.amount),
+                (printout::ACCOUNTS_PAID, sales.accounts_paid.amount),
+            ]))
+            .row(
+                row(
+                    self.model.localize("report-collected"),
+                    totals.receipts.amount,
+                )
+                .strong(),
+            )
+            .rows(optional(&[
+                (printout::TAX_INCLUDED, totals.tax_included),
+                (
+                    printout::BOTTLE_RETURNS,
+                    totals.bottle_returns.amount.saturating_neg(),
+                ),
+                (printout::TIPS, totals.tips.amount),
+                (printout::SURCHARGES, totals.surcharges.amount),
+            ]));
+        table.into()
+    }
+
+    fn tenders(&self, totals: &Tally) -> PageBlock {
+        let row = |name: String, count, minor| {
+            TableRow::new()
+                .cell(name)
+                .cell(self.number(count))
+                .cell(self.money(minor))
+        };
+        let taken = largest_first(&totals.tenders).into_iter();
+        let taken = taken.map(|(kind, sum)| row(self.tender_name(kind), sum.count, sum.amount));
+        let refunded = totals.refunded_prepayments.iter().map(|(kind, sum)| {
+            let label = self.printed(printout::PREPAYMENT_REFUND);
+            let name = format!("{label} ({})", self.tender_name(kind));
+            row(name, sum.count, sum.amount.saturating_neg())
+        });
+        let table = self.table(
+            "report-tender",
+            &[("report-count", 1.3), ("report-amount", 2.0)],
+        );
+        table.rows(taken).rows(refunded).into()
+    }
+
+    /// Returns the rows that add up to the expected cash, and the result of the counts.
+    fn drawer(&self, totals: &Tally) -> PageBlock {
+        let cash = |sums: &Sums| sums.get("cash").map_or(0, |sum| sum.amount);
+        let row = |label: &str, minor| TableRow::new().cell(label).cell(self.money(minor));
+        let movements = [
+            (self.printed(printout::FLOATS), totals.floats.amount),
+            (
+                self.model.localize("report-cash-sales"),
+                cash(&totals.tenders),
+            ),
+            (
+                self.printed(printout::PAID_ON_SUSPENDED),
+                totals.suspended_cash,
+            ),
+            (
+                self.printed(printout::PREPAYMENT_REFUND),
+                cash(&totals.refunded_prepayments).saturating_neg(),
+            ),
+            (self.printed(printout::PAID_IN), totals.paid_in.amount),
+            (
+                self.printed(printout::PAID_OUT),
+                totals.paid_out.amount.saturating_neg(),
+            ),
+            (
+                self.printed(printout::DROPS),
+                totals.drops.amount.saturating_neg(),
+            ),
+        ];
+        let movements = movements.into_iter().filter(|(_, minor)| *minor != 0);
+        let expected = row(
+            self.model.localize("drawer-count-expected"),
+            totals.expected_cash_minor(),
+        );
+        let over_short = (totals.over_short.count > 0).then(|| {
+            let amount = Money::from_minor(totals.over_short.amount, self.currency);
+            let (text, tone) = self.over_short(amount);
+            TableRow::new()
+                .cell(self.printed(printout::OVER_SHORT))
+                .cell(TableCell::toned(text, tone))
+        });
+        let table = self.table("report-drawer", &[("report-amount", 2.0)]);
+        let table = table.rows(movements.map(|(label, minor)| row(label, minor)));
+        table.row(expected.strong()).rows(over_short).into()
+    }
+
+    fn activity(&self, totals: &Tally) -> PageBlock {
+        let rows = [
+            (printout::SALES_VOIDED, totals.voided_sales),
+            (printout::LINES_VOIDED, totals.voided_lines),
+            (printout::CANCELED_PAYMENTS, totals.canceled_payments),
+            (printout::PRICE_OVERRIDES, totals.price_overrides),
+            (printout::NO_SALES, totals.no_sales),
+            (printout::DRAWER_OPENINGS, totals.drawer_openings),
+        ];
+        let rows = rows.map(|(label, count)| {
+            TableRow::new()
+                .cell(self.printed(label))
+                .cell(self.number(count))
+        });
+        self.table("report-activity", &[("report-count", 1.0)])
+            .rows(rows)
+            .into()
+    }
+
+    /// Formats the difference between a count and the expected amount, with its sign.
+    fn over_short(&self, amount: Money) -> (String, Tone) {
+        let text = self.model.locale().format_money(amount);
+        match amount.minor() {
+            0 => (text, Tone::Good),
+            ..0 => (text, Tone::Error),
+            _ => (format!("+{text}"), Tone::Warning),
+        }
+    }
+
+    /// Compares the counted with the expected amounts. `counts` is keyed like [`Tally::counts`].
+    pub fn drawer_counts(&self, counts: &BTreeMap<String, DrawerCountTotals>) -> Vec<PageBlock> {
+        let (locale, code) = (self.model.locale(), self.currency.code());
+        let cash = counts.get(code).copied().unwrap_or_default();
+        let amount = self.money(cash.over_short().saturating_abs());
+        let (verdict, tone) = match cash.over_short() {
+            0 if counts.values().all(|sum| sum.over_short() == 0) => {
+                ("drawer-count-balanced", Tone::Good)
+            }
+            0 => ("drawer-count-others-differ", Tone::Warning),
+            ..0 => ("drawer-count-short", Tone::Warning),
+            _ => ("drawer-count-over", Tone::Warning),
+        };
+        let verdict = localize_with_args(locale, verdict, &[("amount", &amount)]);
+        let others = counts
+            .iter()
+            .filter(|(kind, sum)| *kind != code && sum.counts > 0);
+        let rows = Vec::from_iter(others.map(|(kind, sum)| {
+            let money = |minor| Money::from_minor(minor, kind.parse().unwrap_or(self.currency));
+            let (difference, tone) = self.over_short(money(sum.over_short()));
+            TableRow::new()
+                .cell(self.tender_name(kind))
+                .cell(locale.format_money(money(sum.expected)))
+                .cell(locale.format_money(money(sum.counted)))
+                .cell(TableCell::toned(difference, tone))
+        }));
+        let labels = [
+            "drawer-count-expected",
+            "drawer-count-counted",
+            "drawer-count-over-short",
+        ];
+        let [expected, counted, over_short] = labels.map(|id| self.model.localize(id));
+        let (difference, difference_tone) =
+            self.over_short(Money::from_minor(cash.over_short(), self.currency));
+        let mut blocks = vec![
+            PageBlock::note(verdict, tone),
+            PageBlock::Figures(vec![
+                Figure::new(expected, self.money(cash.expected)),
+                Figure::new(counted, self.money(cash.counted)),
+                Figure::new(over_short, difference).tone(difference_tone),
+            ]),
+        ];
+        if !rows.is_empty() {
+            let table = self.table("report-tender", &labels.map(|id| (id, 2.0)));
+            blocks.push(table.rows(rows).into());
+        }
+        blocks
+    }
+
+    /// Returns a warning that names the registers whose sales may be missing, if there are any.
+    pub fn missing_registers(&self, sales: &StoreSales) -> Option<PageBlock> {
+        let missing = sales
+            .lanes
+            .iter()
+            .filter(|lane| lane.status == LaneDayStatus::Missing);
+        let names = Vec::from_iter(missing.map(|lane| lane.name.as_str()));
+        let (count, list) = (names.len().to_string(), names.join(", "));
+        let args = [("count", count.as_str()), ("names", &list)];
+        let text = localize_with_args(self.model.locale(), "report-registers-missing", &args);
+        (!names.is_empty()).then(|| PageBlock::note(text, Tone::Warning))
+    }
+
+    pub fn registers(&self, sales: &StoreSales) -> PageBlock {
+        let text = |id| self.model.localize(id);
+        let rows = sales.lanes.iter().map(|lane| {
+            let (status, tone) = match lane.status {
+                LaneDayStatus::Missing => ("report-register-missing", Tone::Warning),
+                _ if lane.sales.count == 0 && lane.status == LaneDayStatus::Closed => {
+                    ("report-no-sales", Tone::Muted)
+                }
+                LaneDayStatus::Open => ("report-register-open", Tone::Normal),
+                LaneDayStatus::Closed => ("report-register-closed", Tone::Good),
+            };
+            TableRow::new()
+                .cell(lane.name.as_str())
+                .cell(TableCell::toned(text(status), tone))
+                .cell(self.number(lane.sales.count))
+                .cell(self.money(lane.sales.amount))
+        });
+        let table = PageTable::new([
+            TableColumn::left(text("report-register"), 3.0),
+            TableColumn::left(text("report-status"), 3.0),
+            TableColumn::right(text("report-receipts"), 1.5),
+            TableColumn::right(self.printed(printout::NET_SALES), 2.0),
+        ]);
+        table.rows(rows).into()
+    }
+
+    pub fn departments(&self, figures: &ReportFigures) -> PageBlock {
+        let sums = figures.totals.sales_by_department();
+        let rows = largest_first(&sums).into_iter().map(|(id, sum)| {
+            let name = figures.departments.get(id).map(String::as_str);
+            (
+                name.unwrap_or(self.model.localize("report-no-department"))
+                    .to_owned(),
+                *sum,
+            )
+        });
+        self.shares(["report-department", "report-lines"], rows.collect())
+    }
+
+    pub fn hours(&self, totals: &Tally) -> PageBlock {
+        let time = |hour: &str, minute| self.model.locale().format_time(format!("{hour}:{minute}"));
+        let rows = totals.hours.iter();
+        let rows =
+            rows.map(|(hour, sum)| (format!("{} – {}", time(hour, "00"), time(hour, "59")), *sum));
+        self.shares(["report-hour", "report-receipts"], rows.collect())
+    }
+
+    pub fn best_sellers(&self, sales: &StoreSales) -> PageBlock {
+        let rows = sales.best_sellers.iter().map(|item| {
+            let quantity = Quantity::from_milli(item.milli, item.unit);
+            TableRow::new()
+                .cell(item.description.as_str())
+                .cell(self.model.locale().format_decimal(quantity))
+                .cell(self.money(item.net_minor))
+        });
+        let columns = [("report-quantity", 1.1), ("report-amount", 1.2)];
+        self.table("report-best-sellers", &columns)
+            .rows(rows)
+            .into()
+    }
+
+    pub fn cashiers(&self, sales: &StoreSales) -> PageBlock {
+        let sum = |sum: Sum| format!("{} ({})", self.money(sum.amount), self.number(sum.count));
+        let rows = sales.cashiers.iter().map(|(name, activity)| {
+            TableRow::new()
+                .cell(name.as_str())
+                .cell(sum(activity.sales))
+                .cell(sum(activity.refunds))
+                .cell(self.number(activity.voids))
+                .cell(self.number(activity.drawer_openings))
+        });
+        let columns = [
+            ("report-sales", 2.4),
+            ("report-refunds", 2.2),
+            ("report-voids", 1.5),
+            ("report-drawer-openings", 2.4),
+        ];
+        self.table("report-cashier", &columns).rows(rows).into()
+    }
+
+    /// Returns the last seven days, newest first. The id of each row is its date.
+    pub fn week(&self, sales: &StoreSales) -> PageBlock {
+        let cells = |row: TableRow, label: String, sum: Sum| {
+            row.cell(label)
+                .cell(self.number(sum.count))
+                .cell(self.money(sum.amount))
+        };
+        let total = sales
+            .week
+            .iter()
+            .fold(Sum::default(), |total, (_, sum)| Sum {
+                count: total.count.saturating_add(sum.count),
+                amount: total.amount.saturating_add(sum.amount),
+            });
+        let days = sales.week.iter().rev().map(|(day, sum)| {
+            let row = TableRow::pickable(day.to_string());
+            cells(row, self.model.locale().format_date(day), *sum)
+        });
+        let label = self.model.localize("report-week-total").to_owned();
+        let table = PageTable::new([
+            TableColumn::left(self.model.localize("report-day"), 3.0),
+            TableColumn::right(self.model.localize("report-receipts"), 1.5),
+            TableColumn::right(self.printed(printout::NET_SALES), 2.0),
+        ]);
+        table
+            .row(cells(TableRow::new(), label, total).strong())
+            .rows(days)
+            .into()
+    }
+}

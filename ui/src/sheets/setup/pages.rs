@@ -1,0 +1,281 @@
+//! The pages of first-time setup.
+
+use api::CardTerminalKind;
+use catalog::{Country, fold_text};
+use lucide_icons::Icon;
+use money::Unit;
+
+use super::{
+    BACK, CALIBRATE, DEVICES, ItemSource, JOIN_STORE, NEW_STORE, NEXT, PRINT, SetupSheet, Step,
+    TAX_INCLUDED, country, rate_count,
+};
+use crate::sheet::{FieldValues, Figure, Page, PageBlock, SheetButton, SheetField, Tone};
+use crate::sheets::employees::new_pin_fields;
+use crate::sheets::store_fields::{
+    self as fields, ADDRESS_LINES_MIN, CODE, COUNTRY, NAME, OWNER, REGISTER_NAME,
+};
+use crate::state::Model;
+use crate::texts::localize_with_args;
+
+/// The steps of each flow, with the message ids of their names.
+const NEW_STORE_STEPS: &[(Step, &str)] = &[
+    (Step::Welcome, "setup-step-start"),
+    (Step::Country, "setup-country"),
+    (Step::Store, "setup-step-store"),
+    (Step::Owner, "setup-step-owner"),
+    (Step::Items, "setup-step-items"),
+    (Step::Devices, "setup-step-devices"),
+    (Step::RecoveryCode, "setup-step-finish"),
+];
+const JOIN_STEPS: &[(Step, &str)] = &[
+    (Step::Welcome, "setup-step-start"),
+    (Step::Join, "join-step"),
+];
+
+pub(super) fn page(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
+    let (page, next) = match sheet.step {
+        Step::Welcome => (welcome(sheet, model), None),
+        Step::Country => (country_and_taxes(model, values), Some("setup-next")),
+        Step::Store => (store(model, values), Some("setup-next")),
+        Step::Owner => (owner(model), Some("setup-next")),
+        Step::Items => (items(sheet, model, values), Some("setup-create")),
+        Step::Devices => (devices(model), Some("setup-next")),
+        Step::RecoveryCode if sheet.items == ItemSource::File => {
+            (recovery_code(sheet, model), Some("action-import"))
+        }
+        Step::RecoveryCode => (recovery_code(sheet, model), Some("setup-start-selling")),
+        Step::Join => (join(model), Some("join-submit")),
+    };
+    let (steps, waiting) = match sheet.step {
+        Step::Join => (JOIN_STEPS, "join-waiting"),
+        _ => (NEW_STORE_STEPS, "setup-waiting"),
+    };
+    let current = steps.iter().position(|(step, _)| *step == sheet.step);
+    let names = steps.iter().map(|(_, name)| model.localize(name));
+    let mut page = page.logo().steps(names, current.unwrap_or_default());
+    if let Some(next) = next {
+        page = page.button(SheetButton::new(NEXT, model.localize(next)).primary());
+    }
+    if sheet.is_waiting {
+        page.summary(model.localize(waiting)).without_back()
+    } else if sheet.previous_step().is_some() {
+        page.back(BACK)
+    } else {
+        page.without_back()
+    }
+}
+
+/// Returns a tile. `label` and `detail` are message ids.
+fn tile(
+    model: &Model,
+    id: &str,
+    icon: Icon,
+    label: &'static str,
+    detail: &'static str,
+) -> SheetButton {
+    SheetButton::new(id, model.localize(label))
+        .detail(model.localize(detail))
+        .icon(icon)
+}
+
+fn welcome(sheet: &SetupSheet, model: &Model) -> Page {
+    let create = tile(
+        model,
+        NEW_STORE,
+        Icon::Store,
+        "setup-new",
+        "setup-new-detail",
+    );
+    let join = tile(
+        model,
+        JOIN_STORE,
+        Icon::MonitorUp,
+        "join-title",
+        "join-detail",
+    );
+    let tiles = [create.primary()]
+        .into_iter()
+        .chain(sheet.can_join.then_some(join));
+    Page::new(model.localize("setup-welcome"))
+        .block(PageBlock::hero(
+            Icon::Store,
+            Tone::Info,
+            model.localize("setup-register"),
+            model.localize("setup-register-text"),
+        ))
+        .block(fields::language_field(model))
+        .block(PageBlock::Tiles(tiles.collect()))
+        .button(SheetButton::new(
+            CALIBRATE,
+            model.localize("action-calibrate"),
+        ))
+}
+
+fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
+    let language = model.language();
+    let mut options = Vec::from_iter(Country::all().map(|of| (of.code, of.name(language))));
+    options.sort_by_cached_key(|(_, name)| fold_text(name));
+    let list = SheetField::list(COUNTRY, model.localize("setup-country"), options).required();
+    let page = Page::new(model.localize("setup-country-title"));
+    let Some(country) = country(values) else {
+        let hint = model.localize("setup-country-hint");
+        return page.block(list.hint(hint));
+    };
+    let rates = (0..rate_count(country)).map(|index| match index {
+        0 => fields::rate_field(0, model.localize("setup-rate-standard")).required(),
+        _ => {
+            let number = [("number", &*index.to_string())];
+            let label = localize_with_args(model.locale(), "setup-rate-reduced", &number);
+            fields::rate_field(index, label).placeholder(model.localize("setup-optional"))
+        }
+    });
+    let rates_note = match country.vat() {
+        Some(_) => "setup-rates-known",
+        None => "setup-rates-unknown",
+    };
+    let zone = fields::time_zone_field(model, values, Some(country));
+    let included = SheetField::toggle(TAX_INCLUDED, model.localize("setup-tax-included"));
+    page.block(PageBlock::Fields(vec![list, zone]))
+        .block(PageBlock::Fields(rates.collect()))
+        .block(PageBlock::note(model.localize(rates_note), Tone::Muted))
+        .block(included)
+        .block(fields::fiscal_notice(model, country))
+        .side(PageBlock::Facts(country_facts(model, country)))
+}
+
+fn country_facts(model: &Model, country: Country) -> Vec<Figure> {
+    let unit = match country.weight_unit() {
+        Unit::Pound => "setup-pounds",
+        _ => "setup-kilograms",
+    };
+    vec![
+        Figure::new(model.localize("setup-currency"), country.currency.code()),
+        Figure::new(model.localize("setup-weight"), model.localize(unit)),
+    ]
+}
+
+fn store(model: &Model, values: &FieldValues) -> Page {
+    let [heading, preview] = fields::header_preview(model, values, ADDRESS_LINES_MIN);
+    Page::new(model.localize("setup-store-title"))
+        .blocks(fields::header_fields(model, ADDRESS_LINES_MIN))
+        .side(heading)
+        .side(preview)
+}
+
+fn owner(model: &Model) -> Page {
+    let name = SheetField::text(OWNER, model.localize("setup-owner-name"));
+    Page::new(model.localize("setup-owner-title"))
+        .block(name.required())
+        .block(new_pin_fields(model, true, NEXT))
+        .block(PageBlock::note(
+            model.localize("setup-owner-note"),
+            Tone::Muted,
+        ))
+}
+
+fn items(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
+    let tiles = ItemSource::ALL.map(|source| {
+        let (icon, label, detail) = match source {
+            ItemSource::None => (
+                Icon::ScanBarcode,
+                "setup-items-none",
+                "setup-items-none-detail",
+            ),
+            ItemSource::Sample => (
+                Icon::Apple,
+                "setup-items-sample",
+                "setup-items-sample-detail",
+            ),
+            ItemSource::File => (
+                Icon::FileInput,
+                "setup-items-file",
+                "setup-items-file-detail",
+            ),
+        };
+        tile(model, source.button_id(), icon, label, detail).selected(source == sheet.items)
+    });
+    let fact = |label, value: &str| Figure::new(model.localize(label), value);
+    let mut facts = vec![
+        fact("setup-step-store", values.text(NAME)),
+        fact("setup-step-owner", values.text(OWNER)),
+    ];
+    if let Some(country) = country(values) {
+        facts.push(fact("setup-country", country.name(model.language())));
+        facts.push(fact("setup-currency", country.currency.code()));
+    }
+    Page::new(model.localize("setup-items-title"))
+        .block(PageBlock::Tiles(tiles.into()))
+        .side(PageBlock::heading(model.localize("setup-review")))
+        .side(PageBlock::Facts(facts))
+        .side(PageBlock::note(
+            model.localize("setup-review-note"),
+            Tone::Muted,
+        ))
+}
+
+fn devices(model: &Model) -> Page {
+    let view = model.view.as_deref();
+    let fact = |label, is_ready| {
+        let (value, tone) = if is_ready {
+            ("setup-device-ready", Tone::Good)
+        } else {
+            ("setup-device-missing", Tone::Muted)
+        };
+        Figure::new(model.localize(label), model.localize(value)).tone(tone)
+    };
+    let takes_cards = view.is_some_and(|view| view.tenders.terminal != CardTerminalKind::None);
+    let open = tile(
+        model,
+        DEVICES,
+        Icon::Printer,
+        "setup-devices",
+        "setup-devices-detail",
+    );
+    Page::new(model.localize("setup-devices-title"))
+        .block(PageBlock::Tiles(vec![open]))
+        .block(PageBlock::note(
+            model.localize("setup-devices-note"),
+            Tone::Muted,
+        ))
+        .side(PageBlock::Facts(vec![
+            fact("setup-printer", view.is_some_and(|view| view.has_printer())),
+            fact("setup-card-terminal", takes_cards),
+        ]))
+}
+
+fn recovery_code(sheet: &SetupSheet, model: &Model) -> Page {
+    let page = Page::new(model.localize("setup-recovery-title"));
+    let Some(code) = &sheet.recovery_code else {
+        return page.block(PageBlock::note(
+            model.localize("setup-recovery-missing"),
+            Tone::Warning,
+        ));
+    };
+    let mut page = page
+        .block(PageBlock::text(model.localize("setup-recovery-purpose")))
+        .block(PageBlock::Code(code.0.clone()))
+        .block(PageBlock::note(
+            model.localize("setup-recovery-keep"),
+            Tone::Warning,
+        ));
+    if model.view.as_ref().is_some_and(|view| view.has_printer()) {
+        let print = SheetButton::new(PRINT, model.localize("setup-recovery-print"));
+        page = page.button(print.icon(Icon::Printer));
+    }
+    page
+}
+
+fn join(model: &Model) -> Page {
+    let code = SheetField::text(CODE, model.localize("join-code")).required();
+    let name = SheetField::text(REGISTER_NAME, model.localize("join-register-name"));
+    Page::new(model.localize("join-title"))
+        .block(PageBlock::Fields(vec![
+            code.placeholder("XXXX-XXXX-XXXX-XXXX"),
+            name.placeholder(model.localize("setup-optional"))
+                .submits(NEXT),
+        ]))
+        .block(PageBlock::note(
+            fields::where_to_get_a_code(model),
+            Tone::Info,
+        ))
+}

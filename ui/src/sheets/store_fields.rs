@@ -1,0 +1,190 @@
+//! The fields that setup and the store details have in common, and the errors that refer to them.
+
+use api::SetupFault;
+use catalog::{Country, Language, Locale, Settings};
+use money::Rate;
+
+use crate::sheet::{FieldValues, PageBlock, SheetContext, SheetField, Tone};
+use crate::state::{Model, NoticeKind};
+use crate::texts::{localize, localize_with_args};
+
+pub const LANGUAGE: &str = "language";
+pub const COUNTRY: &str = "country";
+pub const TIME_ZONE: &str = "time-zone";
+pub const NAME: &str = "name";
+pub const TAX_NUMBER: &str = "tax-number";
+pub const FOOTER: &str = "footer";
+pub const OWNER: &str = "owner";
+pub const PIN: &str = "pin";
+pub const CODE: &str = "code";
+pub const REGISTER_NAME: &str = "register-name";
+
+/// The number of address lines that a form has at least: the street and the city.
+pub const ADDRESS_LINES_MIN: usize = 2;
+
+pub fn address_id(index: usize) -> String {
+    format!("address-{}", index + 1)
+}
+
+pub fn rate_id(index: usize) -> String {
+    format!("rate-{}", index + 1)
+}
+
+/// Returns the choice of languages, each labeled in its own language.
+pub fn language_field(model: &Model) -> SheetField {
+    let options = Language::ALL.map(|of| (of.code(), localize(of, "setup-language-name")));
+    SheetField::choice(LANGUAGE, model.localize("setup-language"), options)
+}
+
+pub fn language(values: &FieldValues) -> Language {
+    let mut all = Language::ALL.into_iter();
+    all.find(|language| language.code() == values.text(LANGUAGE))
+        .unwrap_or_default()
+}
+
+/// Returns the list of all time zones. The current one and those of `country` come first.
+pub fn time_zone_field(
+    model: &Model,
+    values: &FieldValues,
+    country: Option<Country>,
+) -> SheetField {
+    let mut first: Vec<&str> = country.iter().flat_map(Country::time_zones).collect();
+    let current = values.text(TIME_ZONE);
+    if !current.is_empty() && !first.contains(&current) {
+        first.insert(0, current);
+    }
+    let mut others: Vec<&str> = Country::all().flat_map(|of| of.time_zones()).collect();
+    others.retain(|zone| !first.contains(zone));
+    others.sort_unstable();
+    others.dedup();
+    let zones = first.into_iter().chain(others);
+    let options = zones.map(|zone| (zone, zone.replace('_', " ")));
+    SheetField::list(TIME_ZONE, model.localize("setup-time-zone"), options).required()
+}
+
+/// Returns the fields for the top of a receipt: the name, the tax number and `lines` address lines.
+pub fn header_fields(model: &Model, lines: usize) -> Vec<PageBlock> {
+    let optional = model.localize("setup-optional");
+    let address = (0..lines).map(|index| {
+        let label = match index {
+            0 => "setup-street",
+            1 => "setup-city",
+            _ => "setup-address-line",
+        };
+        let number = (index + 1).to_string();
+        let label = localize_with_args(model.locale(), label, &[("number", &number)]);
+        SheetField::text(address_id(index), label).placeholder(optional)
+    });
+    let address: Vec<SheetField> = address.collect();
+    let name = SheetField::text(NAME, model.localize("setup-store-name"));
+    let mut blocks = vec![name.required().into()];
+    blocks.extend(
+        address
+            .chunks(2)
+            .map(|pair| PageBlock::Fields(pair.to_vec())),
+    );
+    let tax_number = SheetField::text(TAX_NUMBER, model.localize("setup-tax-number"));
+    blocks.push(tax_number.placeholder(optional).into());
+    blocks
+}
+
+/// Returns the address lines that are not empty.
+pub fn address(values: &FieldValues, lines: usize) -> Vec<String> {
+    (0..lines)
+        .filter_map(|index| values.optional(&address_id(index)))
+        .collect()
+}
+
+/// Returns a preview of the top of a receipt.
+pub fn header_preview(model: &Model, values: &FieldValues, lines: usize) -> [PageBlock; 2] {
+    let settings = Settings {
+        address: address(values, lines),
+        tax_number: values.text(TAX_NUMBER).to_owned(),
+        language: language(values),
+        ..Settings::default()
+    };
+    let name = values.optional(NAME);
+    let name = name.unwrap_or_else(|| model.localize("setup-store-name").to_owned());
+    let header: Vec<String> = [name]
+        .into_iter()
+        .chain(settings.receipt_header())
+        .collect();
+    [
+        PageBlock::heading(model.localize("setup-receipt-preview")),
+        PageBlock::text(header.join("\n")),
+    ]
+}
+
+pub fn rate_field(index: usize, label: impl Into<String>) -> SheetField {
+    SheetField::amount(rate_id(index), label).suffix("%")
+}
+
+/// Formats a rate as it is typed, without the percent sign.
+pub fn rate_text(rate: Rate, locale: Locale) -> String {
+    locale.format_decimal(rate.to_string().trim_end_matches('%'))
+}
+
+/// Reads the first `count` rate fields. An empty field gives `None`. Shows an error if a rate is invalid.
+pub fn read_rates(cx: &mut SheetContext<'_>, count: usize) -> Option<Vec<Option<Rate>>> {
+    let mut rates = Vec::new();
+    for id in (0..count).map(rate_id) {
+        let number = cx.values().number(&id);
+        let Ok(rate) = number.map(|text| Rate::parse_percent(&text)).transpose() else {
+            cx.set_error(&id, cx.model.localize("setup-fault-tax-rate"));
+            return None;
+        };
+        rates.push(rate);
+    }
+    Some(rates)
+}
+
+/// Returns a warning if the country requires a fiscal device, and otherwise a note that makes no claim.
+pub fn fiscal_notice(model: &Model, country: Country) -> PageBlock {
+    let Some(requirement) = country.fiscal_requirement() else {
+        return PageBlock::note(model.localize("setup-fiscal-unknown"), Tone::Muted);
+    };
+    let arguments = [
+        ("country", country.name(model.language())),
+        ("requirement", requirement),
+    ];
+    let text = localize_with_args(model.locale(), "setup-fiscal-required", &arguments);
+    PageBlock::note(text, Tone::Warning)
+}
+
+/// Returns the directions to an invitation code.
+pub fn where_to_get_a_code(model: &Model) -> String {
+    let labels = [
+        ("more", "action-more"),
+        ("manager", "menu-manager"),
+        ("invite", "action-invite"),
+    ];
+    let arguments = labels.map(|(name, id)| (name, model.localize(id)));
+    localize_with_args(model.locale(), "join-code-where", &arguments)
+}
+
+/// Explains a fault at the field that caused it, or in the banner if no field did.
+pub fn show_fault(cx: &mut SheetContext<'_>, fault: SetupFault) {
+    let (rate, address) = (rate_id(0), address_id(0));
+    let (field, message) = match fault {
+        SetupFault::Country => (Some(COUNTRY), "sheet-choice-required"),
+        SetupFault::Currency => (Some(COUNTRY), "setup-fault-currency"),
+        SetupFault::TimeZone => (Some(TIME_ZONE), "sheet-choice-required"),
+        SetupFault::TaxRates => (Some(rate.as_str()), "setup-fault-tax-rate"),
+        SetupFault::StoreName => (Some(NAME), "setup-fault-text"),
+        SetupFault::Address => (Some(address.as_str()), "setup-fault-text"),
+        SetupFault::TaxNumber => (Some(TAX_NUMBER), "setup-fault-text"),
+        SetupFault::ReceiptFooter => (Some(FOOTER), "setup-fault-text"),
+        SetupFault::OwnerName => (Some(OWNER), "setup-fault-text"),
+        SetupFault::RegisterName => (Some(REGISTER_NAME), "setup-fault-text"),
+        SetupFault::Pin => (Some(PIN), "setup-fault-pin"),
+        SetupFault::JoinCode => (Some(CODE), "join-fault-code"),
+        SetupFault::StoreNotFound => (Some(CODE), "join-fault-not-found"),
+        SetupFault::AlreadySetUp => (None, "setup-fault-already"),
+        SetupFault::NotSaved => (None, "setup-fault-not-saved"),
+    };
+    let message = cx.model.localize(message);
+    match field {
+        Some(field) => cx.set_error(field, message),
+        None => cx.notify(NoticeKind::Failed, message, ""),
+    }
+}

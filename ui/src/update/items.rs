@@ -1,0 +1,97 @@
+//! Opens the sheets for items, custom amounts, tiles and stock.
+
+use catalog::Permission;
+
+use super::actions::take_argument;
+use super::{manager, open_sheet};
+use crate::commands::Action;
+use crate::entry::is_barcode;
+use crate::sheets::custom_amount::CustomAmountSheet;
+use crate::sheets::item_editor::{ItemDraft, ItemEditor};
+use crate::sheets::items::ItemsSheet;
+use crate::sheets::stock::StockSheet;
+use crate::sheets::tiles::TilesSheet;
+use crate::state::Model;
+
+pub(super) fn perform(model: &mut Model, action: Action) {
+    let permission = match action {
+        // The lane asks for an approval of a custom amount, once the amount is known.
+        Action::CustomAmount => return sell_custom_amount(model),
+        Action::AddItem => Permission::AddItem,
+        Action::Stock => Permission::ReceiveStock,
+        _ => Permission::EditItem,
+    };
+    let role = model
+        .view
+        .as_ref()
+        .map(|view| view.required_role(permission));
+    if !role.is_some_and(|role| manager::require(model, role, action)) {
+        return;
+    }
+    match action {
+        Action::AddItem => {
+            let code = take_argument(model).or_else(|| last_unknown_code(model));
+            open_sheet(model, ItemEditor::new_item(code.unwrap_or_default(), None));
+        }
+        Action::EditItem => edit_item(model),
+        Action::ArrangeTiles => open_sheet(model, TilesSheet::default()),
+        Action::Stock => open_sheet(model, StockSheet::default()),
+        _ => open_sheet(model, ItemsSheet::default()),
+    }
+}
+
+/// Adds the item of a refused scan. The code is passed as typed text, which survives a PIN prompt.
+pub(super) fn add_item(model: &mut Model, code: &str) {
+    model.entry.clear();
+    model.entry.push(code);
+    super::handle_action(model, Action::AddItem);
+}
+
+pub(super) fn open_custom_amount(model: &mut Model, code: String) {
+    model.entry.clear();
+    open_sheet(model, CustomAmountSheet::new(Some(code), String::new()));
+}
+
+fn last_unknown_code(model: &Model) -> Option<String> {
+    let unknown = model.refused_scans().iter().rfind(|scan| scan.is_unknown);
+    unknown.map(|scan| scan.code.clone())
+}
+
+/// Opens a custom amount for the last unknown barcode, if there is one. A typed number is the price.
+fn sell_custom_amount(model: &mut Model) {
+    let typed = take_argument(model).unwrap_or_default();
+    let sheet = if is_barcode(&typed) {
+        CustomAmountSheet::new(Some(typed), String::new())
+    } else {
+        let amount = Some(typed).filter(|text| model.locale().parse_amount(text).is_some());
+        CustomAmountSheet::new(last_unknown_code(model), amount.unwrap_or_default())
+    };
+    open_sheet(model, sheet);
+}
+
+/// Edits the typed code, the selected line, the last refused scan or the newest line, in that order.
+fn edit_item(model: &mut Model) {
+    let refused = model
+        .refused_scans()
+        .last()
+        .filter(|_| model.selected.is_none());
+    let refused = refused.map(|scan| scan.code.clone());
+    let typed = take_argument(model).or(refused);
+    let line = model
+        .current_line()
+        .filter(|line| line.detail.account.is_none());
+    let editor = match (typed, line) {
+        (Some(code), _) => ItemEditor::for_code(code),
+        (None, Some(line)) if line.is_custom_amount() => {
+            let draft = ItemDraft {
+                price: line.unit_price,
+                department: line.department.clone(),
+                tax: line.tax.id.clone(),
+            };
+            ItemEditor::new_item(&line.code, Some(draft))
+        }
+        (None, Some(line)) => ItemEditor::for_code(&line.item.0),
+        (None, None) => return open_sheet(model, ItemsSheet::default()),
+    };
+    open_sheet(model, editor);
+}

@@ -1,0 +1,80 @@
+//! Manager access: a manager enters their PIN to use their sheets at a cashier's register. It lasts until the
+//! last sheet or panel is closed.
+
+use catalog::{EmployeeId, Role};
+use model::{Command, Pin, Refusal, SessionCommand};
+
+use super::lane_updates::queue_at_front;
+use super::{handle_action, open_panel, refuse, send};
+use crate::commands::Action;
+use crate::panel::Panel;
+use crate::staff::PinPrompt;
+use crate::state::Model;
+
+/// Returns whether someone at the register has the role. If not, asks for a PIN and then runs `action` again.
+pub(crate) fn require(model: &mut Model, role: Role, action: Action) -> bool {
+    if model.acting_role() >= Some(role) {
+        return true;
+    }
+    let typed = model.entry.take();
+    model.staff.reset_choice();
+    open_panel(
+        model,
+        Panel::Pin(PinPrompt::Manager {
+            role,
+            action,
+            typed,
+        }),
+    );
+    false
+}
+
+pub(super) fn begin_access(model: &mut Model, employee: EmployeeId, pin: Pin) {
+    send(
+        model,
+        Command::Session(SessionCommand::BeginManagerAccess { employee, pin }),
+    );
+}
+
+/// Runs the action that was waiting for the PIN of an employee who turned out to have `granted`.
+pub(super) fn resume_action(model: &mut Model, granted: Role) {
+    model.staff.is_ending_access = false;
+    model.staff.reset_choice();
+    let Some(PinPrompt::Manager {
+        role,
+        action,
+        typed,
+    }) = model.pin_prompt().cloned()
+    else {
+        return;
+    };
+    if granted < role {
+        return refuse(model, &Refusal::NotAllowed { needs: role });
+    }
+    model.panels.pop();
+    model.entry.clear();
+    model.entry.push(&typed);
+    handle_action(model, action);
+}
+
+/// Ends manager access once nothing is open or in progress.
+pub(super) fn end_unused_access(model: &mut Model) {
+    if model
+        .view
+        .as_ref()
+        .is_none_or(|view| view.register.manager.is_none())
+    {
+        model.staff.is_ending_access = false;
+        return;
+    }
+    let is_open = !model.panels.is_empty() || !model.sheets.is_empty() || model.prompt.is_some();
+    let is_busy =
+        model.in_flight.is_some() || !model.outbox.is_empty() || model.awaited_reply.is_some();
+    if model.disconnected {
+        model.staff.is_ending_access = false;
+    } else if !is_open && !is_busy && !model.staff.is_ending_access {
+        model.staff.is_ending_access = true;
+        // This is not the cashier's input, so it must not clear the notice that a sheet left behind.
+        queue_at_front(model, Command::Session(SessionCommand::EndManagerAccess), 0);
+    }
+}

@@ -1,0 +1,44 @@
+//! Removes notices that no longer describe what is on screen. A failure stays until it is replaced or
+//! dismissed.
+
+use crate::commands::ScreenState;
+use crate::state::{Model, Notice, NoticeKind};
+
+/// How long an informational notice stays on screen, in milliseconds.
+const INFO_LIFETIME_MS: u64 = 60_000;
+
+/// The notice and its context before a message is handled.
+pub(super) struct NoticeContext {
+    notice: Option<Notice>,
+    screen: (ScreenState, usize, usize),
+    was_confirming: bool,
+}
+
+impl NoticeContext {
+    pub fn of(model: &Model) -> NoticeContext {
+        NoticeContext {
+            notice: model.notice.clone(),
+            screen: (model.screen_state(), model.panels.len(), model.sheets.len()),
+            was_confirming: model.confirm.is_some(),
+        }
+    }
+
+    /// Removes the notice if the user's input has led to another screen or has canceled the confirmation that
+    /// the notice asked for, or if the notice is old.
+    pub fn clear_if_stale(self, model: &mut Model, is_input: bool) {
+        if model.notice != self.notice {
+            model.notice_shown_ms = model.clock_ms;
+            return;
+        }
+        let screen = (model.screen_state(), model.panels.len(), model.sheets.len());
+        let has_moved_on =
+            screen != self.screen || (self.was_confirming && model.confirm.is_none());
+        let is_old = model.clock_ms >= model.notice_shown_ms + INFO_LIFETIME_MS;
+        let is_stale = |notice: &mut Notice| match notice.kind {
+            NoticeKind::Info => (is_input && has_moved_on) || (is_old && model.confirm.is_none()),
+            NoticeKind::Refused => is_input && has_moved_on,
+            NoticeKind::Failed => false,
+        };
+        model.notice.take_if(is_stale);
+    }
+}

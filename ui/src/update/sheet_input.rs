@@ -1,0 +1,470 @@
+//! Handles keys and touches on the topmost sheet: focus, text editing, validation and scans.
+
+use model::Pin;
+
+use super::sheets::{close_top, deliver_to_top, open_boxed};
+use super::{actions, notify, play_sound};
+use crate::commands::{Action, command_info};
+use crate::entry::{ENTRY_CHARS_MAX, is_barcode};
+use crate::message::Sound;
+use crate::sheet::{
+    BackBehavior, ButtonEmphasis, DISCARD, KEEP_EDITING, OpenSheet, Page, PageControl, SheetEvent,
+    SheetField, SheetFieldKind, SheetInput, SheetState, TypedRun,
+};
+use crate::sheets::picker::OptionPicker;
+use crate::state::{Model, NoticeKind};
+
+/// A longer pause between two characters separates typing from a scan, in milliseconds.
+const SCAN_PAUSE_MS: u64 = 400;
+
+/// The number of scroll steps that Page Up and Page Down move by.
+const PAGE_STEPS: i32 = 5;
+
+/// A number of scroll steps that reaches the end of any page.
+const END_STEPS: i32 = 10_000;
+
+fn edit_state(model: &mut Model, edit: impl FnOnce(&mut SheetState)) {
+    if let Some(open) = model.sheets.last_mut() {
+        edit(&mut open.state);
+    }
+}
+
+fn focused<'a>(model: &Model, page: &'a Page) -> Option<PageControl<'a>> {
+    model.sheet()?.focused(page)
+}
+
+fn focus(model: &mut Model, id: &str) {
+    edit_state(model, |state| state.move_focus(id));
+}
+
+/// Changes a field's value on behalf of the user.
+pub(super) fn change_value(model: &mut Model, id: &str, value: String) {
+    let page = model.sheet_page().unwrap_or_default();
+    let is_search = |field: &SheetField| field.id == id && field.kind == SheetFieldKind::Search;
+    let is_input = !page.fields().any(is_search);
+    edit_state(model, |state| {
+        state.is_unsaved |= is_input && state.values.raw(id) != value;
+        state.is_confirming_discard = false;
+        state.errors.remove(id);
+        state.values.set(id, value);
+    });
+    deliver_to_top(model, SheetEvent::Changed(id));
+}
+
+pub(super) fn handle_touch(model: &mut Model, input: SheetInput) {
+    let Some(page) = model.sheet_page() else {
+        return;
+    };
+    match input {
+        SheetInput::Touch(id) => {
+            if let Some(control) = page.find(&id) {
+                activate(model, &page, control);
+            }
+        }
+        SheetInput::Choose { field, value } => {
+            focus(model, &field);
+            change_value(model, &field, value);
+        }
+        SheetInput::PlaceCaret { field, caret } => {
+            focus(model, &field);
+            edit_state(model, |state| state.caret = Some(caret));
+        }
+        SheetInput::HideKeyboard => edit_state(model, |state| state.is_keyboard_hidden = true),
+    }
+}
+
+/// Does what touching a control does.
+fn activate(model: &mut Model, page: &Page, control: PageControl<'_>) {
+    let Some(open) = model.sheet() else {
+        return;
+    };
+    let (id, is_busy) = (control.id(), open.is_busy());
+    let value = open.values().raw(id).to_owned();
+    let is_confirming = open.state.is_confirming_discard;
+    match control {
+        PageControl::Button(_) if is_confirming => answer_discard(model, id),
+        PageControl::Button(_) | PageControl::Row(_) if is_busy => {}
+        PageControl::Button(button) => {
+            let is_checked = matches!(
+                button.emphasis,
+                ButtonEmphasis::Primary | ButtonEmphasis::Danger
+            );
+            if !is_checked || validate(model, page.fields()) {
+                focus(model, id);
+                press(model, id);
+            }
+        }
+        PageControl::Row(_) => {
+            focus(model, id);
+            model.notice = None;
+            deliver_to_top(model, SheetEvent::Picked(id));
+        }
+        PageControl::Field(field) => {
+            focus(model, id);
+            match field.kind {
+                SheetFieldKind::Toggle => {
+                    let value = if value.is_empty() { "on" } else { "" };
+                    change_value(model, id, value.to_owned());
+                }
+                SheetFieldKind::List(_) => open_picker(model, field, value),
+                _ => {}
+            }
+        }
+    }
+}
+
+fn open_picker(model: &mut Model, field: &SheetField, current: String) {
+    let field = field.clone();
+    open_boxed(model, Box::new(OptionPicker { field, current }));
+}
+
+fn press(model: &mut Model, id: &str) {
+    model.notice = None;
+    deliver_to_top(model, SheetEvent::Pressed(id));
+}
+
+fn answer_discard(model: &mut Model, id: &str) {
+    edit_state(model, |state| {
+        state.is_confirming_discard = false;
+        state.focus = None;
+    });
+    model.panel_shown_ms = model.clock_ms;
+    if id == DISCARD {
+        model.notice = None;
+        close_top(model);
+    }
+}
+
+/// Shows an error below each invalid field and focuses the first. Returns whether all fields are valid.
+fn validate<'a>(model: &mut Model, fields: impl Iterator<Item = &'a SheetField>) -> bool {
+    let Some(values) = model.sheet().map(OpenSheet::values) else {
+        return false;
+    };
+    let errors: Vec<(String, String)> = fields
+        .filter_map(|field| {
+            let message = model.localize(field.problem(values)?);
+            Some((field.id.clone(), message.to_owned()))
+        })
+        .collect();
+    let Some((first, _)) = errors.first() else {
+        return true;
+    };
+    focus(model, first);
+    play_sound(model, Sound::Refused);
+    edit_state(model, |state| state.errors.extend(errors));
+    false
+}
+
+pub(super) fn handle_text(model: &mut Model, text: &str) {
+    let Some(page) = model.sheet_page() else {
+        return;
+    };
+    model.shifted = false;
+    let text: String = text.chars().filter(|c| !c.is_control()).collect();
+    let control = focused(model, &page);
+    let is_typing = model.sheet().is_some_and(|open| open.state.typed.is_some());
+    let field = control.and_then(PageControl::field);
+    if let Some(field) = field.filter(|field| !field.kind.is_typed() && text == " " && !is_typing) {
+        return match field.kind {
+            SheetFieldKind::Choice(_) => step_choice(model, field, 1),
+            _ => activate(model, &page, PageControl::Field(field)),
+        };
+    }
+    if let Some(list) = field.filter(|field| matches!(field.kind, SheetFieldKind::List(_)))
+        && text.starts_with(char::is_alphabetic)
+        && !is_typing
+    {
+        activate(model, &page, PageControl::Field(list));
+        return handle_text(model, &text);
+    }
+    let search = || page.fields().find(|f| f.kind == SheetFieldKind::Search);
+    let target = field.filter(|field| field.kind.is_typed()).or_else(search);
+    if let Some(target) =
+        target.filter(|target| Some(target.id.as_str()) != control.map(PageControl::id))
+    {
+        focus(model, &target.id);
+    }
+    record_typing(model, target, &text);
+    if let Some(target) = target {
+        edit_text(model, &target.id, |chars, caret| {
+            let room = ENTRY_CHARS_MAX.saturating_sub(chars.len());
+            let added: Vec<char> = text.chars().take(room).collect();
+            let end = caret + added.len();
+            chars.splice(caret..caret, added);
+            end
+        });
+    }
+}
+
+fn record_typing(model: &mut Model, target: Option<&SheetField>, text: &str) {
+    let (now_ms, by_touch) = (model.clock_ms, model.by_touch);
+    edit_state(model, |state| {
+        let is_stale = |run: &mut TypedRun| now_ms.saturating_sub(run.last_at_ms) > SCAN_PAUSE_MS;
+        state.typed.take_if(is_stale);
+        let undo = target.map(|field| (field.id.clone(), state.values.raw(&field.id).to_owned()));
+        let run = state.typed.get_or_insert(TypedRun {
+            text: String::new(),
+            last_at_ms: now_ms,
+            undo,
+            was_unsaved: state.is_unsaved,
+        });
+        run.last_at_ms = now_ms;
+        if run.text.len() < ENTRY_CHARS_MAX {
+            run.text.push_str(text);
+        }
+        // The on-screen keys are not a scanner.
+        state.typed.take_if(|_| by_touch);
+    });
+}
+
+/// Edits a field's characters. Selected text is removed first. `edit` receives the caret and returns its new
+/// position.
+fn edit_text(model: &mut Model, id: &str, edit: impl FnOnce(&mut Vec<char>, usize) -> usize) {
+    let Some(state) = model.sheets.last_mut().map(|open| &mut open.state) else {
+        return;
+    };
+    let mut chars: Vec<char> = match state.caret {
+        Some(_) => state.values.raw(id).chars().collect(),
+        None => Vec::new(),
+    };
+    let caret = state.caret.unwrap_or(0).min(chars.len());
+    state.caret = Some(edit(&mut chars, caret));
+    state.focus = Some(id.to_owned());
+    state.focus_moves = state.focus_moves.wrapping_add(1);
+    change_value(model, id, chars.into_iter().collect());
+}
+
+pub(super) fn handle_action(model: &mut Model, action: Action) {
+    let Some(page) = model.sheet_page() else {
+        return;
+    };
+    let typed = model
+        .sheets
+        .last_mut()
+        .and_then(|open| open.state.typed.take());
+    let field = focused(model, &page).and_then(PageControl::field);
+    let text_field = field.filter(|field| field.kind.is_typed());
+    match (action, text_field) {
+        (Action::Submit, _) => handle_enter(model, &page, typed),
+        // Some scanners end a code with Tab.
+        (Action::NextControl, _) if typed.as_ref().is_some_and(|run| is_code(&run.text)) => {
+            handle_enter(model, &page, typed);
+        }
+        (Action::Back, _) => go_back(model, &page),
+        (Action::NextControl, _) => move_focus(model, &page, 1, true),
+        (Action::PreviousControl, _) => move_focus(model, &page, -1, true),
+        (Action::Down, _) => move_focus(model, &page, 1, false),
+        (Action::Up, _) => move_focus(model, &page, -1, false),
+        (Action::PageDown, _) => scroll(model, PAGE_STEPS),
+        (Action::PageUp, _) => scroll(model, -PAGE_STEPS),
+        (Action::Left | Action::Right | Action::First | Action::Last, Some(field)) => {
+            move_caret(model, &field.id, action);
+        }
+        (Action::First, None) => scroll(model, -END_STEPS),
+        (Action::Last, None) => scroll(model, END_STEPS),
+        (Action::Left | Action::Right, None) => {
+            let by = if action == Action::Left { -1 } else { 1 };
+            match field.filter(|field| matches!(field.kind, SheetFieldKind::Choice(_))) {
+                Some(field) => step_choice(model, field, by),
+                None => move_focus(model, &page, by, false),
+            }
+        }
+        (Action::Erase, Some(field)) => edit_text(model, &field.id, |chars, caret| {
+            chars.drain(caret.saturating_sub(1)..caret);
+            caret.saturating_sub(1)
+        }),
+        (Action::Clear, Some(field)) => edit_text(model, &field.id, |chars, caret| {
+            chars.drain(caret..chars.len().min(caret + 1));
+            caret
+        }),
+        (Action::Erase | Action::Clear, None) => {}
+        _ => handle_shortcut(model, &page, action),
+    }
+}
+
+/// Presses the button that has an action's key, or performs one of the actions of the status bar. The other
+/// actions concern the sale, which is not on screen.
+fn handle_shortcut(model: &mut Model, page: &Page, action: Action) {
+    let key = command_info(action).key;
+    let has_key =
+        |c: &PageControl<'_>| matches!(c, PageControl::Button(b) if key.is_some() && b.key == key);
+    if let Some(button) = page.controls().into_iter().find(has_key) {
+        return activate(model, page, button);
+    }
+    let is_signed_in = model.sheet_user().is_some();
+    match action {
+        Action::Fullscreen => actions::perform_action(model, action),
+        Action::Help => actions::perform_action(model, action),
+        Action::Lock | Action::Approvals | Action::Status | Action::Exceptions if is_signed_in => {
+            actions::perform_action(model, action);
+        }
+        _ => refuse_on_sheet(model, "sheet-close-first"),
+    }
+}
+
+fn refuse_on_sheet(model: &mut Model, message_id: &'static str) {
+    play_sound(model, Sound::Refused);
+    notify(model, NoticeKind::Refused, model.localize(message_id), "");
+}
+
+fn is_badge(text: &str) -> bool {
+    Pin(text.trim().to_owned()).is_badge()
+}
+
+fn is_code(text: &str) -> bool {
+    is_barcode(text) || is_badge(text)
+}
+
+fn handle_enter(model: &mut Model, page: &Page, typed: Option<TypedRun>) {
+    let control = focused(model, page);
+    let field = control.and_then(PageControl::field);
+    let is_scanned = typed.as_ref().is_some_and(|run| is_code(&run.text));
+    let is_for_field = |run: &TypedRun| match field.filter(|_| run.undo.is_some()) {
+        Some(field) if is_badge(&run.text) => field.kind == SheetFieldKind::Pin,
+        Some(field) => field.accepts_scans || !is_scanned,
+        None => false,
+    };
+    if let Some(run) = typed.filter(|run| !is_for_field(run)) {
+        return handle_scan(model, page, run);
+    }
+    match (field, control) {
+        (Some(field), _) => leave_field(model, page, field, is_scanned),
+        (None, Some(control)) => activate(model, page, control),
+        (None, None) => {}
+    }
+}
+
+/// Takes a scanned code back out of the field that it was typed into, and gives it to the sheet.
+fn handle_scan(model: &mut Model, page: &Page, run: TypedRun) {
+    if let Some((id, value)) = run.undo {
+        edit_state(model, |state| state.caret = Some(value.chars().count()));
+        change_value(model, &id, value);
+        edit_state(model, |state| state.is_unsaved = run.was_unsaved);
+    }
+    let pins = Vec::from_iter(
+        page.fields()
+            .filter(|field| field.kind == SheetFieldKind::Pin),
+    );
+    if let ([pin], true) = (pins.as_slice(), is_badge(&run.text)) {
+        change_value(model, &pin.id, run.text);
+        leave_field(model, page, pin, true);
+    } else if is_badge(&run.text) {
+        refuse_on_sheet(model, "notice-no-badge");
+    } else if page.takes_scans {
+        model.notice = None;
+        deliver_to_top(model, SheetEvent::Scanned(run.text.trim()));
+    } else {
+        refuse_on_sheet(model, "sheet-scan-ignored");
+    }
+}
+
+/// Handles Enter in a field: checks its value, tells the sheet, and moves on to the next field or to the
+/// primary button.
+fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: bool) {
+    let position = |model: &Model| {
+        let state = &model.sheet()?.state;
+        Some((state.serial, state.focus_moves, state.page_key.clone()))
+    };
+    let is_unset = model
+        .sheet()
+        .is_some_and(|open| open.values().raw(&field.id).is_empty());
+    if is_unset && field.is_required && matches!(field.kind, SheetFieldKind::List(_)) {
+        return activate(model, page, PageControl::Field(field));
+    }
+    if !validate(model, std::iter::once(field)) {
+        return;
+    }
+    let before = position(model);
+    deliver_to_top(model, SheetEvent::Entered(&field.id));
+    let is_unmoved = position(model) == before && field.kind != SheetFieldKind::Search;
+    let Some(page) = model.sheet_page().filter(|_| is_unmoved) else {
+        return;
+    };
+    let may_submit = !is_scanned || field.kind == SheetFieldKind::Pin;
+    let submits = field.submits.as_ref().filter(|_| may_submit);
+    if let Some(button) = submits.and_then(|id| page.find(id)) {
+        return activate(model, &page, button);
+    }
+    let next = page
+        .fields()
+        .skip_while(|other| other.id != field.id)
+        .nth(1);
+    let primary = page.primary_button().map(|button| &button.id);
+    match next.map(|next| &next.id).or(primary) {
+        Some(id) => focus(model, id),
+        None => edit_state(model, |state| state.is_keyboard_hidden = true),
+    }
+}
+
+fn go_back(model: &mut Model, page: &Page) {
+    let Some(open) = model.sheet() else {
+        return;
+    };
+    match &page.back {
+        _ if open.state.is_confirming_discard => answer_discard(model, KEEP_EDITING),
+        BackBehavior::Disabled => {}
+        BackBehavior::Press(_) if open.is_busy() => {}
+        BackBehavior::Press(id) => press(model, id),
+        BackBehavior::Close if open.state.is_unsaved => edit_state(model, |state| {
+            state.is_confirming_discard = true;
+            state.move_focus(KEEP_EDITING);
+        }),
+        BackBehavior::Close => {
+            model
+                .notice
+                .take_if(|notice| notice.kind != NoticeKind::Info);
+            close_top(model);
+        }
+    }
+}
+
+/// Moves the focus to a neighboring control. At either end, Tab wraps around and the arrow keys scroll.
+fn move_focus(model: &mut Model, page: &Page, by: isize, wraps: bool) {
+    let controls = page.controls();
+    let current = focused(model, page).map(PageControl::id);
+    let index = controls.iter().position(|c| Some(c.id()) == current);
+    let mut next = index.map_or(0, |index| index.cast_signed() + by);
+    if wraps {
+        next = next.rem_euclid(controls.len().max(1).cast_signed());
+    }
+    match usize::try_from(next)
+        .ok()
+        .and_then(|next| controls.get(next))
+    {
+        Some(control) => focus(model, control.id()),
+        None => scroll(model, by as i32),
+    }
+}
+
+fn scroll(model: &mut Model, steps: i32) {
+    edit_state(model, |state| {
+        state.scroll_steps = state.scroll_steps.wrapping_add(steps);
+    });
+}
+
+fn move_caret(model: &mut Model, id: &str, action: Action) {
+    edit_state(model, |state| {
+        let end = state.values.raw(id).chars().count();
+        state.focus = Some(id.to_owned());
+        state.caret = Some(match (action, state.caret) {
+            (Action::Left, Some(caret)) => caret.min(end).saturating_sub(1),
+            (Action::Right, Some(caret)) => (caret + 1).min(end),
+            (Action::Left | Action::First, _) => 0,
+            _ => end,
+        });
+    });
+}
+
+fn step_choice(model: &mut Model, field: &SheetField, by: isize) {
+    let options = field.kind.options();
+    let current = model.sheet().map(|open| open.values().raw(&field.id));
+    let index = options
+        .iter()
+        .position(|o| Some(o.value.as_str()) == current);
+    let next = index.map_or(0, |index| index.cast_signed() + by);
+    let next = next.rem_euclid(options.len().max(1).cast_signed());
+    if let Some(option) = options.get(next.cast_unsigned()) {
+        focus(model, &field.id);
+        change_value(model, &field.id, option.value.clone());
+    }
+}

@@ -1,0 +1,189 @@
+//! Shows an approver what they are asked to approve: the action, the amount, the cashier and the items.
+
+use catalog::Role;
+use egui::{Align2, Rect, vec2};
+use model::{ApprovalItem, ApprovalRequest};
+
+use super::canvas::{Button, Canvas};
+use super::layout::{grid_cells, split_right, split_top};
+use super::sign_in::show_button;
+use crate::commands::Action;
+use crate::message::Message;
+use crate::staff::PinPrompt;
+use crate::status::approval_item_name;
+use crate::theme;
+
+const STATUS_HEIGHT: f32 = 36.0;
+const TITLE_HEIGHT: f32 = 46.0;
+const ROW_HEIGHT: f32 = 25.0;
+/// The longest details that fit in one row.
+const DETAILS_CHARS_MAX: usize = 56;
+
+/// Draws the request and its buttons, and leaves at least `tile_height` below the request. Returns that area.
+pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> Rect {
+    show_buttons(c, buttons);
+    let Some(request) = c.model.shown_request() else {
+        return rect.with_min_y(rect.bottom() - tile_height);
+    };
+    let detail_rows = request
+        .summary
+        .details
+        .chars()
+        .count()
+        .div_ceil(DETAILS_CHARS_MAX)
+        .min(3);
+    let fixed =
+        STATUS_HEIGHT + TITLE_HEIGHT + 3.0 * theme::SPACE_M + (2 + detail_rows) as f32 * ROW_HEIGHT;
+    let room = rect.height() - tile_height - theme::SPACE_S - fixed;
+    let item_rows = request
+        .summary
+        .items
+        .len()
+        .min((room / ROW_HEIGHT).max(1.0) as usize);
+    let (card, rest) = split_top(rect, fixed + item_rows as f32 * ROW_HEIGHT);
+    c.draw_surface(card);
+    let (status, body) = split_top(card, STATUS_HEIGHT);
+    show_status(c, status, request);
+    let body = body.shrink2(vec2(theme::SPACE_L, 0.0));
+    let (title, mut body) = body.split_top_bottom_at_y(body.top() + TITLE_HEIGHT);
+    show_title(c, title, request);
+    let mut rows = |count: usize| {
+        let row;
+        (row, body) = body.split_top_bottom_at_y(body.top() + count as f32 * ROW_HEIGHT);
+        row
+    };
+    let font = || theme::text(theme::FONT_SIZE_BODY);
+    if detail_rows > 0 {
+        let (text, strong) = (
+            &request.summary.details,
+            theme::bold_font(theme::FONT_SIZE_BODY),
+        );
+        c.draw_paragraph(
+            rows(detail_rows),
+            Align2::LEFT_CENTER,
+            text,
+            strong,
+            c.palette.text,
+            detail_rows,
+        );
+    }
+    let who = [
+        ("name", request.cashier_name.as_str()),
+        ("register", request.lane_name.as_str()),
+    ];
+    let who = c.localize_with_args("approval-requested-by", &who);
+    c.draw_text_left(rows(1), &who, font(), c.palette.text_muted);
+    let reason = c.localize_with_args("approval-reason", &[("reason", &request.reason)]);
+    c.draw_text_left(rows(1), &reason, font(), c.palette.text_muted);
+    if item_rows > 0 {
+        let items = rows(item_rows).translate(vec2(0.0, theme::SPACE_M));
+        let rule = items
+            .with_max_y(items.top() + 1.0)
+            .translate(vec2(0.0, -theme::SPACE_S + 2.0));
+        c.fill_rect(rule, 0.0, c.palette.divider);
+        show_items(c, items, &request.summary.items, item_rows);
+    }
+    rest
+}
+
+fn show_status(c: &mut Canvas<'_>, rect: Rect, request: &ApprovalRequest) {
+    let p = c.palette;
+    let is_own = c.model.pin_prompt() == Some(&PinPrompt::OwnApproval);
+    let is_open = is_own || c.model.open_request_like(request).is_some();
+    let (id, fill, color) = match request.required_role {
+        _ if !is_open => ("approval-gone", p.warn_bg, p.warn),
+        _ if c.model.staff.is_declining => ("approval-declining", p.stop, p.on_stop),
+        Role::Manager => ("approval-by-manager", p.accent_bg, p.accent_text),
+        _ => ("approval-by-supervisor", p.accent_bg, p.accent_text),
+    };
+    c.fill_rect(
+        rect.shrink(theme::SPACE_XS),
+        theme::CORNER_RADIUS - 3.0,
+        fill,
+    );
+    let inner = rect.shrink2(vec2(theme::SPACE_L, 0.0));
+    c.draw_text_left(
+        inner,
+        c.localize(id),
+        theme::bold_font(theme::FONT_SIZE_SMALL),
+        color,
+    );
+}
+
+fn show_title(c: &mut Canvas<'_>, mut rect: Rect, request: &ApprovalRequest) {
+    if let Some(amount) = request.summary.amount {
+        let (amount, font) = (c.format_total(amount), theme::bold_font(34.0));
+        let drawn = c.draw_text_right(rect, &amount, font, c.palette.text);
+        rect = rect.with_max_x(drawn.left() - theme::SPACE_M);
+    }
+    let action = &request.summary.action;
+    let (size, rows) = if action.chars().count() > 24 {
+        (19.0, 2)
+    } else {
+        (28.0, 1)
+    };
+    c.draw_paragraph(
+        rect,
+        Align2::LEFT_CENTER,
+        action,
+        theme::bold_font(size),
+        c.palette.text,
+        rows,
+    );
+}
+
+/// Draws as many items as fit. If there are more, the last row counts them.
+fn show_items(c: &mut Canvas<'_>, rect: Rect, items: &[ApprovalItem], rows: usize) {
+    let shown = if items.len() > rows { rows - 1 } else { rows };
+    let row = |index: usize| {
+        let top = rect.top() + index as f32 * ROW_HEIGHT;
+        rect.with_min_y(top).with_max_y(top + ROW_HEIGHT)
+    };
+    let font = || theme::text(theme::FONT_SIZE_BODY);
+    for (index, item) in items.iter().take(shown).enumerate() {
+        let (name, amount) = split_right(row(index), 110.0);
+        c.draw_text_left(
+            name,
+            &approval_item_name(item, c.model.locale()),
+            font(),
+            c.palette.text,
+        );
+        if let Some(value) = item.amount {
+            c.draw_text_right(amount, &c.format_amount(value), font(), c.palette.text);
+        }
+    }
+    if shown < items.len() {
+        let count = (items.len() - shown).to_string();
+        let more = c.localize_with_args("approval-more-items", &[("count", &count)]);
+        c.draw_text_left(row(shown), &more, font(), c.palette.text_muted);
+    }
+}
+
+fn show_buttons(c: &mut Canvas<'_>, rect: Rect) {
+    let places: Vec<Rect> = grid_cells(rect, 3, 1).collect();
+    let is_own = c.model.pin_prompt() == Some(&PinPrompt::OwnApproval);
+    show_button(
+        c,
+        places[0],
+        if is_own {
+            "approval-withdraw"
+        } else {
+            "action-back"
+        },
+        Action::Back,
+    );
+    let toggle = if c.model.staff.is_declining {
+        "approval-approve"
+    } else {
+        "approval-decline"
+    };
+    show_button(c, places[1], toggle, Action::DeclineApproval);
+    let pending = c.model.pending_approval.as_ref();
+    if is_own && pending.is_some_and(|pending| pending.allows_scanning()) {
+        if c.button(places[2], &Button::new(c.localize("approval-keep-selling"))) {
+            c.out.push(Message::KeepSelling);
+        }
+    } else if !is_own && c.model.approval_requests().len() > 1 {
+        show_button(c, places[2], "approval-next", Action::Approvals);
+    }
+}

@@ -1,0 +1,171 @@
+//! The payment buttons. Each shows what it will do, and a button with a key on its label sends that key's action.
+
+use egui::Rect;
+use lucide_icons::Icon;
+use money::Money;
+
+use super::canvas::{Button, ButtonKind, Canvas};
+use super::keys::without_zero_cents;
+use super::layout::{ScreenLayout, grid_cells};
+use super::panel::tender_name;
+use crate::commands::{Action, ScreenState, command_info};
+use crate::message::Message;
+use crate::numbers::suggested_cash_amounts;
+use crate::payment::PaymentPanel;
+use crate::theme;
+
+const CARD_KINDS: [&str; 2] = ["card", "standalone-card"];
+/// The columns of the cash row. The Cash key takes three, and every other button two.
+const CASH_COLUMNS: usize = 11;
+const FONT_SIZE_CASH: f32 = 22.0;
+
+pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
+    let model = c.model;
+    let can_pay = model.prompt.is_none()
+        && model.pending_card_request().is_none()
+        && !matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. }))
+        && !model.disconnected
+        && !model.lines().is_empty();
+    let typed = entered_amount(c);
+    if model.is_refund() {
+        return show_refund_keys(c, layout, can_pay, typed);
+    }
+    let kind = |kind| if can_pay { kind } else { ButtonKind::Inactive };
+    let due = model.balance_due().filter(|_| !model.lines().is_empty());
+    let cash = typed.or(due.filter(|_| model.screen_state() == ScreenState::Paying));
+    let cells: Vec<Rect> = grid_cells(layout.cash, CASH_COLUMNS, 1).collect();
+    let label = with_amount(c, "action-total", cash);
+    show_key(
+        c,
+        cells[0].union(cells[2]),
+        Action::Total,
+        &label,
+        kind(ButtonKind::Confirm),
+    );
+    let exact = (c.localize("exact").to_owned(), None);
+    // Without a sale, show the bills for the smallest amount, so that the row has no gap.
+    let smallest = model
+        .view
+        .as_ref()
+        .map(|view| Money::from_minor(1, view.currency));
+    let payable = due.filter(|due| !due.is_zero()).or(smallest);
+    let bills = payable.map(suggested_cash_amounts).unwrap_or_default();
+    let bills = Vec::from_iter(bills.into_iter().map(|bill| {
+        (
+            without_zero_cents(&c.format_total(bill)),
+            Some(bill.to_string()),
+        )
+    }));
+    // These buttons have amounts of their own, so they do not apply while another amount is typed.
+    let preset = if typed.is_some() {
+        ButtonKind::Inactive
+    } else {
+        kind(ButtonKind::Money)
+    };
+    for (pair, (label, amount)) in cells[3..].chunks(2).zip([exact].into_iter().chain(bills)) {
+        let size = if amount.is_some() {
+            26.0
+        } else {
+            theme::FONT_SIZE_NAME
+        };
+        if c.button(
+            pair[0].union(pair[1]),
+            &Button::new(&label).kind(preset).size(size),
+        ) {
+            c.out.push(Message::Cash(amount));
+        }
+    }
+    let label = with_amount(c, "action-card", typed.or(due));
+    show_key(c, layout.card, Action::Card, &label, kind(ButtonKind::Card));
+    let label = c.localize("action-other-tenders");
+    show_key(
+        c,
+        layout.other_tenders,
+        Action::OtherTenders,
+        label,
+        ButtonKind::Plain,
+    );
+}
+
+/// Returns the amount that the payment keys would use in place of the balance.
+fn entered_amount(c: &Canvas<'_>) -> Option<Money> {
+    let model = c.model;
+    let due = model
+        .balance_due()
+        .filter(|_| model.prompt.is_none() && model.is_entering_amount())?;
+    let text = model.typed_amount().or(match model.payment_panel() {
+        Some(PaymentPanel::Methods { amount, .. }) => amount.clone(),
+        _ => None,
+    });
+    Money::parse(&text?, due.currency()).ok()
+}
+
+/// Draws the keys for a refund. Only the tenders that the lane will accept are highlighted.
+fn show_refund_keys(
+    c: &mut Canvas<'_>,
+    layout: &ScreenLayout,
+    can_pay: bool,
+    typed: Option<Money>,
+) {
+    let keys = [
+        (layout.cash, Action::Total, "refund-key-cash", &["cash"][..]),
+        (
+            layout.card,
+            Action::Card,
+            "refund-key-card",
+            &CARD_KINDS[..],
+        ),
+    ];
+    for (rect, action, id, kinds) in keys {
+        let (label, kind) = match c.model.refundable_with(kinds).filter(|_| can_pay) {
+            Some(amount) => (
+                with_amount(c, id, typed.or(Some(amount))),
+                ButtonKind::Refund,
+            ),
+            None => (
+                c.localize(command_info(action).label_id).to_owned(),
+                ButtonKind::Inactive,
+            ),
+        };
+        show_key(c, rect, action, &label, kind);
+    }
+    let next = c.model.payment.refund_options.first();
+    let next = next
+        .filter(|next| can_pay && next.kind != "cash" && !CARD_KINDS.contains(&next.kind.as_str()));
+    let (label, kind) = match next {
+        Some(next) => {
+            let label = format!(
+                "{} {}",
+                tender_name(c, &next.kind),
+                c.format_total(next.amount)
+            );
+            (label, ButtonKind::Refund)
+        }
+        None => (
+            c.localize("action-other-tenders").to_owned(),
+            ButtonKind::Plain,
+        ),
+    };
+    show_key(c, layout.other_tenders, Action::OtherTenders, &label, kind);
+}
+
+fn with_amount(c: &Canvas<'_>, id: &'static str, amount: Option<Money>) -> String {
+    let label = c.localize(id);
+    amount.map_or_else(
+        || label.to_owned(),
+        |amount| format!("{label} {}", c.format_total(amount)),
+    )
+}
+
+fn show_key(c: &mut Canvas<'_>, rect: Rect, action: Action, label: &str, kind: ButtonKind) {
+    let mut button = Button::new(label).kind(kind);
+    button.key = command_info(action).key.map(|key| key.name());
+    let button = match action {
+        Action::Card => button.icon(Icon::CreditCard).size(theme::FONT_SIZE_LARGE),
+        Action::Total => button.size(FONT_SIZE_CASH),
+        _ => button.size(theme::FONT_SIZE_NAME),
+    };
+    if c.button(rect, &button) {
+        c.out.push(Message::Do(action));
+    }
+}

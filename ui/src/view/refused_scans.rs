@@ -1,0 +1,136 @@
+//! Draws the sale's refused scans. Items that must not be sold come before unknown codes, so that typos cannot
+//! hide a recall. If the scans do not fit, a button pages through them.
+
+use egui::{Align2, Rect, vec2};
+use model::RefusedScan;
+
+use super::canvas::{Button, Canvas};
+use super::layout::{grid_cells, split_bottom, split_right, split_top};
+use crate::message::Message;
+use crate::state::Model;
+use crate::theme;
+
+const ROW_HEIGHT: f32 = 76.0;
+const ROWS_MAX: usize = 3;
+const KEY_WIDTH: f32 = 92.0;
+const PAGER_HEIGHT: f32 = 44.0;
+const LIST_ROW_HEIGHT: f32 = 40.0;
+
+fn in_order(model: &Model) -> Vec<&RefusedScan> {
+    let mut scans = Vec::from_iter(model.refused_scans().iter().rev());
+    scans.sort_by_key(|scan| scan.is_unknown);
+    scans
+}
+
+/// Returns the scans on the current page.
+fn current_page(model: &Model, per_page: usize) -> Vec<&RefusedScan> {
+    let scans = in_order(model);
+    let pages = scans.chunks(per_page.max(1));
+    let page = model.payment.refused_page % pages.len().max(1);
+    pages.clone().nth(page).unwrap_or_default().to_vec()
+}
+
+fn show_pager(c: &mut Canvas<'_>, rect: Rect, shown: usize) {
+    let hidden = (c.model.refused_scans().len() - shown).to_string();
+    let label = c.localize_with_args("refused-scans-more", &[("count", &hidden)]);
+    if c.button(rect, &Button::new(&label).size(theme::FONT_SIZE_SMALL)) {
+        c.out.push(Message::NextRefusedPage);
+    }
+}
+
+fn title(c: &Canvas<'_>, scan: &RefusedScan) -> String {
+    let id = if scan.is_unknown {
+        "not-found-title"
+    } else {
+        "not-sold-title"
+    };
+    c.localize_with_args(id, &[("code", &scan.code)])
+}
+
+/// Draws the scans at the bottom of the cart's lines. Returns the y coordinate of their top edge.
+pub fn show(c: &mut Canvas<'_>, rect: Rect) -> f32 {
+    let count = c.model.refused_scans().len();
+    let fit = |height: f32| ((height / ROW_HEIGHT) as usize).clamp(1, ROWS_MAX);
+    let is_paged = count > fit(rect.height());
+    let mut rest = rect;
+    let per_page = if is_paged {
+        fit(rect.height() - PAGER_HEIGHT - theme::SPACE_S)
+    } else {
+        count
+    };
+    let page = current_page(c.model, per_page);
+    if is_paged {
+        let pager;
+        (rest, pager) = split_bottom(rect, PAGER_HEIGHT);
+        show_pager(c, pager.translate(vec2(0.0, -theme::SPACE_XS)), page.len());
+    }
+    let mut bottom = rest.bottom();
+    for scan in page {
+        show_row(
+            c,
+            rest.with_min_y(bottom - ROW_HEIGHT)
+                .with_max_y(bottom - 3.0),
+            scan,
+        );
+        bottom -= ROW_HEIGHT;
+    }
+    bottom
+}
+
+fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
+    c.fill_rect(rect, theme::CORNER_RADIUS_SMALL, c.palette.stop);
+    let code = || scan.code.clone();
+    let mut keys = Vec::new();
+    if scan.is_unknown {
+        keys.push(("action-custom-amount", Message::CustomAmount(code())));
+        keys.push(("action-add-item", Message::AddItem(code())));
+    }
+    keys.push(("put-away", Message::Dismiss(code())));
+    let inner = rect.shrink2(vec2(theme::SPACE_S, 5.0));
+    let (words, side) = split_right(inner, KEY_WIDTH * keys.len() as f32);
+    let (above, below) = split_top(words, 22.0);
+    let (ink, font) = (c.palette.on_stop, theme::bold_font(theme::FONT_SIZE_BODY));
+    if scan.is_unknown {
+        c.draw_paragraph(words, Align2::LEFT_CENTER, &title(c, scan), font, ink, 3);
+    } else {
+        c.draw_text_left(above, &title(c, scan), font, ink);
+        let below = below.with_min_y(above.bottom());
+        c.draw_paragraph(
+            below,
+            Align2::LEFT_CENTER,
+            &scan.reason,
+            theme::text(14.0),
+            ink,
+            2,
+        );
+    }
+    for (place, (id, message)) in grid_cells(side, keys.len(), 1).zip(keys) {
+        if c.button(place, &Button::new(c.localize(id)).size(14.0)) {
+            c.out.push(message);
+        }
+    }
+}
+
+/// Lists the scans in the warning that precedes a payment.
+pub fn show_list(c: &mut Canvas<'_>, rect: Rect) {
+    let rows = ((rect.height() / LIST_ROW_HEIGHT) as usize).max(2);
+    let is_paged = c.model.refused_scans().len() > rows;
+    let page = current_page(c.model, rows - usize::from(is_paged));
+    let places: Vec<Rect> = grid_cells(rect, 1, rows).collect();
+    for (place, scan) in places.iter().zip(&page) {
+        let text = if scan.is_unknown {
+            title(c, scan)
+        } else {
+            scan.reason.clone()
+        };
+        let font = theme::text(theme::FONT_SIZE_BODY);
+        c.draw_paragraph(*place, Align2::LEFT_CENTER, &text, font, c.palette.warn, 2);
+    }
+    if is_paged {
+        show_pager(
+            c,
+            places[rows - 1].expand2(vec2(0.0, theme::SPACE_XS)),
+            page.len(),
+        );
+    }
+}

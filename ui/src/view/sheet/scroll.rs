@@ -1,0 +1,87 @@
+//! A scrolling column of blocks. The scroll position depends on the laid-out height, so egui's memory holds
+//! it instead of the model.
+
+use egui::{Id, Rangef, Rect, Sense, vec2};
+
+use super::blocks;
+use super::pen::{Pen, below};
+use crate::sheet::PageBlock;
+use crate::theme::{SPACE_L, SPACE_S, SPACE_XL};
+
+/// The distance of one keyboard scroll step, in points.
+const STEP: f32 = 60.0;
+/// The widest that blocks get, so that fields and lines of text stay easy to follow.
+const CONTENT_WIDTH_MAX: f32 = 1040.0;
+
+#[derive(Clone, Copy, Default, PartialEq)]
+struct Position {
+    offset: f32,
+    content_height: f32,
+    /// The sheet's keyboard scrolling that has been applied.
+    steps: Option<i32>,
+    /// The focus change and the viewport height for which the focus was last brought into view.
+    revealed: (u32, u32),
+}
+
+/// Draws the groups of blocks one after the other on a card, centered within `span`.
+pub fn show_column(
+    pen: &mut Pen<'_, '_>,
+    rect: Rect,
+    span: Rangef,
+    name: &str,
+    groups: &[&[PageBlock]],
+) {
+    let state = &pen.open.state;
+    let id = Id::unique((name, state.serial, &state.page_key));
+    let before: Position = pen.c.ui.data(|data| data.get_temp(id)).unwrap_or_default();
+    let mut position = before;
+    let viewport = rect.shrink(2.0);
+    let response = pen.c.ui.interact(rect, id, Sense::DRAG);
+    position.offset -= response.drag_delta().y;
+    if pen.c.ui.rect_contains_pointer(rect) {
+        position.offset -= pen.c.ui.input(|input| input.smooth_scroll_delta().y);
+    }
+    let steps = state
+        .scroll_steps
+        .wrapping_sub(position.steps.unwrap_or(state.scroll_steps));
+    position.steps = Some(state.scroll_steps);
+    let hidden = |position: Position| (position.content_height - viewport.height()).max(0.0);
+    position.offset = (position.offset + steps as f32 * STEP).clamp(0.0, hidden(position));
+    let drawn_offset = position.offset;
+
+    pen.c.draw_surface(rect);
+    let clip = pen.c.ui.clip_rect();
+    pen.c.ui.set_clip_rect(viewport);
+    pen.focus_rect = None;
+    let margin = ((span.span() - CONTENT_WIDTH_MAX) / 2.0).max(SPACE_XL);
+    let area = Rect::from_x_y_ranges(span.shrink(margin), viewport.y_range());
+    let area = below(area, SPACE_L - drawn_offset.round());
+    let all = groups.iter().copied().flatten();
+    position.content_height = blocks::show_all(pen, area, all) + 2.0 * SPACE_L;
+    pen.c.ui.set_clip_rect(clip);
+
+    let reveal = (state.focus_moves, viewport.height() as u32);
+    if let Some(focus) = pen
+        .focus_rect
+        .filter(|_| state.focus.is_some() && position.revealed != reveal)
+    {
+        let focus = focus.expand(SPACE_L);
+        let down = (focus.bottom() - viewport.bottom()).max(0.0);
+        position.offset += down.min(focus.top() - viewport.top());
+    }
+    position.revealed = reveal;
+    position.offset = position.offset.clamp(0.0, hidden(position));
+    let track = viewport.shrink2(vec2(SPACE_L - 2.0, SPACE_S));
+    crate::view::scroll::indicator(
+        pen.c,
+        track,
+        position.offset,
+        position.content_height - 2.0 * SPACE_S,
+    );
+    if (position.offset - drawn_offset).abs() > 0.5 {
+        pen.c.ui.ctx().request_repaint();
+    }
+    if position != before {
+        pen.c.ui.data_mut(|data| data.insert_temp(id, position));
+    }
+}

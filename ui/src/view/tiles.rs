@@ -1,0 +1,186 @@
+//! The tabs and the tiles that sell an item with one touch.
+
+use api::ItemMatch;
+use egui::{Align2, Rect, pos2, vec2};
+use lucide_icons::Icon;
+
+use super::canvas::{Button, ButtonKind, Canvas};
+use super::keypad::{self, KeypadKind};
+use super::layout::{ScreenLayout, grid_cells, split_right};
+use crate::commands::Action;
+use crate::message::Message;
+use crate::theme;
+use crate::tiles::TileView;
+
+/// The minimum width and height of a tile.
+const TILE_WIDTH: f32 = 132.0;
+const TILE_HEIGHT: f32 = 88.0;
+const TAB_WIDTH: f32 = 98.0;
+const SMALL_BUTTON_WIDTH: f32 = 58.0;
+const CUSTOM_AMOUNT_WIDTH: f32 = 96.0;
+const PICTURE_SIZE: f32 = 34.0;
+
+type Tabs<'a> = [(&'a str, &'a [ItemMatch])];
+
+pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
+    let tabs = c.model.tile_tabs();
+    let view = match c.model.tile_view {
+        _ if tabs.is_empty() => TileView::Keypad,
+        TileView::Items { tab, .. } if tab >= tabs.len() => TileView::default(),
+        view => view,
+    };
+    show_tab_row(c, layout.tabs, &tabs, view);
+    match view {
+        TileView::Keypad => keypad::show(c, layout.tiles, KeypadKind::Sale),
+        TileView::Items { tab, page } => {
+            let items = tabs[tab].1;
+            let turn = |page| TileView::Items { tab, page };
+            for (place, cell) in paged_cells(c, layout.tiles, items.len(), page, turn) {
+                show_tile(c, cell, &items[place]);
+            }
+        }
+        TileView::Tabs { page } => {
+            let turn = |page| TileView::Tabs { page };
+            for (tab, cell) in paged_cells(c, layout.tiles, tabs.len(), page, turn) {
+                if c.button(cell, &Button::new(tabs[tab].0)) {
+                    c.out.push(Message::Page(TileView::Items { tab, page: 0 }));
+                }
+            }
+        }
+    }
+}
+
+fn fitting(available: f32, least: f32) -> usize {
+    ((available + theme::SPACE_S) / (least + theme::SPACE_S)).max(1.0) as usize
+}
+
+/// Draws the tabs that fit, followed by buttons for all tabs, a custom amount and the keypad.
+fn show_tab_row(c: &mut Canvas<'_>, rect: Rect, tabs: &Tabs<'_>, view: TileView) {
+    let kind = |is_selected| {
+        if is_selected {
+            ButtonKind::Selected
+        } else {
+            ButtonKind::Plain
+        }
+    };
+    let (rest, keypad) = split_right(rect, SMALL_BUTTON_WIDTH);
+    let button = Button::new(c.localize("keypad")).size(theme::FONT_SIZE_SMALL);
+    if c.button(keypad, &button.kind(kind(view == TileView::Keypad))) {
+        c.out.push(Message::Page(TileView::Keypad));
+    }
+    let (mut rest, custom) = split_right(rest, CUSTOM_AMOUNT_WIDTH);
+    if c.button(
+        custom,
+        &Button::new(c.localize("action-custom-amount")).size(theme::FONT_SIZE_SMALL),
+    ) {
+        c.out.push(Message::Do(Action::CustomAmount));
+    }
+    if tabs.len() > fitting(rest.width(), TAB_WIDTH) {
+        let all;
+        (rest, all) = split_right(rest, SMALL_BUTTON_WIDTH);
+        let button = Button::new(c.localize("tiles-all")).size(theme::FONT_SIZE_SMALL);
+        if c.button(
+            all,
+            &button.kind(kind(matches!(view, TileView::Tabs { .. }))),
+        ) {
+            c.out.push(Message::Page(TileView::Tabs { page: 0 }));
+        }
+    }
+    let count = fitting(rest.width(), TAB_WIDTH);
+    let chosen = match view {
+        TileView::Items { tab, .. } => Some(tab),
+        TileView::Tabs { .. } | TileView::Keypad => None,
+    };
+    for (place, cell) in grid_cells(rest, count, 1).enumerate().take(tabs.len()) {
+        // A tab that was chosen from the list takes the last place.
+        let tab = chosen
+            .filter(|tab| place + 1 == count && *tab > place)
+            .unwrap_or(place);
+        let button = Button::new(tabs[tab].0).size(theme::FONT_SIZE_SMALL);
+        if c.button(cell, &button.kind(kind(chosen == Some(tab)))) {
+            c.out.push(Message::Page(TileView::Items { tab, page: 0 }));
+        }
+    }
+}
+
+/// Returns the index and the cell of each entry on a page. If there are several pages, the last cell holds the
+/// page number and the buttons that turn the page.
+fn paged_cells(
+    c: &mut Canvas<'_>,
+    rect: Rect,
+    count: usize,
+    page: usize,
+    turn: impl Fn(usize) -> TileView,
+) -> Vec<(usize, Rect)> {
+    let (columns, rows) = (
+        fitting(rect.width(), TILE_WIDTH),
+        fitting(rect.height(), TILE_HEIGHT),
+    );
+    let mut cells = Vec::from_iter(grid_cells(rect, columns.max(2), rows));
+    let Some(pager) = (count > cells.len()).then(|| cells.pop()).flatten() else {
+        return (0..count).zip(cells).collect();
+    };
+    let pages = count.div_ceil(cells.len());
+    let page = page.min(pages - 1);
+    let (label, buttons) = pager.split_top_bottom_at_y(pager.top() + 28.0);
+    let (number, total) = ((page + 1).to_string(), pages.to_string());
+    let text = c.localize_with_args("tiles-page", &[("page", &number), ("pages", &total)]);
+    let font = theme::bold_font(theme::FONT_SIZE_SMALL);
+    c.draw_label(
+        label,
+        Align2::CENTER_CENTER,
+        &text,
+        font,
+        c.palette.text_muted,
+    );
+    let turns = [
+        ("tiles-previous-page", Icon::ChevronLeft, pages - 1),
+        ("tiles-next-page", Icon::ChevronRight, 1),
+    ];
+    for (cell, (name, icon, step)) in grid_cells(buttons, 2, 1).zip(turns) {
+        if c.icon_button(cell, c.localize(name), icon) {
+            c.out.push(Message::Page(turn((page + step) % pages)));
+        }
+    }
+    (page * cells.len()..count).zip(cells).collect()
+}
+
+fn show_tile(c: &mut Canvas<'_>, rect: Rect, item: &ItemMatch) {
+    let (clicked, down) = c.add_touch_target(rect, &item.description);
+    let fill = if down {
+        c.palette.pressed
+    } else {
+        c.palette.surface
+    };
+    c.draw_frame(rect, fill, c.palette.border, c.palette.border_width);
+    let inner = rect.shrink(theme::SPACE_S);
+    let picture = Rect::from_min_size(inner.min, vec2(PICTURE_SIZE, PICTURE_SIZE));
+    c.draw_item_image(picture, &item.description, &item.department);
+    let price = c.model.locale().format_decimal(&item.price);
+    let beside = Rect::from_min_max(
+        pos2(picture.right() + theme::SPACE_XS, inner.top()),
+        pos2(inner.right(), inner.top() + 22.0),
+    );
+    let font = theme::bold_font(theme::FONT_SIZE_SMALL);
+    c.draw_decorative_text(
+        beside,
+        Align2::RIGHT_CENTER,
+        &price,
+        &font,
+        c.palette.text_muted,
+        1,
+    );
+    let below = inner.with_min_y(picture.bottom() + 2.0);
+    let font = theme::bold_font(16.0);
+    c.draw_decorative_text(
+        below,
+        Align2::LEFT_BOTTOM,
+        &item.description,
+        &font,
+        c.palette.text,
+        2,
+    );
+    if clicked {
+        c.out.push(Message::Sell(item.code.clone()));
+    }
+}

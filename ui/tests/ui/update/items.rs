@@ -1,0 +1,205 @@
+//! Tests of the item editor, custom amounts, stock lists, arranging tiles and the search at each item prompt.
+
+use expect_test::expect;
+use model::{Command, StockCommand};
+
+use super::harness::{TestCheckout, check, check_script_on, check_supervisor};
+use crate::support::items::UNKNOWN_BARCODE;
+
+fn as_manager(script: &str) -> TestCheckout {
+    let mut checkout = TestCheckout::with_manager();
+    checkout.run_script(script);
+    checkout
+}
+
+#[track_caller]
+fn assert_shows(checkout: &TestCheckout, text: &str) {
+    let screen = checkout.describe();
+    assert!(screen.contains(text), "no '{text}' in:\n{screen}");
+}
+
+fn stock_commands(checkout: &TestCheckout) -> Vec<String> {
+    let state = checkout.handle.0.borrow();
+    let commands = state.executed.iter().filter_map(|command| match command {
+        Command::Stock(StockCommand::Stock { code, quantity, .. }) => {
+            Some(format!("{code} {quantity}"))
+        }
+        _ => None,
+    });
+    commands.collect()
+}
+
+#[test]
+fn a_price_is_changed_with_two_keys_and_applies_to_the_open_sale() {
+    let mut checkout = as_manager("{10001} <Enter>");
+    checkout.keystrokes = 0;
+    checkout.run_script("!EditItem 3.10 <Enter>");
+    assert_eq!(checkout.keystrokes, 2 + "3.10".len());
+    assert!(checkout.model.sheet().is_none());
+    checkout.run_script("{10001} <Enter>");
+    let prices = checkout
+        .model
+        .lines()
+        .into_iter()
+        .map(|line| line.unit_price.to_string());
+    assert_eq!(Vec::from_iter(prices), ["3.10", "3.10"]);
+}
+
+#[test]
+fn a_manager_edits_an_item_at_a_cashiers_register() {
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("{10001} <Enter> !EditItem");
+    assert_shows(&checkout, "PIN of a");
+    checkout.run_script("401 <Enter> 4444 <Enter>");
+    assert_shows(&checkout, "Item name: <Whole wheat bread 500 g>");
+}
+
+#[test]
+fn an_implausible_price_is_not_saved_by_pressing_enter_twice() {
+    let mut checkout = as_manager("777 <Enter> !AddItem Evrything <Enter> 1700 <Enter>");
+    assert_shows(&checkout, "Is $1700.00 correct?");
+    checkout.run_script("<Enter>");
+    assert_shows(&checkout, "Price: <1700>");
+    checkout.run_script("<Enter> [use-suggestion]");
+    assert_eq!(checkout.model.lines()[0].unit_price.to_string(), "17.00");
+    assert!(checkout.model.refused_scans().is_empty());
+    checkout.run_script("!EditItem [name=Everything] [save] 777 <Enter>");
+    assert_shows(&checkout, "1 Everything");
+}
+
+#[test]
+fn a_barcode_in_use_is_refused_and_the_input_is_kept() {
+    let checkout = as_manager("!AddItem Cheap~wine <Enter> 0.50 [barcode={10007}] [save]");
+    assert_shows(&checkout, "already belongs to Red wine");
+    assert_shows(&checkout, "Item name: <Cheap wine>");
+}
+
+#[test]
+fn an_archived_item_is_refused_until_it_is_restored() {
+    let mut checkout = as_manager("!Items lemon <Enter> [archive] <Esc> 4053 <Enter>");
+    assert_shows(&checkout, "not sold: 4053");
+    checkout.run_script("!EditItem [Restore]");
+    assert_shows(&checkout, "1 Lemon");
+    assert!(checkout.model.refused_scans().is_empty());
+}
+
+#[test]
+fn a_cashier_sells_an_unknown_barcode_as_a_custom_amount() {
+    check(
+        "777 <Enter> !CustomAmount [department=bakery] [price=4.00] [sell] 2 !CustomAmount <Enter>",
+        expect![[r#"
+            Sale
+            1 Bakery
+            > 1 Custom amount
+            due 6.26
+        "#]],
+    );
+}
+
+#[test]
+fn a_custom_amount_in_an_age_restricted_department_asks_for_the_age() {
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script("9.00 !CustomAmount [department=wine] [sell]");
+    assert_shows(&checkout, "Age { years: 18");
+    checkout.run_script("1 <Enter>");
+    assert_shows(&checkout, "1 Wine");
+}
+
+#[test]
+fn a_sold_barcode_is_named_later_with_its_price() {
+    let mut checkout = as_manager(&format!("!Items [{UNKNOWN_BARCODE}]"));
+    assert_shows(&checkout, "Price: <4.50>");
+    assert_shows(&checkout, "Department: <Grocery>");
+    checkout.run_script("Honey [save]");
+    assert_shows(&checkout, "Saved: Honey, $4.50");
+    assert!(!checkout.describe().contains(UNKNOWN_BARCODE));
+    assert!(checkout.model.cart().is_none());
+}
+
+#[test]
+fn a_delivery_is_entered_as_a_list_and_reviewed() {
+    let mut checkout = check_supervisor(
+        "!Stock [stock-receive] {10001} <Enter> {10002} <Enter> {10001} <Enter> <Enter> \
+         bananas <Enter> 2.5 <Enter> [review]",
+        expect![[r#"
+            # Inventory (Review)
+            Receive
+            Packing slip number (optional): <>
+            Milk 1 l | 24 | +1 | 25
+            Whole wheat bread 500 g | 24 | +2 | 26
+            Bananas | 24 kg | +2.5 kg | 26.5 kg
+            3 items
+            [Update stock]
+        "#]],
+    );
+    assert!(stock_commands(&checkout).is_empty());
+    checkout.run_script("[commit]");
+    assert_eq!(
+        stock_commands(&checkout),
+        ["10002 1", "10001 2", "4011 2.5"]
+    );
+    assert_shows(&checkout, "Stock was updated for 3 items.");
+}
+
+#[test]
+fn a_refused_row_stays_and_no_row_is_recorded_twice() {
+    let mut checkout = TestCheckout::with_supervisor();
+    checkout.run_script("!Stock [stock-count] {10001} <Enter> 0 <Enter> {10002} <Enter> 7 <Enter>");
+    checkout.run_script("{10004} <Enter> [review]");
+    checkout
+        .handle
+        .update_state(|lane| lane.turn_into_fee("10002"));
+    let mut checkout = check_script_on(
+        checkout,
+        "[commit]",
+        &expect![[r#"
+        # Inventory (Items)
+        Count
+        Scan an item, or type its name or code: <>
+        Milk 1 l (Milk 1 l is a service: it has no inventory.) | 24 | <7> | [Remove Milk 1 l]
+        1 item
+        [Review]
+        Refused: 1 item was not updated. Correct or remove it, then try again.
+    "#]],
+    );
+    checkout.run_script("[remove-2] {10005} <Enter> [review] [commit]");
+    assert_eq!(stock_commands(&checkout), ["10001 0", "10004 1", "10005 1"]);
+}
+
+#[test]
+fn an_adjustment_asks_for_the_manager_once() {
+    let mut checkout = TestCheckout::with_supervisor();
+    checkout.run_script("!Stock [stock-decrease] 401 <Enter> 4444 <Enter>");
+    checkout.run_script("{10001} <Enter> {10002} <Enter> [review] [note=Broken] [commit]");
+    assert_eq!(stock_commands(&checkout), ["10001 -1", "10002 -1"]);
+}
+
+#[test]
+fn a_manager_adds_removes_and_reorders_tiles() {
+    let checkout = as_manager(
+        "!ArrangeTiles {10002} <Enter> lemon <Enter> {10002} <Enter> [up-4053] \
+         [tab=bakery] [remove-3601] [first-3604] [save]",
+    );
+    let tabs = checkout.model.tile_tabs();
+    let names = |tab: usize| Vec::from_iter(tabs[tab].1.iter().map(|tile| &*tile.description));
+    assert_eq!(
+        (tabs[0].0, names(0)),
+        ("Favorites", vec!["Lemon", "Milk 1 l"])
+    );
+    assert_eq!(names(2), ["Blueberry muffin", "Baguette", "Pretzel"]);
+}
+
+#[test]
+fn every_item_prompt_finds_items_by_name() {
+    for (script, expected) in [
+        ("!PriceCheck butter~250 <Enter>", "Price: Butter 250 g"),
+        ("lemon !PriceCheck <Enter>", "Price: Lemon"),
+        ("!PriceCheck !Find lemon <Enter>", "Price: Lemon"),
+        ("!PriceCheck {10002} <Enter>", "Price: Milk 1 l"),
+        ("!BottleReturn 6*cola <Enter>", "6 Cola"),
+        ("!Stock [stock-count] milk <Enter>", "Milk 1 l | 24 | <1>"),
+        ("!ReturnWithoutReceipt !Find lemon <Enter>", "<4053>"),
+    ] {
+        assert_shows(&as_manager(script), expected);
+    }
+}

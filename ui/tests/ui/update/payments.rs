@@ -1,0 +1,285 @@
+//! Tests that a payment is taken only for the sale and the amount that the cashier intended.
+
+use api::{PaymentTypes, Update};
+use ui::message::Message;
+use ui::state::NoticeKind;
+
+use super::harness::TestCheckout;
+
+/// Bread and coffee, for a total of 12.04.
+const SALE: &str = "{10001} <Enter> {10010} <Enter>";
+
+fn after(script: &str) -> TestCheckout {
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.run_script(&format!("{SALE} {script}"));
+    checkout
+}
+
+impl TestCheckout {
+    #[track_caller]
+    fn then(&mut self, script: &str, expected: &str) -> &mut TestCheckout {
+        self.run_script(script);
+        let state = self.describe();
+        assert!(state.contains(expected), "after '{script}':\n{state}");
+        self
+    }
+
+    fn has_sent_a_tender(&self) -> bool {
+        let received = &self.handle.0.borrow().received;
+        received.iter().any(|name| name.starts_with("tender"))
+    }
+
+    fn card_amount(&self) -> Option<String> {
+        let open = self.model.pending_card_request()?;
+        Some(open.request.operation.amount().to_string())
+    }
+
+    /// Returns the tenders of the open sale, or else of the receipt.
+    fn tenders(&self) -> String {
+        let open = self.model.cart().map(|cart| &cart.tenders);
+        let tenders = open.or(self.model.receipt.as_ref().map(|receipt| &receipt.tenders));
+        let tenders = tenders.into_iter().flatten();
+        Vec::from_iter(tenders.map(|tender| format!("{} {}", tender.kind(), tender.amount())))
+            .join(", ")
+    }
+
+    fn disconnect(&mut self) {
+        self.dispatch(Message::Lane(Update::Disconnected));
+    }
+}
+
+#[test]
+fn only_scans_wait_for_a_lane_that_is_down() {
+    for payment in [
+        "<F12> <F12>",
+        "20 <F12>",
+        "<F11>",
+        "!Account",
+        "!Check 7 <Enter> <Enter>",
+        "<Ctrl+Del>",
+    ] {
+        let mut checkout = after("1 <F12> <Ctrl+Del>");
+        checkout.handle.0.borrow_mut().received.clear();
+        checkout.disconnect();
+        checkout.run_script(&format!("{{10002}} <Enter> {payment}"));
+        checkout.dispatch(Message::Cash(None));
+        let notice = checkout.model.notice.as_ref().map(|notice| notice.kind);
+        assert_eq!(notice, Some(NoticeKind::Failed), "{payment}");
+        assert_eq!(checkout.model.outbox.len(), 1, "{payment}");
+        checkout.then("@show", "Milk");
+        assert!(!checkout.has_sent_a_tender(), "{payment}");
+    }
+}
+
+#[test]
+fn a_queued_payment_is_dropped_if_the_lane_dies_or_stalls() {
+    let stall = |checkout: &mut TestCheckout| checkout.dispatch(Message::Clock(3_000));
+    for fail in [TestCheckout::disconnect, stall] {
+        // The note does not change the total, so nothing else would stop the payment.
+        let mut checkout = after("@hold !Note ripe <Enter> 20 <F12>");
+        fail(&mut checkout);
+        checkout.then("@release @show", "was not recorded");
+        assert!(!checkout.has_sent_a_tender());
+    }
+}
+
+#[test]
+fn a_payment_applies_only_to_the_total_on_screen() {
+    let mut checkout = after("@hold {10002} <Enter> <F11> <F11> @release");
+    checkout.then("", "TotalChanged: card 13.15?");
+    assert!(!checkout.has_sent_a_tender());
+    checkout.run_script("<F11>");
+    assert_eq!(checkout.card_amount().as_deref(), Some("13.15"));
+}
+
+#[test]
+fn a_typed_amount_survives_every_warning() {
+    let mut checkout = after("777 <Enter>");
+    checkout
+        .then("5 <F11>", "RefusedScans: card 5.00?")
+        .run_script("<F11>");
+    assert_eq!(checkout.card_amount().as_deref(), Some("5.00"));
+
+    // The soap costs less in cash.
+    let mut checkout = after("{10014} <Enter> 777 <Enter>");
+    checkout
+        .then("200 <F12>", "LargeCash")
+        .then("<F12>", "RefusedScans")
+        .then("<F12>", "TotalChanged: cash 200.00?");
+    assert_eq!(
+        checkout.then("<F12> <F12>", "ChangeDue").tenders(),
+        "cash 200.00"
+    );
+}
+
+#[test]
+fn a_typed_amount_applies_to_other_payment_methods() {
+    assert_eq!(
+        after("5 !Voucher V-1 <Enter> <Enter>").tenders(),
+        "voucher 5.00"
+    );
+    assert_eq!(after("5 <Ins> <F12>").tenders(), "cash 5.00");
+}
+
+#[test]
+fn text_that_is_not_an_amount_never_pays_the_total() {
+    for script in ["5* <F11>", "<F12> 5x <F12>", "{10002} <F11>", "5* <Ins>"] {
+        assert!(!after("").then(script, "not an amount").has_sent_a_tender());
+    }
+    let mut checkout = after("50");
+    checkout.dispatch(Message::Cash(None));
+    assert!(!checkout.then("", "typed 50").has_sent_a_tender());
+}
+
+#[test]
+fn an_implausible_weight_or_price_must_be_confirmed() {
+    let mut checkout = TestCheckout::with_cashier();
+    checkout.then("4011 <Enter> 4046 <Enter>", "4046 kg for Bananas?");
+    assert!(checkout.model.lines().is_empty());
+    checkout.then("1.5 <Enter>", "> 1.500 kg Bananas");
+    checkout
+        .then("4131 <Enter> 30 <Enter>", "30 kg for")
+        .then("<Enter>", "> 30.000 kg Apples");
+    checkout.then(
+        "{10016} <Enter> 4046 <Enter>",
+        "046.00 for Bunch of flowers?",
+    );
+    assert_eq!(checkout.model.lines().len(), 2);
+}
+
+#[test]
+fn paying_during_an_approval_asks_first() {
+    let mut checkout = after("10% <F6> <Enter>");
+    checkout.then("<F11>", "UnfinishedChange: card 12.04?");
+    checkout.then("<Esc> 201 <Enter> 2222 <Enter>", "due 11.12");
+    assert!(!checkout.has_sent_a_tender());
+
+    // Part of a PIN is not an amount.
+    let mut checkout = after("10% <F6> <Enter> 201 <Enter> 22 <F11> <Enter>");
+    assert_eq!(checkout.card_amount().as_deref(), Some("12.04"));
+    assert!(
+        checkout
+            .then("", "Paying")
+            .model
+            .approval_requests()
+            .is_empty()
+    );
+
+    after("10% <F6>").then("<F12>", "UnfinishedChange");
+}
+
+#[test]
+fn every_tender_warns_about_refused_scans() {
+    for payment in [
+        "<F12> <F12>",
+        "<F11>",
+        "!GiftCard G-1 <Enter> <Enter>",
+        "!Voucher V-1 <Enter> <Enter>",
+        "!Check 7 <Enter> <Enter>",
+        "!StoreCredit C-1 <Enter>",
+        "!Account",
+    ] {
+        let mut checkout = after("777 <Enter>");
+        assert!(!checkout.then(payment, "RefusedScans").has_sent_a_tender());
+        checkout.then("<Esc>", "not sold: 777");
+    }
+}
+
+#[test]
+fn dismissing_the_only_scan_leaves_no_sale_open() {
+    for key in ["<F4>", "<Ctrl+Del>"] {
+        let mut checkout = TestCheckout::with_cashier();
+        checkout
+            .then("777 <Enter>", "not sold: 777")
+            .run_script(key);
+        assert!(checkout.model.cart().is_none());
+    }
+}
+
+#[test]
+fn a_card_number_is_never_kept_as_a_refused_scan() {
+    let digits = format!("4{}", "1".repeat(15));
+    let checkout = after(&format!("{digits} <Enter>"));
+    assert!(!checkout.describe().contains(&digits));
+    assert!(checkout.model.notice.is_some());
+}
+
+#[test]
+fn an_item_scanned_after_a_partial_payment_is_not_forgotten() {
+    let mut checkout = after("5 <F12> {10002} <Enter>");
+    assert_eq!(checkout.model.refused_scans().len(), 1);
+    checkout
+        .then("<F12>", "RefusedScans")
+        .then("<Esc> !CancelPayment {10002} <Enter>", "Milk");
+    assert_eq!(checkout.model.refused_scans(), []);
+}
+
+fn with_standalone_terminal() -> TestCheckout {
+    let mut checkout = after("");
+    checkout
+        .handle
+        .update_state(|lane| lane.use_standalone_terminal());
+    checkout.poll_lane();
+    checkout
+}
+
+#[test]
+fn a_standalone_terminal_is_paid_only_when_the_cashier_confirms() {
+    let mut checkout = with_standalone_terminal();
+    checkout.then("20 <F11>", "No more than");
+    checkout
+        .then("5 <F11> <F11> <F12>", "terminal 5.00?")
+        .then("2 <Enter>", "declined 5.00");
+    assert_eq!(checkout.tenders(), "");
+    checkout
+        .then("5 <F11> <Enter>", "due 7.04")
+        .then("<Ctrl+Del>", "Refund $5.00 (Card (standalone))");
+    assert_eq!(
+        checkout.then("<F11> <Enter>", "ChangeDue").tenders(),
+        "standalone-card 12.04"
+    );
+}
+
+#[test]
+fn a_standalone_charge_that_cannot_be_recorded_is_not_charged_again() {
+    let mut checkout = with_standalone_terminal();
+    checkout.then("<F11>", "terminal 12.04?");
+    checkout.disconnect();
+    checkout.dispatch(Message::Do(ui::commands::Action::Submit));
+    let notice = checkout.model.notice.as_ref().unwrap();
+    assert!(notice.message.contains("Do not charge the card again"));
+}
+
+#[test]
+fn a_scan_waits_for_the_standalone_terminal() {
+    let mut checkout = with_standalone_terminal();
+    checkout
+        .then("<F11> {10002} <Enter>", "terminal 12.04?")
+        .then("<Enter>", "due 1.11");
+}
+
+#[test]
+fn a_manager_chooses_the_payment_types() {
+    let mut checkout = TestCheckout::with_manager();
+    checkout.run_script(
+        "!PaymentTypes [standalone] [check] [add] [custom-1=Venmo] [add] [custom-2=venmo]",
+    );
+    checkout
+        .then("[save]", "already in the list")
+        .then("[custom-2=] [save]", "were saved");
+    let expected = PaymentTypes {
+        standalone_terminal: true,
+        disabled: ["check".to_owned()].into(),
+        custom: vec!["Venmo".to_owned()],
+    };
+    assert_eq!(
+        checkout.model.view.as_ref().map(|view| &view.tenders.types),
+        Some(&expected)
+    );
+    let methods = "methods: Gift card, Voucher, Store credit, On account, Venmo, Price by tender\n";
+    checkout.then(&format!("{SALE} <Ins>"), methods);
+    assert_eq!(
+        checkout.then("5 <Enter>", "ChangeDue").tenders(),
+        "custom:Venmo 12.04"
+    );
+}

@@ -1,0 +1,409 @@
+//! Tests that cover the whole window: every action can be triggered by touch alone and by keyboard alone, and
+//! no text contains technical details.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use catalog::{Language, Permission};
+use egui::{Context, Event, Modifiers, PointerButton, Pos2, RawInput, Rect, pos2, vec2};
+use ui::commands::{Action, COMMANDS, Key, command_info};
+use ui::contents::{ScreenElement, elements};
+use ui::keys::{decode_event, message_for_input};
+use ui::message::{Effect, Message};
+use ui::panel::Panel;
+use ui::state::Model;
+use ui::update::update;
+
+use super::scenes::{SCENES, open_scene};
+use super::wording::{assert_plain, technical_detail};
+
+/// The situations from which the search starts, as scene steps. None of them has a panel or a sheet open, so
+/// the search must find its own way into those.
+const SITUATIONS: &[&[&str]] = &[
+    &[
+        "@euros",
+        "@points-and-ebt",
+        "@print-jobs",
+        "@waiting",
+        "@requests",
+        "F5",
+        "eva",
+        "Enter",
+    ],
+    &["@supervisor", "@print-jobs", "4225", "Enter", "F12", "F12"],
+    &["@supervisor", "!BottleReturn", "2000000100050", "Enter"],
+    &[
+        "@supervisor",
+        "4225",
+        "Enter",
+        "F12",
+        "F12",
+        "4225",
+        "Enter",
+    ],
+    &["1", "F12"],
+    &["F11"],
+    &["F11", "@in-doubt"],
+    &["@nobody"],
+];
+
+/// The longest sequence of inputs that may be needed to reach an action.
+const STEPS_MAX: usize = 3;
+const MENU_ENTRIES_MAX: usize = 16;
+
+/// Actions that move the selection or the caret. A touch goes to its target directly.
+const KEYBOARD_NAVIGATION: &[Action] = &[
+    Action::Up,
+    Action::Down,
+    Action::Left,
+    Action::Right,
+    Action::PageUp,
+    Action::PageDown,
+    Action::First,
+    Action::Last,
+    Action::NextControl,
+    Action::PreviousControl,
+    Action::Clear,
+];
+
+/// Actions whose command a control or key sends directly, such as the × next to a tender.
+const SENT_DIRECTLY: [Action; 3] = [Action::VoidLast, Action::CancelCard, Action::ReturnItems];
+
+fn context() -> Context {
+    let context = Context::default();
+    ui::theme::install(&context);
+    context.enable_accesskit();
+    // New fonts take effect in the next frame.
+    context
+        .run_ui(frame_input(Vec::new()), |_| {})
+        .textures_delta
+        .clear();
+    context
+}
+
+fn frame_input(events: Vec<Event>) -> RawInput {
+    RawInput {
+        screen_rect: Some(Rect::from_min_size(Pos2::ZERO, vec2(1280.0, 800.0))),
+        time: Some(0.0),
+        events,
+        ..RawInput::default()
+    }
+}
+
+fn key_event(key: Key) -> Event {
+    let name = key.name();
+    let (modifiers, name) = match name.split_once('+') {
+        Some(("Ctrl", name)) => (Modifiers::COMMAND, name),
+        Some((_, name)) => (Modifiers::SHIFT, name),
+        None => (Modifiers::NONE, &*name),
+    };
+    let name = match name {
+        "Del" => "Delete",
+        "Ins" => "Insert",
+        "PgUp" => "PageUp",
+        "PgDn" => "PageDown",
+        name => name,
+    };
+    let key = egui::Key::from_name(name).unwrap_or_else(|| panic!("egui has no key {name}"));
+    Event::Key {
+        key,
+        physical_key: None,
+        pressed: true,
+        repeat: false,
+        modifiers,
+    }
+}
+
+/// Draws a frame with these events. Returns what is on screen, and the messages of the touched controls.
+fn draw(
+    context: &Context,
+    model: &Model,
+    events: Vec<Event>,
+) -> (Vec<ScreenElement>, Vec<Message>) {
+    let mut touched = Vec::new();
+    let mut output = context.run_ui(frame_input(events), |ui| {
+        drop(ui::view::view(model, ui, &mut touched))
+    });
+    output.textures_delta.clear();
+    let tree = output
+        .platform_output
+        .accesskit_update
+        .expect("AccessKit is enabled");
+    (elements(&tree, 1.0), touched)
+}
+
+/// Returns the messages of each input that a screen offers, leaving out the inputs for which `is_new` fails.
+type Inputs = fn(&Context, &Model, &mut dyn FnMut(&str) -> bool) -> Vec<Vec<Message>>;
+
+/// Touches the center of every touch target that is drawn.
+fn touches(
+    context: &Context,
+    model: &Model,
+    is_new: &mut dyn FnMut(&str) -> bool,
+) -> Vec<Vec<Message>> {
+    let (mut targets, _) = draw(context, model, Vec::new());
+    // One letter stands for all the characters of the keypad and keyboard.
+    let is_distinct = |label: &str| label.chars().count() > 1 || label == "z";
+    targets
+        .retain(|target| target.touchable && is_distinct(&target.label) && is_new(&target.label));
+    let touch = |target: &ScreenElement| {
+        let (pos, button, modifiers) = (
+            pos2(target.x, target.y),
+            PointerButton::Primary,
+            Modifiers::NONE,
+        );
+        let press = |pressed| Event::PointerButton {
+            pos,
+            button,
+            pressed,
+            modifiers,
+        };
+        draw(
+            context,
+            model,
+            vec![Event::PointerMoved(pos), press(true), press(false)],
+        )
+        .1
+    };
+    // A search needs two letters.
+    let times = |target: &ScreenElement| if target.label == "z" { 2 } else { 1 };
+    let touches = |target| (0..times(target)).flat_map(|_| touch(target)).collect();
+    targets.iter().map(touches).collect()
+}
+
+/// Presses every key. In a panel, also enters the numbers of its entries, types a word, and chooses
+/// the last row.
+fn keystrokes(
+    context: &Context,
+    model: &Model,
+    is_new: &mut dyn FnMut(&str) -> bool,
+) -> Vec<Vec<Message>> {
+    let keys = COMMANDS.iter().filter_map(|row| row.key);
+    let mut inputs = Vec::from_iter(
+        keys.filter(|key| is_new(&key.name()))
+            .map(|key| vec![key_event(key)]),
+    );
+    if !model.panels.is_empty() {
+        let (shown, _) = draw(context, model, Vec::new());
+        let last_row = vec![key_event(Key::End), key_event(Key::Enter)];
+        let numbers = 1..=shown
+            .iter()
+            .filter(|element| element.touchable)
+            .count()
+            .min(MENU_ENTRIES_MAX);
+        let numbers =
+            numbers.map(|number| vec![Event::Text(number.to_string()), key_event(Key::Enter)]);
+        inputs.extend(
+            numbers
+                .chain([last_row, vec![Event::Text("zz".to_owned())]])
+                .filter(|events| is_new(&format!("{events:?} of {}", shown.len()))),
+        );
+    }
+    let messages = |events: &Vec<Event>| {
+        events
+            .iter()
+            .flat_map(decode_event)
+            .filter_map(message_for_input)
+            .collect()
+    };
+    inputs.iter().map(messages).collect()
+}
+
+/// Names the open panel, or else the screen state.
+fn place(model: &Model) -> String {
+    match model.panels.last() {
+        Some(Panel::Menu(menu)) => format!("{menu:?}"),
+        Some(Panel::List(list)) => format!(
+            "{} {}",
+            list.kind.title_id(),
+            model.entry.text().len().min(2)
+        ),
+        Some(panel) => format!("{:?}", std::mem::discriminant(panel)),
+        None => format!(
+            "{:?} {}",
+            model.screen_state(),
+            model.pending_card_request().is_some()
+        ),
+    }
+}
+
+/// Returns the model after these messages in a situation, with the lane's responses.
+fn replay(context: &Context, situation: &[&str], messages: &[Message]) -> Model {
+    let (mut checkout, _) = open_scene(context, Language::English, situation);
+    for message in messages {
+        checkout.handle_message(context, message.clone());
+        checkout.poll(context);
+    }
+    // The on-screen keyboard appears only after a touch.
+    checkout.set_by_touch(true);
+    checkout.model().clone()
+}
+
+/// Applies messages without a lane, which is much faster. Returns the actions that they triggered.
+fn apply(model: &mut Model, messages: &[Message]) -> Vec<Action> {
+    let mut actions = Vec::new();
+    for message in messages {
+        model.last_action = match message {
+            Message::Do(action) => Some(*action),
+            _ => None,
+        };
+        actions.extend(model.last_action);
+        for effect in update(model, message.clone()) {
+            if let Effect::Submit { command, .. } = effect {
+                let sends_it =
+                    |action: &Action| command_info(*action).sends.contains(&command.name());
+                actions.extend(SENT_DIRECTLY.into_iter().filter(sends_it));
+            }
+        }
+        actions.extend(model.last_action);
+    }
+    actions
+}
+
+/// Searches the panels that the inputs lead to, and returns the actions that no input triggered.
+fn unreached_actions(inputs: Inputs, unneeded: &[Action]) -> Vec<Action> {
+    let context = context();
+    let mut unreached = Vec::from_iter(
+        COMMANDS
+            .iter()
+            .map(|row| row.action)
+            .filter(|action| !unneeded.contains(action)),
+    );
+    // The inputs that have been tried and opened no panel. Those that open one are tried in every situation.
+    let mut dead_ends = BTreeSet::new();
+    for situation in SITUATIONS {
+        let (mut paths, mut places) = (VecDeque::from([(0, Vec::new())]), BTreeSet::new());
+        while let Some((steps, path)) = paths.pop_front() {
+            let before = replay(&context, situation, &path);
+            let (here, mut names) = (place(&before), Vec::new());
+            let offered = inputs(&context, &before, &mut |name| {
+                let is_new = !dead_ends.contains(&(here.clone(), name.to_owned()));
+                names.extend(is_new.then(|| name.to_owned()));
+                is_new
+            });
+            for (name, messages) in names.into_iter().zip(offered) {
+                let mut after = before.clone();
+                let actions = apply(&mut after, &messages);
+                unreached.retain(|action| !actions.contains(action));
+                // The reply to a query may open a panel.
+                let next = match after.awaited_reply {
+                    Some(_) => format!("reply to {:?}", after.last_action),
+                    None => place(&after),
+                };
+                let is_open = after.awaited_reply.is_some()
+                    || !matches!(after.panels.last(), None | Some(Panel::Form(_)));
+                if !is_open || after.sheet().is_some() || next == here {
+                    // A menu entry that was refused may work in another situation.
+                    if before.panels.is_empty() || after.notice == before.notice {
+                        dead_ends.insert((here.clone(), name));
+                    }
+                } else if steps + 1 < STEPS_MAX && places.insert(next) {
+                    paths.push_back((steps + 1, [path.as_slice(), &messages].concat()));
+                }
+            }
+        }
+    }
+    unreached
+}
+
+#[test]
+fn every_action_is_reachable_by_touch_alone() {
+    assert_eq!(unreached_actions(touches, KEYBOARD_NAVIGATION), []);
+}
+
+#[test]
+fn every_action_is_reachable_by_keyboard_alone() {
+    assert_eq!(unreached_actions(keystrokes, &[]), []);
+}
+
+#[test]
+fn no_scene_shows_technical_details() {
+    let context = context();
+    for (_, steps) in SCENES {
+        let (checkout, _) = open_scene(&context, Language::English, steps);
+        let (shown, _) = draw(&context, checkout.model(), Vec::new());
+        shown
+            .iter()
+            .for_each(|element| assert_plain(&element.label));
+    }
+}
+
+#[test]
+fn menus_show_the_role_that_the_lane_requires() {
+    for (action, permission) in [
+        (Action::NoSale, Permission::NoSale),
+        (Action::CashDrop, Permission::CashDrop),
+        (Action::PayIn, Permission::PayIn),
+        (Action::PayOut, Permission::PayOut),
+        (Action::OpenDrawer, Permission::OpenDrawer),
+        (Action::AssignDrawer, Permission::AssignDrawer),
+        (Action::CountDrawer, Permission::CountDrawer),
+        (Action::OpenDay, Permission::OpenDay),
+        (Action::ConfirmDate, Permission::SetClock),
+        (Action::Reports, Permission::ReportX),
+        (Action::EndOfDay, Permission::ReportZ),
+        (Action::Tax, Permission::OverrideTax),
+        (Action::VoidSale, Permission::VoidSale),
+        (Action::TakeOver, Permission::TakeOver),
+        (Action::Training, Permission::Training),
+        (Action::AddItem, Permission::AddItem),
+        (Action::EditItem, Permission::EditItem),
+        (Action::Stock, Permission::ReceiveStock),
+        (Action::Check, Permission::AcceptCheck),
+        (
+            Action::RefundToOtherTender,
+            Permission::OverrideRefundMethod,
+        ),
+        (Action::MergeCustomer, Permission::MergeCustomers),
+        (Action::EraseCustomer, Permission::EraseCustomer),
+        (Action::ReturnWithoutReceipt, Permission::ReturnUnreceipted),
+        (Action::BottleReturn, Permission::BottleReturn),
+        (Action::VoidReceipt, Permission::VoidReceipt),
+    ] {
+        assert_eq!(
+            command_info(action).role,
+            permission.default_role(),
+            "{action:?}"
+        );
+    }
+}
+
+#[test]
+fn no_message_contains_technical_details() {
+    for texts in [&ui::texts::TEXTS, &i18n::TEXTS] {
+        for line in Language::ALL
+            .into_iter()
+            .flat_map(|language| texts.fluent_source(language).lines())
+        {
+            if line.starts_with('#') || line.trim_start().starts_with(".details") {
+                continue;
+            }
+            let value = line.split_once(" = ").map_or(line, |(_, value)| value);
+            let words = value
+                .split_whitespace()
+                .filter(|word| !word.starts_with('$'));
+            assert_eq!(
+                technical_detail(&Vec::from_iter(words).join(" ")),
+                None,
+                "{line}"
+            );
+        }
+    }
+}
+
+#[test]
+fn technical_details_are_recognized() {
+    for text in [
+        "The card terminal cannot be reached (os error 111)",
+        "Start it with --printer.",
+        "Run `lanemesh invite`.",
+        "Register 3f9a0c1e77b2 is down",
+        "refusal-no-sale",
+        "Set drawer_per_cashier first",
+    ] {
+        assert!(technical_detail(text).is_some(), "{text}");
+    }
+    assert_eq!(
+        technical_detail("Receipt 1-000042, gift card **** 0413, 4006381333931"),
+        None
+    );
+}

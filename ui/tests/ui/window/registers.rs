@@ -1,0 +1,203 @@
+//! The registers in the status bar, the offer to take over a sale, and the devices of a register.
+
+use api::{PrinterSetup, TerminalSetup};
+use egui::Key;
+use model::CartCommand;
+use ui::receipt_code::{TEXT_BYTES_MAX, receipt_code_text};
+use ui::registers::choose_dots;
+
+use super::*;
+use crate::support::FakeLaneState;
+use crate::support::devices::BROKEN_PRINTER;
+
+const OFFER: &str = "Take over 7 items, $18.74?";
+
+impl TestWindow {
+    fn offers_takeover(&mut self) -> bool {
+        // Let the pause between two queries pass.
+        self.screen.run_steps(8);
+        self.visible_text().contains(OFFER)
+    }
+
+    fn takeovers(&self) -> usize {
+        let state = self.handle.0.borrow();
+        state
+            .received
+            .iter()
+            .filter(|name| **name == "take-over")
+            .count()
+    }
+
+    fn with_devices_sheet() -> TestWindow {
+        let mut window = TestWindow::new(SCREENS[0], Language::English);
+        window
+            .scan("401")
+            .scan("4444")
+            .touch("Registers")
+            .touch("Devices");
+        window
+    }
+}
+
+#[test]
+fn an_idle_register_takes_over_with_one_touch_or_one_key() {
+    let inputs: [fn(&mut TestWindow); 2] =
+        [|it| _ = it.touch("Take over"), |it| _ = it.press(Key::F7)];
+    for input in inputs {
+        let mut window = TestWindow::signed_in();
+        assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
+        window.assert_shows(&["Lane 2 is down."]);
+        window.handle.0.borrow_mut().is_paused = true;
+        input(&mut window);
+        let state = window.handle.0.borrow();
+        let is_takeover = |command: &Command| {
+            matches!(
+                command,
+                Command::Cart(CartCommand::TakeOver {
+                    lane: 2,
+                    cart: Some(_)
+                })
+            )
+        };
+        assert!(matches!(state.deferred.as_slice(), [(_, command)] if is_takeover(command)));
+    }
+}
+
+#[test]
+fn the_offer_never_interrupts_a_sale_or_takes_a_scan() {
+    let mut window = TestWindow::signed_in();
+    assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
+    window.scan_item("10001");
+    window.handle.0.borrow_mut().received.clear();
+    assert!(!window.scan_item("10002").offers_takeover());
+    assert!(!window.handle.0.borrow().received.contains(&"open-sales"));
+    // The offer returns once the sale is paid, and leaves the change in view.
+    assert!(window.type_text("10").press(Key::F12).offers_takeover());
+    window.assert_shows(&["Change due"]);
+    assert_eq!(window.takeovers(), 0);
+}
+
+#[test]
+fn the_offer_ends_when_it_is_dismissed_taken_or_outdated() {
+    let endings: [fn(&mut TestWindow); 5] = [
+        |it| _ = it.touch("Not now"),
+        |it| _ = it.press(Key::Escape),
+        |it| it.handle.0.borrow_mut().open_sales.clear(),
+        |it| _ = it.set(|state| state.down_lanes.clear()),
+        // This register is the one that lost its connection.
+        |it| _ = it.set(|state| state.down_lanes = vec![2, 3]),
+    ];
+    for (index, end) in endings.into_iter().enumerate() {
+        let mut window = TestWindow::signed_in();
+        assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
+        end(&mut window);
+        assert!(!window.offers_takeover(), "ending {index}");
+        assert_eq!(window.takeovers(), 0);
+    }
+}
+
+#[test]
+fn a_register_that_is_down_has_a_dot_however_many_there_are() {
+    let mut window = TestWindow::signed_in_at(size_in_points([1024.0, 600.0]), Language::German);
+    window.set(|state| (state.lane_count, state.down_lanes) = (24, vec![9, 23]));
+    window.assert_shows(&["2 Kassen sind ausgefallen."]);
+    let checkout = &window.screen.state().checkout;
+    assert!(checkout.truncated_texts().is_empty());
+    let (dots, rest) = choose_dots(&checkout.model().view.as_ref().unwrap().status, 6);
+    assert_eq!(
+        Vec::from_iter(dots.iter().map(|lane| lane.number)),
+        [1, 2, 3, 9, 23]
+    );
+    assert_eq!(rest.len(), 19);
+}
+
+#[test]
+fn a_scan_closes_the_list_of_registers_and_is_sold() {
+    let mut window = TestWindow::signed_in();
+    window.touch("Registers").assert_shows(&["This register"]);
+    window
+        .scan_item("10001")
+        .assert_shows(&["Whole wheat bread"]);
+}
+
+#[test]
+fn a_discovered_printer_is_saved_and_tested_by_touch() {
+    let mut window = TestWindow::with_devices_sheet();
+    window
+        .touch("Set up printer")
+        .touch("EPSON TM-m30III")
+        .touch("Save and test");
+    window.assert_shows(&["A test page was sent"]);
+    window.touch("Set up terminal").touch("Standalone terminal");
+    window.assert_shows(&["Cashiers type the amount"]);
+    let setup = window.handle.0.borrow().devices.clone();
+    let address = "192.168.1.50:9100".to_owned();
+    assert_eq!(
+        setup.printer,
+        Some(PrinterSetup {
+            address,
+            narrow_paper: false
+        })
+    );
+    assert_eq!(setup.terminal, TerminalSetup::Standalone);
+}
+
+#[test]
+fn a_failed_test_says_what_to_do() {
+    let mut window = TestWindow::with_devices_sheet();
+    window
+        .touch("Set up printer")
+        .type_text(BROKEN_PRINTER)
+        .touch("Save and test");
+    window.assert_shows(&["The printer cannot be reached: check that it is on and plugged in."]);
+}
+
+#[test]
+fn the_mail_password_is_never_on_screen() {
+    let mut window = TestWindow::with_devices_sheet();
+    window.touch("Set up email").type_text("store@example.com");
+    for text in ["smtp.example.com", "store", "hunter"] {
+        window.press(Key::Tab).type_text(text);
+    }
+    assert!(!window.visible_text().contains("hunter"));
+    window.touch("Save and test");
+    window.assert_shows(&["A test message was sent to store@example.com."]);
+    assert!(window.handle.0.borrow().devices.has_mail_password);
+}
+
+#[test]
+fn without_a_printer_the_receipt_itself_is_offered_as_a_qr_code() {
+    let mut window = TestWindow::signed_in();
+    let code = |window: &mut TestWindow, lines: usize| {
+        let context = window.screen.ctx.clone();
+        let checkout = &mut window.screen.state_mut().checkout;
+        for item in ["10001", "10002"].into_iter().cycle().take(lines) {
+            checkout.handle_message(&context, Message::Typed(support::barcode(item)));
+            checkout.handle_message(&context, Message::Do(Action::Submit));
+            checkout.poll(&context);
+        }
+        window.press(Key::F12).press(Key::F12);
+        window.assert_shows(&["Scan for your receipt"]);
+        let model = window.screen.state().checkout.model();
+        let receipt = model.receipt.as_ref().unwrap();
+        let text = receipt_code_text(model, receipt);
+        assert!(text.len() <= TEXT_BYTES_MAX, "{text}");
+        for part in [
+            receipt.barcode(),
+            receipt.totals.total.to_string(),
+            "Milk".to_owned(),
+        ] {
+            assert!(text.contains(&part), "{part}: {text}");
+        }
+        text
+    };
+    assert!(!code(&mut window, 2).contains("SHORTENED"));
+    let long = code(&mut window, 40);
+    let omitted = 40 - long.matches("Milk").count() - long.matches("bread").count();
+    assert!(
+        long.starts_with(&format!("SHORTENED: {omitted} lines")),
+        "{long}"
+    );
+    window.set(FakeLaneState::attach_printer);
+    assert!(!window.visible_text().contains("Scan for your receipt"));
+}
