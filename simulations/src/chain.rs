@@ -35,7 +35,10 @@ const PAUSE_MS: (u64, u64) = (500, 12_000);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// A wait that is long enough for a store to notice that head office is reachable again.
 const QUIET_PERIOD: Duration = Duration::from_secs(35);
-const CASH: Command = Command::Tender(TenderCommand::TenderCash { amount: None });
+const CASH: Command = Command::Tender(TenderCommand::TenderCash {
+    amount: None,
+    expect: None,
+});
 
 pub struct TwoStores {
     stores: [Arc<Store>; 2],
@@ -177,7 +180,11 @@ impl TwoStores {
 
     /// Makes a sale that is too small to earn a point, and pays with the given method.
     async fn spend(&self, slot: &LaneSlot, with: PaymentMethod) {
-        let tender = Command::Tender(TenderCommand::Tender { with, amount: None });
+        let tender = Command::Tender(TenderCommand::Tender {
+            with,
+            amount: None,
+            expect: None,
+        });
         self.serve(slot, &[scan("BANANAS", "0.5"), customer(), tender, CASH])
             .await;
     }

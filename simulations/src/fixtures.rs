@@ -208,6 +208,7 @@ pub fn item(id: &str, cents: i64, tax: &str) -> Item {
         deposit: (id == DEPOSIT.0).then(|| Money::from_minor(DEPOSIT.1, CURRENCY)),
         codes: Vec::<ItemCode>::new(),
         selling: Default::default(),
+        archived: false,
     }
 }
 
@@ -240,6 +241,8 @@ fn settings(scenario: &Scenario) -> Settings {
         conflicts: BTreeMap::from([(RecordKind::Prices, ConflictRule::HeadOffice)]),
         permissions: BTreeMap::from([(Permission::VoidSale, Role::Supervisor)]),
         points: POINTS_WORTH,
+        // Simulated cashiers wait for hours without leaving their lane. A shutdown still locks it.
+        lock_after_minutes: 0,
         account_limit_minor: scenario.all_tenders.then_some(CREDIT_LIMIT_MINOR),
         ..Settings::default()
     }

@@ -110,6 +110,7 @@ fn scan(code: &str, count: u32) -> Command {
 fn cash(amount: Option<&str>) -> Command {
     Command::Tender(TenderCommand::TenderCash {
         amount: amount.map(str::to_owned),
+        expect: None,
     })
 }
 
@@ -136,7 +137,13 @@ impl Contest {
     }
 
     fn commands(self, lane: usize) -> Vec<Command> {
-        let tender = |with| Command::Tender(TenderCommand::Tender { with, amount: None });
+        let tender = |with| {
+            Command::Tender(TenderCommand::Tender {
+                with,
+                amount: None,
+                expect: None,
+            })
+        };
         match self {
             Contest::GiftCard => vec![
                 scan("EGGS", 3 + lane as u32),

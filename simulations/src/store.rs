@@ -539,6 +539,7 @@ impl Store {
             hq: Some(Arc::new(link) as Arc<dyn HqLink>),
             hq_token: None,
             pin_check: Arc::new(|employee, pin| employee.pin_hash == pin.0),
+            pin_hash: Arc::new(|pin, _| pin.0.clone()),
             release: "simulated".to_owned(),
             log_limits: self.scenario.log_limits(),
             timeouts: lane::LaneTimeouts::default(),

@@ -130,7 +130,10 @@ async fn sell_until_stopped(
             tokio::time::sleep(pause).await;
         }
         let paid = robot
-            .command(Command::Tender(TenderCommand::TenderCash { amount: None }))
+            .command(Command::Tender(TenderCommand::TenderCash {
+                amount: None,
+                expect: None,
+            }))
             .await;
         for event in paid.events {
             if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {

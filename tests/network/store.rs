@@ -169,6 +169,10 @@ impl Lane {
         self.process =
             Process::start(program, &self.dir.with_extension("out")).expect("the binary runs");
         self.client = Lane::wait_for_api(&self.host, &self.dir, &self.process).await;
+        let client = self.client.clone();
+        self.host
+            .run(async move { sample::unlock(&client).await })
+            .await;
     }
 
     pub async fn status(&self) -> LaneStatus {

@@ -17,6 +17,7 @@ fn card_payment() -> Command {
     Command::Tender(TenderCommand::Tender {
         with: PaymentMethod::Card { tip: None },
         amount: None,
+        expect: None,
     })
 }
 
@@ -283,7 +284,7 @@ fn offline_card_payments_on_all_lanes_share_the_store_limit() {
             }
             for _ in 0..5 {
                 let (with, amount) = (PaymentMethod::Card { tip: None }, Some("6.00".to_owned()));
-                lane.execute(Command::Tender(TenderCommand::Tender { with, amount })).await;
+                lane.execute(Command::Tender(TenderCommand::Tender { with, amount, expect: None })).await;
                 let started = Instant::now();
                 while register(lane).await.cards.in_flight.is_some() {
                     assert!(started.elapsed() < TIMEOUT, "the terminal answers");
@@ -297,7 +298,7 @@ fn offline_card_payments_on_all_lanes_share_the_store_limit() {
         };
         assert!(accepts_card(&store.lanes[0]).await);
         assert!(!accepts_card(&store.lanes[1]).await, "an open sale holds the first 6.00");
-        store.lanes[0].execute(Command::Tender(TenderCommand::TenderCash { amount: None })).await;
+        store.lanes[0].execute(Command::Tender(TenderCommand::TenderCash { amount: None, expect: None })).await;
         assert!(!accepts_card(&store.lanes[1]).await, "the receipt still holds the first 6.00");
     });
 }

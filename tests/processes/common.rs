@@ -123,6 +123,7 @@ impl Lane {
             client,
             ..
         } = started.expect("the lane starts");
+        sample::unlock(&client).await;
         Lane {
             dir,
             process,
@@ -160,6 +161,11 @@ impl Lane {
                     refusal: model::Refusal::NotConfirmed { .. },
                     ..
                 }) if started.elapsed() < TIMEOUT => {}
+                // A lane that started with a full disk could not be unlocked at the time.
+                Err(LaneProblem::Refused {
+                    refusal: model::Refusal::Locked,
+                    ..
+                }) if sample::unlock(&self.client).await => {}
                 response => return response,
             }
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -209,6 +215,7 @@ impl Lane {
         let paid = self
             .execute(model::Command::Tender(TenderCommand::TenderCash {
                 amount: None,
+                expect: None,
             }))
             .await;
         paid.seq

@@ -45,7 +45,10 @@ async fn sell_until_killed(
     for n in 0.. {
         let lines = acknowledged.lock().expect("no panic").open_lines.len();
         let command = if lines >= SALE_LINES {
-            Command::Tender(TenderCommand::TenderCash { amount: None })
+            Command::Tender(TenderCommand::TenderCash {
+                amount: None,
+                expect: None,
+            })
         } else {
             scan(&items[n % items.len()])
         };

@@ -40,12 +40,15 @@ fn a_sale_suspended_on_one_lane_resumes_on_another() {
         let document = first.client.get_text(&path).await.expect("a ticket");
         assert!(document.contains("NOT A RECEIPT"), "{document}");
         let barcode = open.ticket_barcode(ticket);
-        assert!(document.contains(&format!("*{barcode}*")), "{document}");
+        assert!(document.contains(&format!("*{ticket}*")), "the secret is masked: {document}");
         first.wait_replicated().await;
         second.wait_caught_up_with(first).await;
         assert!(second.try_execute(scan(ticket)).await.is_err());
         let resumed = second.execute(scan(&barcode)).await;
-        let expected = |event: &Event| matches!(event, Event::Sale(SaleEvent::Resumed { open: o, .. }) if o == open);
+        // Only the response that issued the ticket contains its secret.
+        let mut open = open.clone();
+        open.ticket_secret = None;
+        let expected = |event: &Event| matches!(event, Event::Sale(SaleEvent::Resumed { open: o, .. }) if *o == open);
         assert!(
             matches!(&resumed.events[..], [first, Event::Cart(CartEvent::ReservationsHeld { .. })] if expected(first)),
             "{resumed:?}"
@@ -81,7 +84,7 @@ fn a_quote_from_one_lane_is_listed_and_sold_at_another() {
         };
         let path = format!("/v1/tickets/{ticket}?format=text");
         let document = first.client.get_text(&path).await.expect("a ticket");
-        for words in ["QUOTE - NOT A RECEIPT", "Valid until 2099-12-24", "TOTAL"] {
+        for words in ["QUOTE - NOT A RECEIPT", "Valid until 12/24/2099", "TOTAL"] {
             assert!(document.contains(words), "{document}");
         }
         assert_eq!(listed(first).await[0]["kind"], "quote");

@@ -97,7 +97,10 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
     for _ in 0..COMMANDS_MAX {
         let command = match lines {
             0 => scan(&item),
-            _ => model::Command::Tender(TenderCommand::TenderCash { amount: None }),
+            _ => model::Command::Tender(TenderCommand::TenderCash {
+                amount: None,
+                expect: None,
+            }),
         };
         match lane.try_execute(command).await {
             Ok(_) => (receipts, lines) = (receipts + lines, 1 - lines),

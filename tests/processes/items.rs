@@ -33,6 +33,7 @@ fn approved(command: Command) -> Command {
         pin: Pin(manager.pin.clone()),
         command: Box::new(command),
         reason: String::new(),
+        request: None,
     })
 }
 
@@ -87,6 +88,7 @@ fn a_return_without_a_receipt_records_the_customer() {
                 number: String::new(),
             },
             amount: None,
+            expect: None,
         });
         let tender = refusal(lane.try_execute(credit).await);
         assert!(matches!(tender, Refusal::RefundLimit { .. }), "{tender:?}");
@@ -227,6 +229,7 @@ fn gift_card() -> Command {
             number: "G-1".to_owned(),
         },
         amount: None,
+        expect: None,
     })
 }
 

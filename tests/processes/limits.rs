@@ -65,7 +65,10 @@ limit = {{ customer = 1 }}
 /// Pays for the open sale.
 async fn pay(lane: &Lane) -> Receipt {
     let done = lane
-        .execute(Command::Tender(TenderCommand::TenderCash { amount: None }))
+        .execute(Command::Tender(TenderCommand::TenderCash {
+            amount: None,
+            expect: None,
+        }))
         .await;
     let receipt = done.events.into_iter().find_map(|event| match event {
         Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),

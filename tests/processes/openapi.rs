@@ -192,10 +192,15 @@ fn the_api_matches_its_openapi_description() {
             "type": "override-price", "line": 1, "unit_price": "0.50", "reason": "the shelf label says so",
         });
         api.assert_refused("/v1/commands", json!({ "command": cheaper })).await;
+        let by_manager = json!({ "employee": manager, "pin": managers_pin });
+        for (answer, body) in [("decline", by_manager.clone()), ("withdraw", Value::Null)] {
+            let request = api.post("/v1/approvals", json!({ "command": cheaper })).await;
+            let id = request["id"].as_str().expect("an id");
+            api.post(&format!("/v1/approvals/{id}/{answer}"), body).await;
+        }
         let approval = api.post("/v1/approvals", json!({ "command": cheaper })).await;
         api.get("/v1/approvals").await;
         let approve = format!("/v1/approvals/{}", approval["id"].as_str().expect("an id"));
-        let by_manager = json!({ "employee": manager, "pin": managers_pin });
         api.post(&approve, by_manager.clone()).await;
         api.assert_refused(&approve, by_manager).await;
         api.event(json!({ "type": "set-customer", "customer": customer }), "customer-set").await;

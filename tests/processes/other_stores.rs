@@ -27,7 +27,10 @@ fn return_units(receipt: &str, pieces: i64) -> Command {
     })
 }
 
-const CASH: Command = Command::Tender(TenderCommand::TenderCash { amount: None });
+const CASH: Command = Command::Tender(TenderCommand::TenderCash {
+    amount: None,
+    expect: None,
+});
 
 fn receipt(done: CommandOutput) -> Receipt {
     let receipt = done.events.into_iter().find_map(|event| match event {

@@ -216,7 +216,7 @@ fn receipts_have_the_logo_and_related_documents_can_be_printed() {
             .await
             .expect("a page");
         assert!(page.contains("data:image/png;base64,"), "{page}");
-        let link = "<a href=\"https://example.com/1R1";
+        let link = "<a href=\"https://example.com/1-000001-";
         assert!(page.contains(link), "{page}");
 
         let gift = run_lanemesh(&["printer", path_str(&lane.dir), "--gift-receipt", &id]);

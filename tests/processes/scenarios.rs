@@ -75,6 +75,9 @@ impl LaneRegister<'_> {
     }
 }
 
+/// The PIN of every employee in the scenarios.
+const PIN: &str = "7391";
+
 fn refusal(problem: LaneProblem) -> Refusal {
     match problem {
         LaneProblem::Refused { refusal, .. } => refusal,
@@ -90,9 +93,10 @@ impl ScenarioTarget for LaneRegister<'_> {
         self.seq = done.seq;
         for event in &done.events {
             if let Event::Cart(CartEvent::Tendered {
-                tender: model::Tender::StoreCredit { number, .. },
+                tender: model::Tender::StoreCredit { number, amount },
                 ..
             }) = event
+                && amount.is_negative()
             {
                 let number = number.expose();
                 self.secret = number[number.len() - 8..].to_owned();
@@ -121,7 +125,7 @@ impl ScenarioTarget for LaneRegister<'_> {
 
 async fn import(lane: &Lane, kind: &str, text: &str) {
     let bytes = text.as_bytes().to_vec();
-    let manager = lane_http::Authorization::Manager("103".into(), model::Pin("1111".to_owned()));
+    let manager = lane_http::Authorization::Manager("103".into(), model::Pin(PIN.to_owned()));
     let client = lane.client.clone().with_authorization(manager);
     let report = client.import(Some(kind), bytes, &mut |_| ()).await;
     let report = report.expect("the store's data is imported");

@@ -259,15 +259,13 @@ fn pins_badges_and_store_credits_cannot_be_guessed() {
         assert!(!is_stored(store.dir.path(), &badge));
 
         let item = &plain_items(1)[0];
-        lane.sell(item).await;
-        let sold = lane
-            .client
-            .view()
-            .await
-            .unwrap()
-            .register
-            .last_receipt
-            .unwrap();
+        lane.scan(item).await;
+        let mut events = lane.execute(command("cash")).await.events.into_iter();
+        let sold = events.find_map(|event| match event {
+            model::Event::Sale(model::SaleEvent::Completed { receipt, .. }) => Some(receipt),
+            _ => None,
+        });
+        let sold = sold.unwrap();
         let forged = format!("scan 1R1{}00000000", sold.detail.store);
         assert_eq!(refusal(lane, &forged).await, Refusal::InvalidBarcode);
         lane.execute(command(&format!("return {} 1", sold.barcode())))

@@ -21,7 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Button positions on a 1280 × 800 screen. Buttons never move.
 const SECOND_TILE: [u32; 2] = [850, 220];
-const EXACT_CASH: [u32; 2] = [682, 646];
+const EXACT_CASH: [u32; 2] = [845, 640];
 const CARD: [u32; 2] = [805, 742];
 const NEXT_CUSTOMER: [u32; 2] = [290, 713];
 
@@ -83,6 +83,7 @@ impl Screen {
         let mut program = lanemesh_command();
         program
             .env("DISPLAY", &self.display)
+            .env("TZ", "Europe/Berlin")
             .args(["lane", path_str(dir), "--window", "--fullscreen", "--json"])
             .args(more);
         Process::start(program, &dir.with_extension("out")).expect("the binary runs")
@@ -178,8 +179,15 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     let at = format!("POI-1@{}", terminal.address());
     let mut process = screen.start_register(&dir, &["--terminal", &at]);
     screen.wait_for_window(&process, 0);
-    // Complete the setup forms: English, a new store in Germany, Ada as the manager, and the sample items.
-    screen.enter(&["1", "1", "Corner Shop", "5", "Ada", "1234", "2"]);
+    // Set up a store in Germany. The machine's time zone suggests the country, and with it the tax rates.
+    let keys = |keys: &[&str]| screen.xdotool(&[&["key"], keys].concat());
+    keys(&["Return", "Return"]);
+    keys(&["shift+Tab", "Return"]);
+    screen.enter(&["Corner Shop"]);
+    keys(&["Tab", "Tab", "Tab", "Return"]);
+    screen.enter(&["Ada", "2580", "2580"]);
+    // Choose the sample data, and create the store.
+    keys(&["shift+Tab", "shift+Tab", "Return", "Return"]);
     let runtime = runtime();
     let wait = |description: &str, condition: &dyn Fn(&LaneView) -> bool| {
         runtime.block_on(wait_for_view(&dir, description, condition))
@@ -187,11 +195,18 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     let view = wait("the store", &|view| view.register.cashier.is_some());
     assert_eq!(view.store_name, "Corner Shop");
     assert_eq!(view.currency.code(), "EUR");
+    // Skip the devices and the recovery code.
+    sleep(PAUSE);
+    keys(&["Return", "Return"]);
 
     screen.enter(&["4225"]);
+    wait("the scan", &|view| view.register.cart.is_some());
+    sleep(PAUSE);
     screen.xdotool(&["key", "F12", "F12"]);
     wait("the sale by keys", &|view| view.register.receipts == 1);
     screen.enter(&["4225"]);
+    wait("the scan", &|view| view.register.cart.is_some());
+    sleep(PAUSE);
     screen.xdotool(&["key", "F11"]);
     wait("the card sale by keys", &|view| view.register.receipts == 2);
 
@@ -233,7 +248,8 @@ fn a_register_joins_a_store_at_its_window() {
     let dir = store.lane_dir(2);
     let mut register = screen.start_register(&dir, &peers);
     screen.wait_for_window(&register, 0);
-    screen.enter(&["1", "2", &invitation.code, "Bakery"]);
+    screen.xdotool(&["key", "Tab", "Tab", "Return"]);
+    screen.enter(&[&invitation.code, "Bakery"]);
     let view = runtime.block_on(wait_for_view(&dir, "the store's items", |view| {
         view.status.items > 0
     }));
@@ -278,6 +294,8 @@ fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
     let all_vote = |view: &LaneView| view.status.lanes.iter().all(|lane| lane.voter);
     runtime.block_on(store.lanes[leader].wait_for_view("the lane votes again", all_vote));
     lines(0);
+    let client = lane_http::LaneClient::from_dir(&dir).expect("the lane is running");
+    assert!(runtime.block_on(demo::sample::unlock(&client)));
     let window = screen.wait_for_window(&register, 0);
     let items = plain_items(25);
     let keys = items[..24].join("\r") + "\r";

@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use api::{LanePort, Query, RequestId, Update};
 use devices::nexo::{PaymentBehavior, Simulator};
+use egui::accesskit::Role;
 use egui_kittest::Harness;
 use egui_kittest::kittest::{NodeT, Queryable};
 use model::Command;
@@ -107,6 +108,10 @@ fn screen(lane: &Lane, succeeded: &SucceededNames) -> Screen {
 }
 
 fn wait_for(screen: &mut Screen, text: &str) {
+    wait_for_visibility(screen, text, true);
+}
+
+fn wait_for_visibility(screen: &mut Screen, text: &str, is_visible: bool) {
     let started = Instant::now();
     loop {
         let nodes = screen
@@ -119,12 +124,13 @@ fn wait_for(screen: &mut Screen, text: &str) {
                 .flatten(),
         )
         .join(" | ");
-        if visible.contains(text) {
+        if visible.contains(text) == is_visible {
             return;
         }
         assert!(
             started.elapsed() < TIMEOUT / 2,
-            "'{text}' is not in: {visible}"
+            "'{text}' is {} in: {visible}",
+            if is_visible { "not" } else { "still" }
         );
         std::thread::sleep(Duration::from_millis(100));
         screen.step();
@@ -154,13 +160,14 @@ fn play(screen: &mut Screen, step: &str) {
         Key::from_name(step).filter(|_| step.len() > 1),
     ) {
         (("+", text), _) => return wait_for(screen, text),
+        (("-", text), _) => return wait_for_visibility(screen, text, false),
         (("[", label), _) => {
             let label = label.trim_end_matches(']');
             wait_for(screen, label);
             screen
-                .get_all_by_role_and_label(egui::accesskit::Role::Button, label)
-                .next_back()
-                .expect("a button")
+                .query_all_by_label(label)
+                .rfind(|node| matches!(node.accesskit_node().role(), Role::Button | Role::ComboBox))
+                .unwrap_or_else(|| panic!("no button is labeled '{label}'"))
                 .click();
         }
         (("^", key), _) => {
@@ -227,12 +234,11 @@ fn every_path_works_on_real_lanes() {
     .expect("the script");
     let mut untried: BTreeSet<&str> = Command::NAMES.iter().chain(Query::NAMES).copied().collect();
     let mut codes = <[String; 3]>::default();
-    for (who, steps) in day
-        .lines()
-        .filter(|line| !line.starts_with('#'))
-        .filter_map(|line| line.split_once(": "))
-    {
-        eprintln!("{who}: {steps}");
+    for (number, line) in (1..).zip(day.lines()) {
+        let Some((who, steps)) = line.split_once(": ").filter(|_| !line.starts_with('#')) else {
+            continue;
+        };
+        eprintln!("window_day.txt:{number}: {line}");
         match (who, who.parse::<usize>()) {
             (_, Ok(lane)) => {
                 for step in steps.split(", ") {
@@ -296,11 +302,9 @@ fn a_manager_continues_without_a_dead_register_from_the_window() {
     run("+Sign in, 301!, 1357!, +Nia, 20160!, G-1!, F12, F12, +Paid, 12*16328!, +12 items");
     runtime.block_on(store.wait_replicated());
     store.lanes[0].process.kill();
-    run(
-        "+Switch on Lane 1, [Registers and devices], [Continue without a register], +per register per day",
-    );
-    run("[Accept the risk], 101!, 4071!, +The store is working without Lane 1, +Nia");
-    run("Insert, [Gift card], G-1!, +balance: $25.00, 5!, +20.00 left, F12, +Paid");
+    run("+Switch on Lane 1, [Registers], [Continue without a register], +per register per day");
+    run("101!, 4071, [Accept the risk], +The store is working without Lane 1, +Nia");
+    run("Insert, [Gift card], G-1!, +Gift card balance, +$25.00, 5!, +20.00 left, F12, +Paid");
 
     store.lanes[0] = runtime.block_on(Lane::start(&store.lane_dir(1)));
     runtime.block_on(store.wait_replicated());

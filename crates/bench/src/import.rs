@@ -87,7 +87,10 @@ async fn sell(
         if n % 10 == 9 {
             execute(
                 &lanes[0].client,
-                Command::Tender(TenderCommand::TenderCash { amount: None }),
+                Command::Tender(TenderCommand::TenderCash {
+                    amount: None,
+                    expect: None,
+                }),
             )
             .await?;
         }

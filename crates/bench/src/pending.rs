@@ -182,7 +182,10 @@ impl QueryBench<'_> {
             }
             execute(
                 &self.client,
-                Command::Tender(TenderCommand::TenderCash { amount: None }),
+                Command::Tender(TenderCommand::TenderCash {
+                    amount: None,
+                    expect: None,
+                }),
             )
             .await?;
             n += 1;

@@ -30,7 +30,10 @@ const OFFER: &str = "doorbuster";
 const GIFT_CARD: &str = "20160";
 /// The pause between timed commands, which lets the other lanes go idle.
 const PAUSE: Duration = Duration::from_millis(20);
-const CASH: Command = Command::Tender(TenderCommand::TenderCash { amount: None });
+const CASH: Command = Command::Tender(TenderCommand::TenderCash {
+    amount: None,
+    expect: None,
+});
 
 #[derive(Debug, Args)]
 pub struct BenchReservationsArgs {
@@ -240,7 +243,10 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
             card,
             CASH,
             scan_command(&items, n),
-            Command::Tender(TenderCommand::TenderCash { amount: cent() }),
+            Command::Tender(TenderCommand::TenderCash {
+                amount: cent(),
+                expect: None,
+            }),
         ] {
             execute(client, command).await?;
         }
@@ -248,13 +254,12 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
         client.wait_until_committed(seq).await?;
         let (with, amount) = (PaymentMethod::GiftCard { number }, cent());
         let waited_us = read_counter(client, "waited_us").await?;
-        cards.push(
-            timed(
-                client,
-                Command::Tender(TenderCommand::Tender { with, amount }),
-            )
-            .await?,
-        );
+        let gift_card = Command::Tender(TenderCommand::Tender {
+            with,
+            amount,
+            expect: None,
+        });
+        cards.push(timed(client, gift_card).await?);
         waits.push(Duration::from_micros(
             read_counter(client, "waited_us").await? - waited_us,
         ));
@@ -263,7 +268,10 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
         cash.push(
             timed(
                 client,
-                Command::Tender(TenderCommand::TenderCash { amount: cent() }),
+                Command::Tender(TenderCommand::TenderCash {
+                    amount: cent(),
+                    expect: None,
+                }),
             )
             .await?,
         );

@@ -100,6 +100,7 @@ pub(super) fn item(product: &Product, body: u64) -> Item {
         deposit: None,
         codes: vec![ItemCode::Gtin(code)],
         selling: catalog::SellingOptions::default(),
+        archived: false,
     }
 }
 
@@ -329,7 +330,10 @@ impl SaleEnding {
     fn command(self) -> Command {
         match self {
             SaleEnding::Voided => void_sale(),
-            SaleEnding::Paid => Command::Tender(TenderCommand::TenderCash { amount: None }),
+            SaleEnding::Paid => Command::Tender(TenderCommand::TenderCash {
+                amount: None,
+                expect: None,
+            }),
         }
     }
 }

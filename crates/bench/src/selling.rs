@@ -200,7 +200,10 @@ async fn receipt_times(
     for n in 0..count {
         transport.execute(scan_command(items, n)).await?;
         let paid = transport
-            .execute(Command::Tender(TenderCommand::TenderCash { amount: None }))
+            .execute(Command::Tender(TenderCommand::TenderCash {
+                amount: None,
+                expect: None,
+            }))
             .await?;
         let started = Instant::now();
         transport.wait_committed(paid.seq).await?;

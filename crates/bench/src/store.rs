@@ -128,6 +128,8 @@ async fn measure(
         BenchPart::Selling => {
             let inside = measure_in_process(dir, &mut lanes[0], items, args.scans).await?;
             let (mut measurements, raw_p50) = inside;
+            // The lane that ran in this process was shut down, which locked the register.
+            sign_in(&lanes[0].client).await?;
             measurements.extend(measure_over_http(dir, lanes, items, args.scans, raw_p50).await?);
             Ok(measurements)
         }
@@ -260,7 +262,8 @@ pub(super) async fn sign_in(client: &LaneClient) -> anyhow::Result<()> {
         employee: EmployeeId(person.number.clone()),
         pin: Pin(person.pin.clone()),
     });
-    if client.view().await?.register.cashier.is_none() {
+    let register = client.view().await?.register;
+    if register.cashier.is_none() || register.locked {
         execute(client, command).await?;
     }
     Ok(())

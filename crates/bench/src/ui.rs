@@ -331,7 +331,7 @@ async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> anyhow::Result<
 /// Measures search latency for each character typed.
 fn measure_search(items: usize) -> Measurement {
     print_stage(&format!("searching {items} items"));
-    let mut index = ItemIndex::new(BookVersion(1));
+    let mut index = ItemIndex::new(BookVersion(1), catalog::Language::English);
     let blank = super::sale::item(
         &workload::Product {
             id: String::new(),
@@ -356,7 +356,7 @@ fn measure_search(items: usize) -> Measurement {
     for word in SEARCH_TERMS {
         for end in 2..=word.len() {
             let started = Instant::now();
-            index.find(&word[..end], SEARCH_RESULTS);
+            index.find(&word[..end], SEARCH_RESULTS, false);
             times.push(started.elapsed());
         }
     }

@@ -872,6 +872,7 @@ store_name = "Lantern Street Market"
 address = ["41 Lantern Street", "Harrow Falls, NY 10999", "(212) 555-0141"]
 store_number = "41"
 store_groups = ["harrow-county"]
+country = "US"
 currency = "USD"
 time_zone = "America/New_York"
 receipt_footer = "Thank you for shopping on Lantern Street."

@@ -88,12 +88,20 @@ impl DemoConsole {
         }
     }
 
+    /// Prints the instructions. On a terminal, the logins are part of the board instead.
+    pub fn print_introduction(&self, has_sample_items: bool) {
+        if !self.terminal {
+            self.print_line(&logins_text());
+        }
+        self.print_line(&introduction_text(has_sample_items));
+    }
+
     /// Redraws the board in place, or prints a single status line if the output is not a terminal.
     pub fn draw_board(&self, board: &Board) {
         if !self.terminal {
             return self.print_line(&board::render_status_line(board));
         }
-        let lines = board::render(board, self.colors);
+        let lines = board_with_logins(board::render(board, self.colors));
         let before = self.drawn.swap(lines.len(), Ordering::Relaxed);
         let mut text = String::new();
         if before > 0 {
@@ -113,16 +121,26 @@ impl DemoConsole {
     }
 }
 
-/// Returns the instructions for trying out the store. They are short enough to fit in a 24-row terminal
-/// together with the status board.
-pub fn introduction_text(has_sample_items: bool) -> String {
+/// Adds the logins as the board's last line, where they stay in view however tall the board grows.
+fn board_with_logins(mut lines: Vec<String>) -> Vec<String> {
+    lines.push(logins_text());
+    lines
+}
+
+fn logins_text() -> String {
     let people = sample::employees();
     let logins = [Role::Cashier, Role::Supervisor, Role::Manager].map(|role| {
         let person = people.iter().find(|person| person.role == role)?;
         Some(format!("{role:?} {}/{}", person.number, person.pin).to_lowercase())
     });
     let logins: Vec<String> = logins.into_iter().flatten().collect();
-    let mut text = format!("ID/PIN   {}\n", logins.join(", "));
+    format!("ID/PIN   {}", logins.join(", "))
+}
+
+/// Returns the instructions for trying out the store. They are short enough to fit in a 24-row terminal
+/// together with the status board.
+fn introduction_text(has_sample_items: bool) -> String {
+    let mut text = String::new();
     if has_sample_items {
         let items = sample::suggested_items().into_iter().take(3);
         let all = items.chain(sample::suggested_cards().pop());
@@ -168,10 +186,17 @@ mod tests {
         for line in text.lines() {
             assert!(line.chars().count() <= board::WIDTH_COLUMNS, "{line}");
         }
-        // The terminal has 24 rows. The surrounding text takes 3 rows, the board takes up to 13, and the
+        // The terminal has 24 rows. The surrounding text takes 3 rows, the board takes up to 14, and the
         // cursor takes 1.
-        assert!(text.lines().count() < 24 - 3 - 13, "{text}");
-        assert!(text.contains("cashier 301/1357"));
+        assert!(text.lines().count() < 24 - 3 - 14, "{text}");
+    }
+
+    #[test]
+    fn the_pins_stay_in_view_below_a_board_of_any_height() {
+        let lines = board_with_logins(vec![String::new(); 40]);
+        let last = lines.last().unwrap();
+        assert!(last.contains("cashier 301/1357"), "{last}");
+        assert!(last.chars().count() <= board::WIDTH_COLUMNS, "{last}");
     }
 
     #[test]

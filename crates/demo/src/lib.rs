@@ -38,7 +38,7 @@ use tokio::sync::watch as channel;
 use tokio::time::Instant;
 
 use board::format_thousands;
-use console::{DemoConsole, NO_MULTICAST_MESSAGE, STATUS_LINE_INTERVAL, introduction_text};
+use console::{DemoConsole, NO_MULTICAST_MESSAGE, STATUS_LINE_INTERVAL};
 use demo_dir::DemoDir;
 use fleet::Fleet;
 use keys::DemoKeys;
@@ -315,7 +315,7 @@ impl RunningDemo<'_> {
     /// Lets the robots sell, and shows the status board, until the demo ends.
     async fn keep_selling(&mut self, work: &Option<Arc<WorkQueue>>, report: &mut RobotReport) {
         self.console
-            .print_line(&introduction_text(!self.folder.has_custom_catalog()));
+            .print_introduction(!self.folder.has_custom_catalog());
         let robots = work
             .as_deref()
             .map_or(Vec::new(), |work| self.robot_lanes(work));

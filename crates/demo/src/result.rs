@@ -306,7 +306,7 @@ pub fn format_totals_line(title: &str, counted: &DemoTotals) -> String {
 }
 
 /// Formats a line that shows how often the robots used each tender and operation.
-fn mix_line(mix: &BTreeMap<&'static str, u64>) -> Option<String> {
+fn mix_line(mix: &BTreeMap<String, u64>) -> Option<String> {
     let mix: Vec<String> = mix
         .iter()
         .map(|(activity, times)| {

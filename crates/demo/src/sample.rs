@@ -141,6 +141,31 @@ fn rows<T: for<'a> Deserialize<'a>>(csv: &str) -> Vec<T> {
     reader.deserialize().filter_map(Result::ok).collect()
 }
 
+/// Unlocks a lane that locked when it was shut down, as the sample employee who was signed in. Returns whether
+/// that was necessary and succeeded.
+pub async fn unlock(client: &lane_http::LaneClient) -> bool {
+    let register = client
+        .view()
+        .await
+        .map(|view| view.register)
+        .unwrap_or_default();
+    let Some(cashier) = register.cashier.filter(|_| register.locked) else {
+        return false;
+    };
+    let Some(person) = employees()
+        .into_iter()
+        .find(|person| person.number == cashier.employee.0)
+    else {
+        return false;
+    };
+    let command = model::Command::Session(model::SessionCommand::SignIn {
+        employee: cashier.employee,
+        pin: model::Pin(person.pin),
+    });
+    let request = api::CommandRequest { id: None, command };
+    matches!(client.execute(&request).await, Ok(Ok(_)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -573,7 +573,10 @@ impl ScriptedCashier {
     }
 
     async fn pay(&mut self) -> anyhow::Result<Receipt> {
-        let cash = Command::Tender(TenderCommand::TenderCash { amount: None });
+        let cash = Command::Tender(TenderCommand::TenderCash {
+            amount: None,
+            expect: None,
+        });
         let done = self.run(cash).await?;
         find_receipt(&done)
             .cloned()

@@ -15,6 +15,7 @@
 //! - `driver`: the task that owns the swarm and handles dialing, liveness and shutdown.
 //! - `mesh`: the handle that implements `providers::Network`.
 //! - `mdns`, `fixed`: `providers::Discovery` by multicast and from a static list.
+//! - `printers`: finds network printers by multicast.
 //!
 //! `gate` opens streams itself because the `libp2p-stream` crate has three problems:
 //!
@@ -33,6 +34,7 @@ mod key;
 mod listen;
 mod mdns;
 mod mesh;
+mod printers;
 
 pub use error::MeshError;
 pub use fixed::StaticDiscovery;
@@ -40,3 +42,4 @@ pub use key::LaneKey;
 pub use listen::{ListenOn, MeshConfig, Transports};
 pub use mdns::MdnsDiscovery;
 pub use mesh::Mesh;
+pub use printers::discover_printers;

@@ -354,6 +354,7 @@ fn report(tally: &Tally) -> Vec<String> {
         ("paid out", tally.paid_out),
         ("over and short", tally.over_short),
         ("tips", tally.tips),
+        ("bottle returns", tally.bottle_returns),
         ("surcharges", tally.surcharges),
     ] {
         rows.push(format!("{name} {} × {}", sum.count, sum.amount));
@@ -367,6 +368,7 @@ fn report(tally: &Tally) -> Vec<String> {
         ("taxed by", &tally.taxable_parts),
         ("promotion", &tally.promotions),
         ("hour", &tally.hours),
+        ("prepayments refunded in", &tally.refunded_prepayments),
         ("cashier", &tally.cashiers),
     ] {
         rows.extend(
@@ -395,6 +397,8 @@ fn report(tally: &Tally) -> Vec<String> {
         ("resumed", tally.resumed),
         ("approvals", tally.approvals),
         ("no sales", tally.no_sales),
+        ("canceled payments", tally.canceled_payments),
+        ("drawer openings", tally.drawer_openings),
     ] {
         rows.push(format!("{name} {count}"));
     }

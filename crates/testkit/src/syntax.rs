@@ -2,7 +2,7 @@
 //!
 //! Examples of commands:
 //!
-//! - Signing in: `in 101 1111`, `out`.
+//! - Signing in: `in 101 7391`, `out`, `lock`, `manager 103 7391` (manager access), `manager off`.
 //! - Approval: `102: price 2 0.99` is approved by employee 102, and `102?: z` is approved without a reason.
 //! - Items: `open b-9`, `scan 4011 x 0.455`, `sell gift x 2 at 4.50`, `sell phone no SN-1`, `age 21`,
 //!   `born 1999-12-31`.
@@ -135,9 +135,10 @@ pub fn command(text: &str) -> Command {
         }),
         [by, rest @ ..] if by.ends_with(':') => Command::Session(SessionCommand::Approved {
             employee: EmployeeId::from(by.trim_end_matches(['?', ':'])),
-            pin: Pin(owned("1111")),
+            pin: Pin(owned("7391")),
             command: Box::new(command(&rest.join(" "))),
             reason: owned(if by.ends_with("?:") { "" } else { "asked for" }),
+            request: None,
         }),
         ["tax", number, tax, why @ ..] => Command::Line(LineCommand::OverrideTax {
             line: line(number),
@@ -176,6 +177,12 @@ pub fn command(text: &str) -> Command {
         }),
         ["train"] => Command::Session(SessionCommand::BeginTraining),
         ["train", "off"] => Command::Session(SessionCommand::EndTraining),
+        ["lock"] => Command::Session(SessionCommand::Lock),
+        ["manager", "off"] => Command::Session(SessionCommand::EndManagerAccess),
+        ["manager", employee, pin] => Command::Session(SessionCommand::BeginManagerAccess {
+            employee: (*employee).into(),
+            pin: Pin(owned(pin)),
+        }),
         ["out"] => Command::Session(SessionCommand::SignOut),
         _ => day_command(&words),
     }
@@ -276,6 +283,7 @@ fn return_command(words: &[&str]) -> Command {
 fn cart_command(words: &[&str]) -> Command {
     match words {
         ["sell", code, rest @ ..] => sell(code, rest),
+        ["custom", price, rest @ ..] => custom_amount(price, rest),
         ["date", day, time] => Command::Session(SessionCommand::ConfirmDate {
             day: owned(day),
             time: owned(time),
@@ -358,9 +366,13 @@ fn payment_command(words: &[&str]) -> Command {
         ["untender", number] => Command::Tender(TenderCommand::VoidTender {
             number: line(number),
         }),
-        ["cash"] => Command::Tender(TenderCommand::TenderCash { amount: None }),
+        ["cash"] => Command::Tender(TenderCommand::TenderCash {
+            amount: None,
+            expect: None,
+        }),
         ["cash", amount] => Command::Tender(TenderCommand::TenderCash {
             amount: Some(owned(amount)),
+            expect: None,
         }),
         ["off", number, value, why @ ..] if number.parse::<u32>().is_ok() => {
             discount_command(Some(line(number)), value, why)
@@ -423,6 +435,22 @@ fn receipted_return(receipt: &str, line: &str, quantity: Option<String>) -> Comm
         reason: "does not fit".to_owned(),
         restock: true,
         serial: None,
+    })
+}
+
+/// Parses the options `x 2`, `code 777`, `in wine`, `tax food` and `age 21`, in any order.
+fn custom_amount(price: &str, rest: &[&str]) -> Command {
+    let of = |word: &str| {
+        let place = rest.iter().position(|found| *found == word)?;
+        rest.get(place + 1).copied()
+    };
+    Command::Item(ItemCommand::CustomAmount {
+        price: price.to_owned(),
+        quantity: of("x").map(str::to_owned),
+        code: of("code").map(str::to_owned),
+        department: of("in").map(Into::into),
+        tax: of("tax").map(Into::into),
+        age_min: of("age").and_then(|years| years.parse().ok()),
     })
 }
 
@@ -500,6 +528,8 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
             let amount = rest.first().filter(|text| **text != "tip");
             (PaymentMethod::Card { tip }, amount)
         }
+        "standalone" => (PaymentMethod::StandaloneCard, rest.first()),
+        "custom" => (PaymentMethod::Custom { name: number }, rest.get(1)),
         "ebt" => (PaymentMethod::Ebt, rest.first()),
         "points" => (PaymentMethod::Points, rest.first()),
         "account" => (PaymentMethod::Account, rest.first()),
@@ -515,6 +545,7 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
     Command::Tender(TenderCommand::Tender {
         with,
         amount: amount.map(|text| (*text).to_owned()),
+        expect: None,
     })
 }
 
@@ -718,6 +749,10 @@ fn format_day_event(event: &Event) -> String {
         Event::Drawer(DrawerEvent::CashMoved {
             movement, amount, ..
         }) => format!("{movement:?} {amount}"),
+        Event::Drawer(DrawerEvent::PrepaymentRefunded { tenders, by, .. }) => {
+            let tenders = tenders.iter().map(|(kind, sum)| format!("{kind} {sum}"));
+            format!("refunded {} by {by}", Vec::from_iter(tenders).join(", "))
+        }
         Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
             format!("Drop {amount} of {kind}")
         }

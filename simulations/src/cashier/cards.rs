@@ -110,10 +110,12 @@ impl SimCashier {
                     number: self.serial_number(),
                 },
                 amount: Some("5.00".to_owned()),
+                expect: None,
             })),
             2 | 3 => Some(Command::Tender(TenderCommand::Tender {
                 with: PaymentMethod::Card { tip: None },
                 amount: None,
+                expect: None,
             })),
             _ => None,
         }

@@ -5,6 +5,7 @@
 
 use model::{
     CartEvent, Command, CountedCash, DrawerCommand, DrawerEvent, Event, SaleEvent, Tender,
+    TenderCommand,
 };
 
 use super::SimCashier;
@@ -25,17 +26,19 @@ const DAYS_MAX: u32 = 28;
 pub(super) struct CashTracker {
     /// The cash in the open drawer, in cents, or `None` if no drawer is open.
     pub drawer: Option<i64>,
+    /// The cash taken since the last Z report while no drawer was open, in cents.
+    uncounted: i64,
     /// The cash tendered for the open cart, at any lane.
     paid: i64,
+    /// Whether the open cart had tenders when it was resumed or taken over.
+    may_be_prepaid: bool,
     /// The number of business days opened at this lane.
     days: u32,
 }
 
 impl CashTracker {
     fn add(&mut self, minor: i64) {
-        if let Some(drawer) = &mut self.drawer {
-            *drawer += minor;
-        }
+        *self.drawer.as_mut().unwrap_or(&mut self.uncounted) += minor;
     }
 
     /// Resets the amount of cash tendered when the sale moves to another lane. The cash itself stays in this
@@ -48,8 +51,10 @@ impl CashTracker {
     pub(super) fn apply(&mut self, event: &Event) {
         match event {
             Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
-                self.drawer = Some(float.minor())
+                self.drawer = Some(float.minor() + std::mem::take(&mut self.uncounted))
             }
+            Event::Drawer(DrawerEvent::ReportedZ { .. }) => self.uncounted = 0,
+            Event::Sale(SaleEvent::CartOpened { .. }) => self.may_be_prepaid = false,
             Event::Drawer(DrawerEvent::CashMoved {
                 movement, amount, ..
             }) => self.add(match movement {
@@ -79,6 +84,7 @@ impl CashTracker {
                     _ => None,
                 });
                 self.paid = cash.sum();
+                self.may_be_prepaid = !open.tenders.is_empty();
             }
             Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.drawer = None,
             _ => {}
@@ -114,6 +120,16 @@ impl SimCashier {
         let float = format_amount(FLOAT_MINOR);
         self.expect_ok(Command::Drawer(DrawerCommand::OpenDrawer { float }))
             .await;
+    }
+
+    /// Cancels the open sale's tenders. Handing back a prepayment is a refund, which a supervisor approves.
+    pub(super) async fn cancel_tenders(&mut self) {
+        let cancel = Command::Tender(TenderCommand::CancelTender);
+        if self.cash.may_be_prepaid {
+            self.expect_approved(fixtures::SUPERVISOR_ID, cancel).await;
+        } else {
+            self.expect_ok(cancel).await;
+        }
     }
 
     /// Performs a random drawer operation.

@@ -251,7 +251,10 @@ impl SimCashier {
         });
         for command in [
             void,
-            Command::Tender(TenderCommand::TenderCash { amount: None }),
+            Command::Tender(TenderCommand::TenderCash {
+                amount: None,
+                expect: None,
+            }),
             sign_in,
         ] {
             drop(self.send_command(command).await);
@@ -329,8 +332,7 @@ impl SimCashier {
     /// Refunds any tenders and has a supervisor void the abandoned sale.
     async fn void_sale(&mut self) {
         if self.is_paying {
-            self.expect_ok(Command::Tender(TenderCommand::CancelTender))
-                .await;
+            self.cancel_tenders().await;
         }
         if self.has_cart {
             let reason = "the customer left".to_owned();

@@ -38,11 +38,16 @@ pub(super) enum TenderOutcome {
 pub(super) fn cash_tender(amount: Option<&str>) -> Command {
     Command::Tender(TenderCommand::TenderCash {
         amount: amount.map(str::to_owned),
+        expect: None,
     })
 }
 
 pub(super) fn tender_command(with: PaymentMethod) -> Command {
-    Command::Tender(TenderCommand::Tender { with, amount: None })
+    Command::Tender(TenderCommand::Tender {
+        with,
+        amount: None,
+        expect: None,
+    })
 }
 
 /// Returns a payment method that issues new store credit. The lane assigns the credit's number.
@@ -134,6 +139,7 @@ impl SimCashier {
             tenders.push(Command::Tender(TenderCommand::Tender {
                 with: PaymentMethod::Card { tip: None },
                 amount: None,
+                expect: None,
             }));
         }
         tenders
@@ -295,7 +301,9 @@ impl SimCashier {
             )
             | (
                 PaymentMethod::Voucher { .. },
-                Refusal::VoucherUsed { .. } | Refusal::DuplicateVoucher { .. },
+                Refusal::VoucherUsed { .. }
+                | Refusal::DuplicateVoucher { .. }
+                | Refusal::NotForGiftCards,
             )
             | (_, Refusal::TooManyWrongNumbers { .. }) => true,
             (

@@ -128,6 +128,10 @@ impl SimCashier {
                     self.try_send(&CommandRequest { id: None, command }).await;
                     sleep(RETRY_DELAY).await;
                 }
+                Some(Err(LaneProblem::Refused {
+                    refusal: Refusal::Locked,
+                    ..
+                })) => self.unlock().await,
                 Some(Err(LaneProblem::Refused { refusal, .. })) => return Err(refusal),
                 Some(Err(LaneProblem::Stopped { .. })) if self.slot.is_superseded() => {
                     sleep(POLL_INTERVAL).await
@@ -144,6 +148,24 @@ impl SimCashier {
                 }
                 Some(Err(LaneProblem::Unavailable { .. })) | None => sleep(RETRY_DELAY).await,
             }
+        }
+    }
+
+    /// Unlocks a lane that was shut down, as the cashier who was signed in. A lane that lost its state cannot
+    /// check the PIN until it has the employees again.
+    async fn unlock(&mut self) {
+        let employee = self.slot.process().and_then(|process| {
+            let id = process.lane.working_register().cashier?.employee;
+            process.lane.find_employee(&id).is_ok().then_some(id)
+        });
+        let mut response = None;
+        if let Some(employee) = employee {
+            let pin = Pin(fixtures::PIN.to_owned());
+            let command = Command::Session(SessionCommand::SignIn { employee, pin });
+            response = self.try_send(&CommandRequest { id: None, command }).await;
+        }
+        if !matches!(response, Some(Ok(_))) {
+            sleep(RETRY_DELAY).await;
         }
     }
 
@@ -183,5 +205,6 @@ pub(super) fn with_approval(by: &str, command: Command) -> Command {
         pin: Pin(fixtures::PIN.to_owned()),
         command: Box::new(command),
         reason: "asked for".to_owned(),
+        request: None,
     })
 }

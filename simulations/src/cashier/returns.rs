@@ -2,7 +2,6 @@
 
 use model::{
     CartEvent, Command, Event, Line, LineCommand, Receipt, Refusal, ReturnCommand, SaleEvent,
-    TenderCommand,
 };
 
 use super::SimCashier;
@@ -155,8 +154,7 @@ impl SimCashier {
     /// Voids the cart's return lines after another lane refunded them first. The rest of the cart is kept.
     pub(super) async fn void_returns(&mut self) {
         if self.is_paying {
-            self.expect_ok(Command::Tender(TenderCommand::CancelTender))
-                .await;
+            self.cancel_tenders().await;
         }
         let lines: Vec<u32> = self.returns.keys().copied().collect();
         for line in lines {

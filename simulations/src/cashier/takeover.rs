@@ -34,6 +34,7 @@ fn card(amount: Option<&str>) -> Command {
     Command::Tender(TenderCommand::Tender {
         with: PaymentMethod::Card { tip: None },
         amount: amount.map(str::to_owned),
+        expect: None,
     })
 }
 

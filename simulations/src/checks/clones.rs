@@ -28,7 +28,7 @@ impl CloneStatus {
         let view = process.lane.view().borrow().clone();
         let is_fenced = match &view.status.mode {
             api::Mode::Stopped { reason } => {
-                *reason == MembershipFault::Cloned.localize(view.language)
+                *reason == MembershipFault::Cloned.localize(view.locale())
             }
             _ => false,
         };

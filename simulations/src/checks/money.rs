@@ -24,8 +24,12 @@ pub struct CashFlows {
     moved: CashMovements,
     /// The expected cash in the open drawer, or `None` if no drawer is open.
     drawer: Option<i128>,
+    /// The cash taken since the last Z report while no drawer was open.
+    uncounted: i128,
     /// The cash tendered for the open sale, at any lane.
     paid: i128,
+    /// The part of `paid` that the sale had when it was resumed, unless it has been refunded.
+    prepaid: i128,
     /// The lane's Z reports.
     reports_z: Vec<Tally>,
     /// Inconsistencies within the journal itself.
@@ -41,8 +45,9 @@ struct CashMovements {
     paid_out: i128,
     over_short: i128,
     /// The cash taken for sales that this lane suspended, minus the cash that had already been paid on sales
-    /// that it resumed.
+    /// that it resumed and did not refund.
     suspended: i128,
+    refunded_prepayments: i128,
 }
 
 fn cash(tenders: &[Tender]) -> i128 {
@@ -68,9 +73,7 @@ impl CashFlows {
     }
 
     fn put_into_drawer(&mut self, minor: i128) {
-        if let Some(drawer) = &mut self.drawer {
-            *drawer += minor;
-        }
+        *self.drawer.as_mut().unwrap_or(&mut self.uncounted) += minor;
     }
 
     fn add(&mut self, event: &Event) {
@@ -82,11 +85,17 @@ impl CashFlows {
                 self.put_into_drawer(cash);
             }
             Event::Cart(CartEvent::TendersCanceled { .. }) => {
+                if self.prepaid != 0 {
+                    let prepaid = self.prepaid;
+                    self.errors.push(format!(
+                        "a prepayment of {prepaid} was canceled without a refund"
+                    ));
+                }
                 let paid = std::mem::take(&mut self.paid);
                 self.put_into_drawer(-paid);
             }
             Event::Sale(SaleEvent::CartOpened { .. })
-            | Event::Sale(SaleEvent::CartVoided { .. }) => self.paid = 0,
+            | Event::Sale(SaleEvent::CartVoided { .. }) => (self.paid, self.prepaid) = (0, 0),
             Event::Sale(SaleEvent::Suspended { open, .. })
             | Event::Sale(SaleEvent::Surrendered { open, .. }) => {
                 self.paid = 0;
@@ -94,9 +103,11 @@ impl CashFlows {
             }
             Event::Sale(SaleEvent::Resumed { open, .. }) => {
                 self.paid = cash(&open.tenders);
+                self.prepaid = self.paid;
                 self.moved.suspended -= self.paid;
             }
             Event::Drawer(DrawerEvent::ReportedZ { report, .. }) => {
+                self.uncounted = 0;
                 self.reports_z.push(report.as_ref().clone())
             }
             _ => self.add_drawer_event(event),
@@ -107,7 +118,14 @@ impl CashFlows {
         match event {
             Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
                 self.moved.floats += i128::from(float.minor());
-                self.drawer = Some(i128::from(float.minor()));
+                self.drawer = Some(i128::from(float.minor()) + std::mem::take(&mut self.uncounted));
+            }
+            Event::Drawer(DrawerEvent::PrepaymentRefunded { tenders, .. }) => {
+                let cash = tenders.iter().filter(|(kind, _)| kind == "cash");
+                let cash: i128 = cash.map(|(_, amount)| i128::from(amount.minor())).sum();
+                self.prepaid = 0;
+                self.moved.suspended += cash;
+                self.moved.refunded_prepayments += cash;
             }
             Event::Drawer(DrawerEvent::CashMoved {
                 movement, amount, ..
@@ -211,6 +229,10 @@ impl CashFlows {
             paid_out: i128::from(all.paid_out.amount),
             over_short: i128::from(all.over_short.amount),
             suspended: i128::from(all.suspended_cash),
+            refunded_prepayments: all
+                .refunded_prepayments
+                .get("cash")
+                .map_or(0, |sum| sum.amount.into()),
         };
         let mut expected = Tenders::new();
         for (tenders, _) in self.days.values() {

@@ -134,6 +134,7 @@ fn item() -> Item {
         deposit: None,
         codes: Vec::new(),
         selling: Default::default(),
+        archived: false,
     }
 }
 

@@ -314,7 +314,10 @@ impl Shift<'_> {
         }
         // Resend the attempt's final commands to find out whether they already ran. If so, the lane replays
         // the original response. Otherwise it refuses them, because no cart is open.
-        let pay = Command::Tender(TenderCommand::TenderCash { amount: None });
+        let pay = Command::Tender(TenderCommand::TenderCash {
+            amount: None,
+            expect: None,
+        });
         for (step, command) in [("pay", pay), ("aside", Command::Cart(CartCommand::Suspend))] {
             match self.run_step(basket, attempt, step, command).await {
                 Ok(_) => return Ok(true),
@@ -369,11 +372,17 @@ impl Shift<'_> {
                 (Some(_), Some(_)) if register.cards.in_flight.is_some() => {
                     tokio::time::sleep(POLL_INTERVAL).await;
                 }
+                // The lane was restarted or was idle. A person's open sale is left for them to unlock.
+                (cart, Some(_))
+                    if register.locked
+                        && cart.as_ref().is_none_or(|cart| cart.reference.is_some()) =>
+                {
+                    self.sign_in().await?
+                }
                 // This cart has a `reference`, which robots set on their carts. It was therefore left open by
                 // an earlier robot.
                 (Some(cart), Some(_)) if cart.reference.is_some() => {
-                    self.send_ignoring_refusal(Command::Tender(TenderCommand::CancelTender))
-                        .await?;
+                    self.cancel_tenders().await?;
                     let reason = "left open by an earlier robot".to_owned();
                     self.send_ignoring_refusal(Command::Cart(CartCommand::VoidCart { reason }))
                         .await?;
@@ -416,6 +425,18 @@ impl Shift<'_> {
         Ok(())
     }
 
+    /// Cancels the open sale's tenders, with an approval if they were collected earlier or elsewhere.
+    async fn cancel_tenders(&mut self) -> Result<(), RobotError> {
+        let cancel = Command::Tender(TenderCommand::CancelTender);
+        match self.lane.execute(None, cancel.clone()).await {
+            Err(RobotError::Refused { refusal, .. }) => match with_approval(&cancel, &refusal) {
+                Some(approved) => self.send_ignoring_refusal(approved).await,
+                None => Ok(()),
+            },
+            result => result.map(drop),
+        }
+    }
+
     /// Sends a command and ignores any refusal. A refusal only means that the register's state has changed in
     /// the meantime.
     pub(super) async fn send_ignoring_refusal(
@@ -450,7 +471,7 @@ impl Shift<'_> {
             let RobotError::Refused { refusal, .. } = &lane_error else {
                 return Err(lane_error);
             };
-            if *refusal == Refusal::NotSignedIn {
+            if matches!(refusal, Refusal::NotSignedIn | Refusal::Locked) {
                 self.sign_in().await?;
             } else if let Some(approved) = with_approval(&command, refusal) {
                 command = approved;
@@ -607,6 +628,7 @@ fn with_approval(command: &Command, refusal: &Refusal) -> Option<Command> {
         pin: Pin(person.pin),
         command: inner,
         reason: APPROVED_REASON.to_owned(),
+        request: None,
     });
     // Give up if this same approval was already refused.
     (approved != *command).then_some(approved)

@@ -24,7 +24,7 @@ pub struct RobotReport {
     pub retries: u64,
     /// How often each activity occurred. The keys are the tender kinds from [`model::Tender::kind`], plus
     /// `approvals`, `drawers-counted` and `sales-resumed`.
-    pub mix: BTreeMap<&'static str, u64>,
+    pub mix: BTreeMap<String, u64>,
     pub problems: Vec<String>,
     pub problem_count: u64,
 }
@@ -37,8 +37,8 @@ impl RobotReport {
         }
     }
 
-    pub(super) fn count_activity(&mut self, activity: &'static str) {
-        *self.mix.entry(activity).or_default() += 1;
+    pub(super) fn count_activity(&mut self, activity: &str) {
+        *self.mix.entry(activity.to_owned()).or_default() += 1;
     }
 
     fn add(&mut self, other: RobotReport) {
@@ -130,7 +130,7 @@ mod tests {
             (sum.baskets, sum.lines, sum.gross_minor, sum.retries),
             (2, 8, 2000, 4)
         );
-        assert_eq!(sum.mix, BTreeMap::from([("card", 2)]));
+        assert_eq!(sum.mix, BTreeMap::from([("card".to_owned(), 2)]));
         assert_eq!((sum.problems.len(), sum.problem_count), (PROBLEMS_MAX, 50));
     }
 }

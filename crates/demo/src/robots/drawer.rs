@@ -84,14 +84,25 @@ impl Shift<'_> {
         }
     }
 
-    pub(super) fn record_receipt(&mut self, receipt: &Receipt) {
+    pub(super) fn record_receipt(&mut self, basket: &ShoppingTrip, receipt: &Receipt) {
         for tender in &receipt.tenders {
             self.report.count_activity(tender.kind());
         }
-        let cards = receipt.lines.iter();
-        let cards =
-            cards.filter_map(|line| Some(line.detail.gift_card.as_ref()?.expose().to_owned()));
-        self.gift_cards.extend(cards);
+        let scans: u32 = basket
+            .lines
+            .iter()
+            .map(|line| line.piece_count().unwrap_or(1))
+            .sum();
+        // The lane masks gift card numbers, so find the number that `answer_prompt` made up for each card.
+        for card in receipt
+            .lines
+            .iter()
+            .filter_map(|line| line.detail.gift_card.as_ref())
+        {
+            let mut numbers = (0..scans).map(|place| format!("{}-{place}", basket.id));
+            let is_card = |number: &String| number.to_ascii_uppercase().ends_with(card.last_four());
+            self.gift_cards.extend(numbers.find(is_card));
+        }
     }
 }
 

@@ -115,7 +115,10 @@ impl Shift<'_> {
             restock: true,
             serial: None,
         });
-        let refund = Command::Tender(TenderCommand::TenderCash { amount: None });
+        let refund = Command::Tender(TenderCommand::TenderCash {
+            amount: None,
+            expect: None,
+        });
         let mut done = None;
         for (step, command) in [
             ("back-open", open),

@@ -32,7 +32,7 @@ impl Shift<'_> {
         let Some(receipt) = receipt else {
             return self.give_up(basket, attempt).await;
         };
-        self.record_receipt(&receipt);
+        self.record_receipt(basket, &receipt);
         let refund = self.act_after_payment(basket, attempt, &receipt).await?;
         let gross = receipt.totals.gross;
         Ok(FinishedBasket {
@@ -66,7 +66,11 @@ impl Shift<'_> {
             _ => {}
         }
         for (step, with, amount) in tenders {
-            let pay = Command::Tender(TenderCommand::Tender { with, amount });
+            let pay = Command::Tender(TenderCommand::Tender {
+                with,
+                amount,
+                expect: None,
+            });
             let done = self.try_step(basket, attempt, step, pay).await?;
             if let Some(receipt) = done.as_ref().and_then(find_receipt) {
                 return Ok(Some(receipt.clone()));
@@ -84,6 +88,7 @@ impl Shift<'_> {
         let card = Command::Tender(TenderCommand::Tender {
             with: PaymentMethod::Card { tip: None },
             amount: None,
+            expect: None,
         });
         let requested = self.try_step(basket, attempt, "card", card).await?;
         if requested.is_none() {
@@ -131,14 +136,20 @@ impl Shift<'_> {
             Some(due) => cash_for(due, &basket.id).map(|cash| cash.to_string()),
             None => None,
         };
-        let pay = Command::Tender(TenderCommand::TenderCash { amount });
+        let pay = Command::Tender(TenderCommand::TenderCash {
+            amount,
+            expect: None,
+        });
         let mut done = self.run_step(basket, attempt, "pay", pay).await;
         if let Ok(part) = &done
             && find_receipt(part).is_none()
         {
             // The cash did not cover the total, because an offer expired after the total was read. Pay the
             // rest.
-            let rest = Command::Tender(TenderCommand::TenderCash { amount: None });
+            let rest = Command::Tender(TenderCommand::TenderCash {
+                amount: None,
+                expect: None,
+            });
             done = self.run_step(basket, attempt, "pay-rest", rest).await;
         }
         match done {

@@ -1,0 +1,195 @@
+//! Bearer codes are masked wherever they are shown again.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use api::{API_ADDRESS_FILE, ApiAddress};
+use catalog::Role;
+use model::{Event, Receipt, SaleEvent, Tender};
+use testkit::syntax::command;
+
+use crate::common::{Lane, plain_items};
+use crate::harness::{TestDevices, TestStore, block_on};
+
+const GIFT_CARD: &str = "GIFTCARD70413";
+const VOUCHER: &str = "VOUCHER55902";
+const PROMOTIONS: &str = r#"schema = 1
+promotion = [
+  { id = "print", name = "Print", next_coupon = { code = "BACK", valid_days = 14 } },
+  { id = "back", name = "Back", percent_off = 10, everything = true, coupon = "BACK" },
+]"#;
+
+/// Runs commands that are separated by slashes, and returns their events.
+fn run(lane: &Lane, commands: &str) -> Vec<Event> {
+    let outputs = commands
+        .split(" / ")
+        .map(|text| block_on(lane.execute(command(text))));
+    outputs.flat_map(|output| output.events).collect()
+}
+
+fn receipt(events: Vec<Event>) -> Receipt {
+    let receipt = events.into_iter().find_map(|event| match event {
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
+        _ => None,
+    });
+    receipt.expect("the sale is complete")
+}
+
+/// Issues or presents a code of every kind, and returns the codes. One sale is left suspended, and one open.
+fn use_every_kind_of_code(store: &TestStore) -> Vec<String> {
+    let (lane, item) = (store.lane(1), plain_items(1).remove(0));
+    store.import("promotions", PROMOTIONS);
+    block_on(lane.sign_in_as(Role::Manager));
+    store
+        .window(1)
+        .scan("20160")
+        .scan(GIFT_CARD)
+        .scan(&item)
+        .wait_for("2 items");
+    let sold = receipt(run(lane, "cash"));
+    let pay_in_part = format!("scan {item} x 20 / with gift-card {GIFT_CARD} 1");
+    let paid = receipt(run(
+        lane,
+        &format!("{pay_in_part} / with voucher {VOUCHER} 1 / cash"),
+    ));
+    let refunded = receipt(run(lane, "return 1-000001 2 / with credit -"));
+    let [Tender::StoreCredit { number, .. }] = &refunded.tenders[..] else {
+        panic!("{refunded:?}");
+    };
+    let suspended = run(lane, &format!("{pay_in_part} / suspend"));
+    let ticket_secret = suspended.into_iter().find_map(|event| match event {
+        Event::Sale(SaleEvent::Suspended { open, .. }) => open.ticket_secret,
+        _ => None,
+    });
+    let (credit, coupon) = (
+        number.expose(),
+        paid.detail.coupons_printed[0].to_presented(),
+    );
+    run(
+        lane,
+        &format!("coupon {coupon} / {pay_in_part} / with credit {credit} 0.01"),
+    );
+    let secrets = [
+        sold.detail.secret,
+        paid.detail.secret,
+        refunded.detail.secret,
+        ticket_secret,
+        coupon.serial,
+    ];
+    let secrets = secrets.map(|secret| secret.expect("a secret"));
+    [GIFT_CARD, VOUCHER, credit]
+        .map(str::to_owned)
+        .into_iter()
+        .chain(secrets)
+        .collect()
+}
+
+/// Returns requests for every `GET` route in the API's description, in every format.
+fn every_request(lane: &Lane) -> Vec<String> {
+    let description = block_on(lane.client.get_json("/v1/openapi.json")).expect("the description");
+    let paths = description["paths"].as_object().expect("the routes").iter();
+    let paths =
+        paths.filter(|(path, methods)| methods.get("get").is_some() && *path != "/v1/events");
+    let mut requests = BTreeSet::new();
+    for (path, _) in paths {
+        let prefix = path.split_once('{').map(|(prefix, _)| prefix);
+        let suffix = path.split_once('}').map_or("", |(_, suffix)| suffix);
+        for id in ["1-000001", "1-000002", "1-000003", "S1-1", "20160", "1"] {
+            let path =
+                prefix.map_or_else(|| path.clone(), |prefix| format!("{prefix}{id}{suffix}"));
+            let queries = [
+                "",
+                "?format=text",
+                "?format=html",
+                "?attachment=gift-receipt",
+                "?attachment=store-credit",
+            ];
+            requests.extend(queries.map(|query| format!("{path}{query}")));
+        }
+    }
+    requests.into_iter().collect()
+}
+
+/// Returns what the event stream sends while `commands` run. The last command must void the sale.
+fn streamed_during(lane: &Lane, commands: &str) -> String {
+    let address = std::fs::read(lane.dir.join(API_ADDRESS_FILE)).expect("the lane runs");
+    let address: ApiAddress = serde_json::from_slice(&address).expect("an address");
+    let token = std::fs::read_to_string(lane.dir.join(api::TOKEN_FILE)).expect("a token");
+    let client = reqwest::Client::builder()
+        .no_proxy()
+        .timeout(Duration::from_secs(30));
+    let request = client
+        .build()
+        .expect("a client")
+        .get(format!("{}/v1/events", address.url));
+    let mut stream =
+        block_on(async { request.bearer_auth(token.trim()).send().await }).expect("a stream");
+    let mut text = serde_json::to_string(&run(lane, commands)).expect("JSON");
+    let responses = text.len();
+    while !text[responses..].contains("cart-voided") {
+        let chunk = block_on(stream.chunk()).expect("the stream continues");
+        text.push_str(&String::from_utf8_lossy(&chunk.expect("more events")));
+    }
+    text
+}
+
+#[test]
+fn no_route_or_screen_shows_a_bearer_code_again() {
+    let store = TestStore::start(1);
+    let (lane, codes) = (store.lane(1), use_every_kind_of_code(&store));
+    let assert_masked = |place: &str, text: &str| {
+        let leaked = codes.iter().find(|code| text.contains(*code));
+        assert_eq!(leaked, None, "{place}: {text}");
+    };
+    let mut answered = Vec::new();
+    for request in every_request(lane) {
+        if let Ok(response) = block_on(lane.client.get_text(&request)) {
+            assert_masked(&request, &response);
+            answered.push(request);
+        }
+    }
+    for request in [
+        "/v1/view",
+        "/v1/tickets/S1-1?format=text",
+        "/v1/receipts/1-000002?format=html",
+    ] {
+        assert!(
+            answered.iter().any(|answered| answered == request),
+            "{request}"
+        );
+    }
+    assert_masked(
+        "the open sale",
+        &store.window(1).wait_for("Coupon BACK").text(),
+    );
+    let streamed = streamed_during(lane, "suspend / resume S1-1 / untender 1 / void sale");
+    assert!(streamed.contains("0413"), "{streamed}");
+    assert_masked("events and responses", &streamed);
+}
+
+#[test]
+fn a_reprint_has_no_coupon_and_needs_an_employee_for_its_barcode() {
+    let (mut store, devices) = (TestStore::start(1), TestDevices::start());
+    store.attach(1, &devices);
+    store.import("promotions", PROMOTIONS);
+    let (lane, sale) = (store.lane(1), format!("scan {} / cash", plain_items(1)[0]));
+    block_on(lane.sign_in());
+    let first = receipt(run(lane, &sale));
+    let coupon = &first.detail.coupons_printed[0].serial;
+    devices.wait_for_printout(coupon);
+    run(lane, &sale);
+    let print = |document| block_on(lane.client.print(&document)).expect("a print job");
+    print(serde_json::json!({ "receipt": first.id }));
+    let reprint = devices.wait_for_printout("REPRINT");
+    assert!(
+        reprint.contains(&first.barcode()) && !reprint.contains(coupon),
+        "{reprint}"
+    );
+    run(lane, "out");
+    print(serde_json::json!({ "gift-receipt": first.id }));
+    let gift_receipt = devices.wait_for_printout("GIFT RECEIPT");
+    assert!(
+        !gift_receipt.contains(&first.gift_barcode()),
+        "{gift_receipt}"
+    );
+}

@@ -1,0 +1,143 @@
+//! The end of day, the reports and refunds of prepayments, on real lanes.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use catalog::Role;
+
+use crate::harness::{TestDevices, TestStore, TestWindow, block_on};
+
+fn start_store(registers: usize) -> (TestStore, TestDevices) {
+    let (mut store, devices) = (TestStore::start(registers), TestDevices::start());
+    store.attach(1, &devices);
+    store.change_settings(|settings| {
+        // Keep the start of the business day twelve hours away.
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
+        settings.time_zone = "UTC".to_owned();
+        settings.day_starts_at_hour = u8::try_from((now.as_secs() / 3600 + 12) % 24).unwrap();
+    });
+    let items = "item_id,description,price,tax\nMUG,Mug,10,none\nPEN,Pen,2,none\n";
+    store.import("items", items);
+    store.import("promotions", "schema = 1\npromotion = []");
+    (store, devices)
+}
+
+fn sell(window: &mut TestWindow, code: &str) {
+    let before = window.view().register.receipts;
+    window.scan(code).wait_for("1 item").key("F12").key("F12");
+    window.wait_until("a receipt", |model| {
+        model
+            .view
+            .as_ref()
+            .is_some_and(|view| view.register.receipts > before)
+    });
+}
+
+fn open_from_manager_menu(window: &mut TestWindow, label: &str) {
+    window.key("F9").tap("Manager").tap(label);
+}
+
+/// Counts the drawer of a register at which nobody has entered starting cash.
+fn count(window: &mut TestWindow, tens: &str) {
+    open_from_manager_menu(window, "End of day");
+    window.wait_for("No open sales").tap("Continue");
+    window.tap("$10 ×").type_by_touch(tens).tap("Review");
+    window
+        .tap("Starting cash")
+        .type_by_touch("50")
+        .tap("Confirm count");
+}
+
+#[test]
+fn two_registers_end_a_day_that_nobody_opened() {
+    let (mut store, devices) = start_store(2);
+    let (mut first, mut second) = (store.window(1), store.window(2));
+    sell(first.sign_in(Role::Manager), "MUG");
+    sell(&mut first, "PEN");
+    sell(second.sign_in(Role::Manager), "MUG");
+
+    count(&mut second, "6");
+    second
+        .wait_for("The drawer is balanced.")
+        .wait_for("sales are synced");
+    second
+        .tap("Close register and run Z report")
+        .wait_for("Z report 1 is saved");
+    second
+        .tap("Continue")
+        .wait_for("at the last register")
+        .tap("Done");
+
+    count(&mut first, "6");
+    first
+        .wait_for("The cash is $2.00 short.")
+        .wait_for("sales are synced");
+    drop((first, second));
+    block_on(store.lane(2).wait_replicated());
+    block_on(store.lane(1).wait_caught_up_with(store.lane(2)));
+    store.kill(2);
+    store.attach(1, &devices);
+    let mut first = store.window(1);
+    open_from_manager_menu(first.wait_for("More"), "End of day");
+    first
+        .wait_for("counted and closed")
+        .tap("Continue")
+        .wait_for("The cash is $2.00 short.");
+    first
+        .tap("Close register and run Z report")
+        .wait_for("Z report 1 was sent");
+    assert!(devices.wait_for_printout("Z report 1").contains("-2.00"));
+    first
+        .screenshot("day-z-report")
+        .tap("Continue")
+        .wait_for("No other register is still open");
+    first
+        .tap("Close store's day")
+        .wait_for("The store's day is closed.")
+        .wait_for("$22.00");
+    assert!(
+        devices
+            .wait_for_printout("Store Z report")
+            .contains("22.00")
+    );
+    first.screenshot("day-store-closed").tap("Done");
+
+    open_from_manager_menu(&mut first, "Sales and reports");
+    first
+        .wait_for("(closed)")
+        .tap("Items")
+        .wait_for("Mug")
+        .wait_for("$20.00");
+    first.tap("Cashiers").wait_for("$22.00 (3)").tap("Print");
+    assert!(
+        devices
+            .wait_for_printout("REPRINT")
+            .contains("Store Z report")
+    );
+}
+
+#[test]
+fn a_refunded_prepayment_is_printed_and_reported() {
+    let (store, devices) = start_store(1);
+    let mut window = store.window(1);
+    window.sign_in(Role::Manager).scan("MUG").wait_for("1 item");
+    window.type_text("4").key("F12");
+    window.wait_until("a payment", |model| model.has_tenders());
+    window.key("F7").wait_for("On hold").key("F7");
+    window.wait_until("the sale", |model| model.has_tenders());
+    window.key("Insert").tap("Cancel payments");
+    let slip = devices.wait_for_printout("Refund of prepayment");
+    assert!(
+        slip.contains("-4.00") && slip.contains("Approved by"),
+        "{slip}"
+    );
+    open_from_manager_menu(&mut window, "Sales and reports");
+    window
+        .tap("X report")
+        .wait_for("since its last Z report")
+        .tap("Print");
+    assert!(
+        devices
+            .wait_for_printout("X report")
+            .contains("PREPAYMENTS REFUNDED")
+    );
+}

@@ -1,0 +1,316 @@
+//! A store's first day in real windows on a headless X server, by touch alone.
+
+use std::path::PathBuf;
+use std::process::Command;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use demo::processes::Process;
+use lane_http::{Authorization, LaneClient};
+use tempfile::TempDir;
+use testkit::display::HeadlessDisplay;
+use testkit::overrides;
+use ui::contents::{ScreenElement, find_target};
+use ui::state::TOUCH_DEBOUNCE_MS;
+
+use crate::common::{TIMEOUT, lanemesh_command, path_str, stop};
+use crate::harness::{TestDevices, block_on};
+use crate::wording::assert_plain;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// How long a screen stays unchanged before it is touched. A window ignores earlier touches.
+const SETTLE_TIME: Duration = Duration::from_millis(TOUCH_DEBOUNCE_MS + 50);
+const OWNER_PIN: &str = "2580";
+
+/// `lanemesh lane DIR --window`, started from an empty folder on a display of its own.
+struct RealRegister {
+    dir: PathBuf,
+    process: Process,
+    display: HeadlessDisplay,
+    _parent: TempDir,
+}
+
+impl Drop for RealRegister {
+    fn drop(&mut self) {
+        stop(&mut self.process);
+    }
+}
+
+impl RealRegister {
+    /// Returns `None` if Xvfb is not installed, except in CI, where that is a failure.
+    fn start(options: &[&str]) -> Option<RealRegister> {
+        let (display, parent) = (HeadlessDisplay::start()?, TempDir::new().expect("a folder"));
+        let dir = parent.path().join("register");
+        let mut program = lanemesh_command();
+        program
+            .args(["lane", path_str(&dir), "--window", "--fullscreen"])
+            .args(options);
+        program
+            .env("DISPLAY", &display)
+            .env(overrides::ENV_VAR, overrides::FAST);
+        program.env("LANEMESH_SCREEN_FILE", dir.with_extension("json"));
+        program
+            .env("TZ", "America/New_York")
+            .env("LC_ALL", "en_US.UTF-8");
+        let process = Process::start(program, &dir.with_extension("out")).expect("the binary runs");
+        Some(RealRegister {
+            dir,
+            process,
+            display,
+            _parent: parent,
+        })
+    }
+
+    fn screen(&self) -> Vec<ScreenElement> {
+        let json = std::fs::read(self.dir.with_extension("json"));
+        let screen: Vec<ScreenElement> = json.map_or_else(
+            |_| Vec::new(),
+            |json| serde_json::from_slice(&json).expect("the window's contents"),
+        );
+        screen
+            .iter()
+            .for_each(|element| assert_plain(&element.label));
+        screen
+    }
+
+    /// Waits until `find` finds something on a screen that has not changed for `settled`.
+    #[track_caller]
+    fn wait<T>(
+        &self,
+        what: &str,
+        settled: Duration,
+        find: impl Fn(&[ScreenElement]) -> Option<T>,
+    ) -> T {
+        let (started, mut changed, mut screen) = (Instant::now(), Instant::now(), self.screen());
+        loop {
+            if let Some(found) = find(&screen).filter(|_| changed.elapsed() >= settled) {
+                return found;
+            }
+            let labels = Vec::from_iter(
+                screen
+                    .iter()
+                    .map(|element| (&element.label, &element.value)),
+            );
+            assert!(
+                started.elapsed() < TIMEOUT / 2,
+                "no {what} in {labels:?}\n{}",
+                self.process.output()
+            );
+            sleep(POLL_INTERVAL);
+            let now = self.screen();
+            if now != screen {
+                (screen, changed) = (now, Instant::now());
+            }
+        }
+    }
+
+    /// Waits for a text, and returns the whole label that contains it.
+    #[track_caller]
+    fn wait_for(&self, text: &str) -> String {
+        self.wait(text, Duration::ZERO, |screen| {
+            Some(
+                screen
+                    .iter()
+                    .find(|element| element.label.contains(text))?
+                    .label
+                    .clone(),
+            )
+        })
+    }
+
+    /// Touches a target, and waits until the screen changes.
+    #[track_caller]
+    fn touch(&self, label: &str, settled: Duration) {
+        let (x, y, before) = self.wait(label, settled, |screen| {
+            find_target(screen, label).map(|target| (target.x, target.y, screen.to_vec()))
+        });
+        let [x, y] = [x, y].map(|pixels| pixels.round().to_string());
+        let mut xdotool = Command::new("xdotool");
+        xdotool.env("DISPLAY", &self.display).args([
+            "mousemove",
+            &x,
+            &y,
+            "click",
+            "--delay",
+            "0",
+            "1",
+        ]);
+        assert!(xdotool.status().expect("xdotool is installed").success());
+        // Some touches, such as one that only moves the focus, change no text. A key always does.
+        let patience = if settled.is_zero() {
+            TIMEOUT / 2
+        } else {
+            SETTLE_TIME
+        };
+        let touched = Instant::now();
+        while self.screen() == before && touched.elapsed() < patience {
+            sleep(POLL_INTERVAL);
+        }
+    }
+
+    #[track_caller]
+    fn tap(&self, labels: &[&str]) -> &RealRegister {
+        for label in labels {
+            self.touch(label, SETTLE_TIME);
+        }
+        self
+    }
+
+    /// Types on the on-screen keypad or keyboard.
+    #[track_caller]
+    fn type_text(&self, text: &str) -> &RealRegister {
+        self.wait("keys", SETTLE_TIME, |screen| {
+            find_target(screen, "Backspace").map(drop)
+        });
+        for key in text.chars().map(String::from) {
+            if find_target(&self.screen(), &key).is_none() {
+                self.touch("Shift", Duration::ZERO);
+            }
+            self.touch(&key, Duration::ZERO);
+        }
+        self
+    }
+
+    fn open_from_manager_menu(&self, label: &str) -> &RealRegister {
+        self.tap(&["More", "Manager", label])
+    }
+}
+
+fn set_up_store(register: &RealRegister, devices: &TestDevices) {
+    register
+        .tap(&["Create a new store", "Standard tax"])
+        .type_text("8");
+    register
+        .tap(&["Next", "Store name"])
+        .type_text("Deli")
+        .tap(&["Next", "Your name"])
+        .type_text("Ada");
+    register
+        .tap(&["New PIN"])
+        .type_text(OWNER_PIN)
+        .tap(&["Repeat PIN"])
+        .type_text(OWNER_PIN);
+    register.tap(&[
+        "Next",
+        "Start empty",
+        "Create store",
+        "Set up devices",
+        "Set up printer",
+        "Address",
+    ]);
+    register
+        .type_text(&devices.printer_address())
+        .tap(&["Save and test"]);
+    register.wait_for("A test page was sent");
+    devices.wait_for_printout("TEST PAGE");
+    register
+        .tap(&["Set up terminal", "nexo terminal", "Address"])
+        .type_text(&devices.terminal_address());
+    register
+        .tap(&["Terminal ID"])
+        .type_text("POI-1")
+        .tap(&["Save and test"]);
+    register.wait_for("Nothing was charged");
+    register.tap(&["Done", "Next", "Start selling"]);
+}
+
+/// Adds a second register with the code that the first one shows.
+fn add_register(first: &RealRegister) -> RealRegister {
+    // Tests cannot rely on multicast, so the new register is told where to look.
+    let owner = Authorization::Manager("1".into(), model::Pin(OWNER_PIN.to_owned()));
+    let client = LaneClient::from_dir(&first.dir)
+        .expect("the lane runs")
+        .with_authorization(owner);
+    let addresses = block_on(client.invite()).expect("an invitation").addresses;
+    let peers = Vec::from_iter(addresses.iter().flat_map(|address| ["--peer", address]));
+    let second = RealRegister::start(&peers).expect("Xvfb is installed");
+    let code = first.open_from_manager_menu("Add a register").wait(
+        "join code",
+        Duration::ZERO,
+        |screen| {
+            let mut labels = screen.iter().map(|element| &element.label);
+            labels
+                .find(|label| label.len() == 19 && label.matches('-').count() == 3)
+                .cloned()
+        },
+    );
+    second
+        .tap(&["Join an existing store", "Join code"])
+        .type_text(&code.to_lowercase())
+        .tap(&["Join store"]);
+    first.wait_for("Register 2 has joined");
+    first.tap(&["Done"]);
+    second
+}
+
+#[test]
+fn a_store_opens_sells_and_closes_by_touch_alone() {
+    let (started, devices) = (Instant::now(), TestDevices::start());
+    let Some(first) = RealRegister::start(&[]) else {
+        return;
+    };
+    set_up_store(&first, &devices);
+    // The price is mistyped.
+    first
+        .open_from_manager_menu("Add item")
+        .tap(&["Item name"])
+        .type_text("Bagel");
+    first
+        .tap(&["Price"])
+        .type_text("17")
+        .tap(&["Save", "Bagel", "Card"]);
+    assert!(devices.wait_for_printout("Bagel").contains("18.36"));
+    assert_eq!(devices.terminal.charges().len(), 1);
+    assert!(
+        started.elapsed() < Duration::from_secs(180),
+        "{:?}",
+        started.elapsed()
+    );
+
+    first
+        .tap(&["Scan the next customer's first item"])
+        .open_from_manager_menu("Items")
+        .tap(&["Scan an item"])
+        .type_text("bag");
+    first
+        .tap(&["Bagel", "Price"])
+        .type_text("1.70")
+        .tap(&["Save", "Yes, $1.70"])
+        .wait_for("Saved: Bagel, $1.70");
+    first
+        .tap(&["Back"])
+        .open_from_manager_menu("Employees")
+        .tap(&["Add employee", "Name"])
+        .type_text("Lee");
+    first
+        .tap(&["New PIN"])
+        .type_text("7391")
+        .tap(&["Repeat PIN"])
+        .type_text("7391")
+        .tap(&["Save"]);
+    first.wait_for("Lee can now sign in");
+    first.tap(&["Back"]);
+
+    let second = add_register(&first);
+    second
+        .tap(&["Lee"])
+        .type_text("7391")
+        .tap(&["Enter", "Bagel"])
+        .wait_for("$1.84");
+    second.tap(&["Exact cash"]).wait_for("No change");
+
+    first
+        .open_from_manager_menu("End of day")
+        .tap(&["Continue", "Review", "Confirm count"]);
+    first.tap(&[
+        "Close register and run Z report",
+        "Continue",
+        "Close store's day",
+    ]);
+    first.wait_for("The store's day is closed.");
+    assert!(
+        devices
+            .wait_for_printout("Store Z report")
+            .contains("20.20")
+    );
+}

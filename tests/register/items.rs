@@ -1,0 +1,157 @@
+//! Tests editing items, custom amounts, tiles, stock lists and search on real lanes.
+
+use catalog::Role;
+
+use crate::common::{path_str, run_lanemesh};
+use crate::harness::{TestStore, TestWindow, block_on};
+
+const UNKNOWN: &str = "4006381333931";
+const BEER: &str = "0410000202234";
+
+fn open_manager_menu(window: &mut TestWindow, entry: &str) {
+    window.tap("More").tap("Manager").tap(entry);
+}
+
+fn wait_for_price(window: &mut TestWindow, store: &TestStore, code: &str, expected: &str) {
+    window.wait_until(expected, |_| {
+        let check = block_on(store.lane(2).client.check_price(code)).expect("the lane answers");
+        check.is_ok_and(|check| format!("{} {}", check.description, check.unit_price) == expected)
+    });
+}
+
+#[test]
+fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
+    let store = TestStore::start(2);
+    let (mut manager, mut cashier) = (store.window(1), store.window(2));
+    cashier
+        .sign_in(Role::Cashier)
+        .wait_for("Bananas")
+        .screenshot("items-tiles");
+    cashier
+        .scan(UNKNOWN)
+        .wait_for("Item not found")
+        .screenshot("items-not-found");
+    cashier
+        .tap("Custom amount")
+        .wait_for(UNKNOWN)
+        .type_by_touch("4.50");
+    cashier
+        .tap("Add to sale")
+        .wait_for("$4.88")
+        .tap("Exact cash")
+        .wait_for("No change");
+    block_on(store.processes.wait_replicated());
+    let export = run_lanemesh(&["export", path_str(&store.lane(1).dir)]);
+    assert!(String::from_utf8_lossy(&export.stdout).contains("custom-amount"));
+
+    manager.sign_in(Role::Manager);
+    open_manager_menu(&mut manager, "Items");
+    manager
+        .tap(UNKNOWN)
+        .wait_for("Item name")
+        .type_text("Clover honey");
+    manager.tap("Save").wait_for("Saved: Clover honey, $4.50");
+    manager.wait_until_gone(UNKNOWN);
+    wait_for_price(&mut manager, &store, UNKNOWN, "Clover honey 4.50");
+
+    // Neither a barcode nor an item number of an existing item can be used again.
+    for code in [BEER, "19032"] {
+        manager
+            .tap("Add item")
+            .wait_for("Item name")
+            .type_text("Cheap")
+            .key("Enter");
+        manager
+            .type_text("0.10")
+            .tap("Barcode")
+            .type_text(code)
+            .tap("Save");
+        manager
+            .wait_for("already belongs to")
+            .key("Escape")
+            .tap("Discard");
+    }
+
+    manager
+        .tap("Arrange tiles")
+        .wait_for("Favorites")
+        .scan(UNKNOWN);
+    manager.wait_for("1.  Clover honey").tap("Save");
+    cashier
+        .key("Enter")
+        .tap("Favorites")
+        .tap("Clover honey")
+        .wait_for("$4.88");
+}
+
+#[test]
+fn edits_of_different_fields_at_separated_registers_are_both_kept() {
+    let mut store = TestStore::start(2);
+    store.kill(2);
+    let mut first = store.window(1);
+    first.sign_in(Role::Manager).scan("4225").wait_for("1 item");
+    first
+        .key("Ctrl+E")
+        .wait_for("Archive")
+        .type_text("1.75")
+        .key("Enter");
+    first.wait_for("$1.75");
+    drop(first);
+    store.kill(1);
+    store.restart(2, &[]);
+    let mut second = store.window(2);
+    second
+        .sign_in(Role::Manager)
+        .type_text("4225")
+        .key("Ctrl+E")
+        .wait_for("Archive");
+    second
+        .tap("Item name")
+        .key("End")
+        .type_text(", Hass")
+        .tap("Save")
+        .wait_for("Saved: Avocado, large, Hass, $1.49");
+    store.restart(1, &[]);
+    wait_for_price(&mut second, &store, "4225", "Avocado, large, Hass 1.75");
+
+    second
+        .type_text("4225")
+        .key("Ctrl+E")
+        .tap("Archive")
+        .wait_for("is archived");
+    second.scan("4225").wait_for("no longer sold");
+    second.key("Ctrl+E").tap("Restore").wait_for("1 item");
+}
+
+#[test]
+fn searching_and_counting_stock_work_by_touch() {
+    let store = TestStore::start(1);
+    let mut window = store.window(1);
+    window
+        .sign_in(Role::Supervisor)
+        .tap("Find")
+        .wait_for("space");
+    window
+        .type_by_touch("cofee")
+        .wait_for("Coffee, 12 oz")
+        .screenshot("items-search");
+    assert!(!window.sees("Ice Cream"), "{}", window.text());
+    window.key("Escape").key("Escape");
+
+    window
+        .key("F5")
+        .type_text("+1 212.555.0101")
+        .wait_for("Amir Hollis");
+    window.key("Escape").key("Escape");
+
+    open_manager_menu(&mut window, "Inventory");
+    window
+        .tap("Count")
+        .wait_for("Scan each item")
+        .scan(BEER)
+        .wait_for("1 item");
+    window.type_by_touch("40").tap("Review").tap("Update stock");
+    window.wait_for("Stock was updated for 1 item");
+    let check = block_on(store.lane(1).client.check_price(BEER)).expect("the lane answers");
+    assert_eq!(check.expect("a known item").stock_milli, Some(40_000));
+}

@@ -1,0 +1,54 @@
+//! Dates, times, amounts and explanations follow the store's locale.
+
+use catalog::{Language, Role};
+
+use crate::common::plain_items;
+use crate::harness::{TestDevices, TestStore};
+
+const ITEMS: &str =
+    "item_id,description,price,tax,age_min\nTV,Television,1850.88,none,\nGIN,Gin,20,none,21\n";
+
+#[test]
+fn a_us_store_shows_and_prints_us_formats() {
+    let (mut store, devices) = (TestStore::start(1), TestDevices::start());
+    store.attach(1, &devices);
+    store.import("items", ITEMS);
+    store.import("promotions", "schema = 1\npromotion = []");
+    let mut window = store.window(1);
+    window.sign_in(Role::Cashier).scan("GIN");
+    let today = window.view().now.to_civil();
+    window.wait_for(&format!(
+        "{}/{}",
+        today.strftime("%m/%d"),
+        today.year() - 21
+    ));
+    window.scan("12262000").scan("TV").wait_for("$1,870.88");
+    assert!(
+        window.sees(" AM") || window.sees(" PM"),
+        "{}",
+        window.text()
+    );
+    window.type_text("1,900").key("F12").wait_for("$29.12");
+    let receipt = devices.wait_for_printout("1,870.88");
+    assert!(
+        receipt.contains(&today.strftime("%m/%d/%Y").to_string()),
+        "{receipt}"
+    );
+}
+
+#[test]
+fn a_german_store_explains_prices_in_german() {
+    let (store, item) = (TestStore::start(1), plain_items(1).remove(0));
+    store.change_settings(|settings| {
+        (settings.language, settings.country) = (Language::German, "DE".parse().ok());
+    });
+    let promotion = r#"id = "big", name = "Großeinkauf", total_steps = [{ spend = "5000.00", amount_off = "5.00" }]"#;
+    store.import(
+        "promotions",
+        &format!("schema = 1\npromotion = [{{ {promotion} }}]"),
+    );
+    let mut window = store.window(1);
+    window.sign_in(Role::Cashier).scan(&item);
+    window.tap("Mehr").tap("Bonfunktionen").tap("Preisdetails");
+    window.wait_for("Dafür fehlen noch 4.99");
+}

@@ -1,0 +1,239 @@
+//! Payments against real lanes, including lanes that are killed or frozen.
+
+use std::time::Duration;
+
+use catalog::Role;
+
+use crate::harness::{TestDevices, TestStore, TestWindow, block_on};
+
+/// A small avocado, which costs $0.99.
+const AVOCADO: &str = "4046";
+
+fn signal(store: &TestStore, lane: usize, signal: &str) {
+    let pid = store.lane(lane).process.pid().to_string();
+    let sent = std::process::Command::new("kill")
+        .args([signal, &pid])
+        .status();
+    assert!(sent.is_ok_and(|status| status.success()));
+}
+
+#[track_caller]
+fn assert_unpaid(window: &TestWindow) {
+    let register = &window.view().register;
+    assert_eq!(
+        (register.receipts, window.model().has_tenders()),
+        (0, false),
+        "{}",
+        window.text()
+    );
+}
+
+#[test]
+fn a_payment_at_a_dead_register_is_never_replayed() {
+    let mut store = TestStore::start(2);
+    let (mut first, mut second) = (store.window(1), store.window(2));
+    first.sign_in(Role::Supervisor);
+    second
+        .sign_in(Role::Cashier)
+        .scan(AVOCADO)
+        .scan("777")
+        .wait_for("Item not found: 777");
+    block_on(store.processes.wait_replicated());
+    store.kill(2);
+    second.wait_for("This register is down");
+    assert!(!second.sees("Connected"));
+    second
+        .tap("Exact cash")
+        .wait_for("Not accepted")
+        .screenshot("register-down");
+
+    // The refused scan comes along with the sale.
+    first
+        .wait_for("Take over")
+        .key("F7")
+        .wait_for("Item not found: 777");
+    first
+        .tap("Exact cash")
+        .tap("Continue")
+        .wait_for("No change");
+    store.restart(2, &[]);
+    second.wait_until("the lane to give up the sale", |model| {
+        !model.disconnected && model.cart().is_none()
+    });
+    assert_unpaid(&second);
+    block_on(store.processes.wait_replicated());
+    assert_eq!(block_on(store.processes.receipt_count()), 1);
+    assert_eq!(block_on(store.lane(1).status()).exceptions, 0);
+}
+
+#[test]
+fn a_payment_in_flight_is_looked_up_but_never_executed_late() {
+    let mut store = TestStore::start(1);
+    let mut window = store.window(1);
+    window
+        .sign_in(Role::Cashier)
+        .scan(AVOCADO)
+        .wait_for("1 item");
+    // The lane is killed with the payment in its socket. Only the scan that follows is rung up.
+    signal(&store, 1, "-STOP");
+    window.tap("Exact cash");
+    store.kill(1);
+    window.wait_for("will not be repeated").scan(AVOCADO);
+    store.restart(1, &[]);
+    window.wait_for("was not recorded").wait_for("2 items");
+    assert_unpaid(&window);
+
+    // The lane is frozen, and finds the payment when it wakes up.
+    signal(&store, 1, "-STOP");
+    window.tap("Exact cash");
+    std::thread::sleep(Duration::from_secs(4));
+    signal(&store, 1, "-CONT");
+    window.wait_until("the response", |model| model.in_flight.is_none());
+    assert_unpaid(&window);
+    window.tap("Exact cash").wait_for("No change");
+}
+
+#[test]
+fn refused_scans_survive_the_window_and_the_lane() {
+    let mut store = TestStore::start(1);
+    store
+        .window(1)
+        .sign_in(Role::Cashier)
+        .scan("777")
+        .scan(AVOCADO)
+        .wait_for("1 item");
+    store.restart(1, &[]);
+    let mut window = store.window(1);
+    window
+        .wait_for("Item not found: 777")
+        .key("F7")
+        .wait_until_gone("777");
+    window.scan(AVOCADO).scan(AVOCADO).key("F7").key("F7");
+    window
+        .wait_for("1.98")
+        .screenshot("on-hold")
+        .scan("1")
+        .wait_for("Item not found: 777");
+}
+
+#[test]
+fn a_refund_offers_only_the_tender_that_paid() {
+    let (mut store, devices) = (TestStore::start(1), TestDevices::start());
+    store.attach(1, &devices);
+    let mut window = store.window(1);
+    window
+        .sign_in(Role::Supervisor)
+        .scan("16328")
+        .key("F11")
+        .wait_for("No change");
+    let receipt = window.model().receipt.as_ref().expect("a receipt");
+    let (total, receipt) = (receipt.totals.total, receipt.barcode());
+    window
+        .scan(&receipt)
+        .wait_for("Changed their mind")
+        .screenshot("return-receipt");
+    window
+        .key("Enter")
+        .wait_for(&format!("Card refund ${total}"))
+        .screenshot("refund-due");
+    assert!(
+        !window.sees("Cash refund") && !window.sees("saved"),
+        "{}",
+        window.text()
+    );
+    window
+        .key("F11")
+        .wait_for(&format!("Refunded ${total}"))
+        .screenshot("refunded");
+    assert!(
+        !window.sees("Paid") && !window.sees("−"),
+        "{}",
+        window.text()
+    );
+}
+
+#[test]
+fn stored_value_can_be_scanned_during_payment() {
+    let store = TestStore::start(1);
+    let mut window = store.window(1);
+    window
+        .sign_in(Role::Supervisor)
+        .scan("20160")
+        .scan("G-1")
+        .tap("Exact cash");
+    window.wait_for("No change").scan(&format!("10*{AVOCADO}"));
+    window
+        .type_text("2")
+        .key("F12")
+        .scan("G-1")
+        .wait_for("Gift card balance")
+        .screenshot("gift-card");
+    assert!(window.model().refused_scans().is_empty());
+    window.key("Enter").wait_for("No change");
+
+    window.scan(AVOCADO).tap("Exact cash").wait_for("No change");
+    let receipt = window
+        .model()
+        .receipt
+        .as_ref()
+        .expect("a receipt")
+        .barcode();
+    window
+        .scan(&receipt)
+        .tap("Changed their mind")
+        .tap("Other payment")
+        .tap("Store credit");
+    window.wait_for("Refunded");
+    let tenders = &window.model().receipt.as_ref().expect("a receipt").tenders;
+    let [model::Tender::StoreCredit { number, .. }] = &tenders[..] else {
+        panic!("no store credit was issued");
+    };
+    let number = number.expose().to_owned();
+    window
+        .scan(AVOCADO)
+        .scan(&number)
+        .wait_for("Store credit")
+        .key("Enter")
+        .wait_for("No change");
+}
+
+#[test]
+fn a_store_takes_and_refunds_a_standalone_card_and_its_own_tender() {
+    let store = TestStore::start(1);
+    let mut window = store.window(1);
+    window
+        .sign_in(Role::Manager)
+        .tap("More")
+        .tap("Manager")
+        .tap("Payment types");
+    window
+        .tap("Standalone card terminal")
+        .tap("Add payment type")
+        .type_text("Venmo");
+    window
+        .screenshot("payment-types")
+        .tap("Save")
+        .wait_for("were saved");
+    window.wait_until("the new tenders", |model| {
+        model
+            .view
+            .iter()
+            .any(|view| view.tenders.types.standalone_terminal)
+    });
+    window
+        .scan(&format!("2*{AVOCADO}"))
+        .type_text("1")
+        .tap("Card")
+        .wait_for("Enter $1.00 on the card terminal");
+    window
+        .tap("Approved")
+        .tap("Other payment")
+        .tap("Venmo")
+        .wait_for("Venmo $0.98");
+    window.tap("Void receipt").tap("Other");
+    window
+        .wait_for("Now refund this where it was paid: Card (standalone) $1.00, Venmo $0.98")
+        .screenshot("voided");
+    block_on(store.processes.wait_replicated());
+    store.processes.assert_verified();
+}

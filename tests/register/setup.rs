@@ -1,0 +1,197 @@
+//! First-time setup, sample data, the store details and joining, against real lanes.
+
+use std::time::Duration;
+
+use catalog::{Language, Role};
+use lane_http::{Authorization, LaneClient};
+
+use crate::harness::{NewRegister, TestDevices, TestStore, TestWindow, block_on};
+
+/// Touches the control whose label is the window's message with this id.
+#[track_caller]
+fn tap<'a>(window: &'a mut TestWindow, id: &'static str) -> &'a mut TestWindow {
+    window.tap(window.model().localize(id))
+}
+
+/// Sets up a German store with sample data by touch, and stops at the devices step.
+fn create_german_store(window: &mut TestWindow) {
+    window
+        .tap("Deutsch")
+        .tap("Neue Filiale anlegen")
+        .tap("Land");
+    window.type_by_touch("deu").tap("Deutschland");
+    window
+        .wait_for("TSE")
+        .screenshot("setup-country")
+        .tap("Weiter");
+    window
+        .type_by_touch("Eck")
+        .tap("Straße und Hausnummer")
+        .type_text("Weg 1");
+    window
+        .tap("Steuernummer oder USt-IdNr.")
+        .type_text("DE12")
+        .screenshot("setup-store");
+    window.tap("Weiter").type_by_touch("Ada");
+    tap(window, "employee-new-pin").type_by_touch("2580");
+    tap(window, "employee-pin-again").type_by_touch("2580");
+    window
+        .tap("Weiter")
+        .tap("Beispieldaten")
+        .tap("Filiale anlegen");
+    window.wait_until("the sign-in", |model| model.is_signed_in());
+}
+
+fn import(client: &LaneClient, items: &str) {
+    let report = block_on(client.import(Some("items"), items.into(), &mut |_| ()));
+    assert_eq!(report.expect("the file imports")["problem_count"], 0);
+}
+
+fn open_store_details(window: &mut TestWindow) {
+    tap(window, "action-more");
+    tap(window, "menu-manager");
+    tap(window, "action-store-details");
+}
+
+/// Sells these codes for exact cash, and returns the total.
+fn sell(window: &mut TestWindow, codes: &[&str]) -> String {
+    for code in codes {
+        window.scan(code);
+    }
+    let total = window
+        .model()
+        .total_due()
+        .expect("an open sale")
+        .to_string();
+    window.key("F12").key("F12");
+    window.wait_until("the receipt", |model| model.receipt.is_some());
+    window.key("Escape");
+    total
+}
+
+#[test]
+fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
+    let devices = TestDevices::start();
+    let register = NewRegister::start(&["--printer", &devices.printer_address()]);
+    let mut window = register.window();
+    create_german_store(&mut window);
+    window
+        .screenshot("setup-devices")
+        .tap("Weiter")
+        .tap("Code drucken");
+    let is_code = |line: &&str| line.len() == 19 && line.matches('-').count() == 3;
+    let screen = window.text();
+    devices.wait_for_printout(screen.lines().find(is_code).expect("a recovery code"));
+    window.screenshot("setup-recovery-code").tap("Zur Kasse");
+    window.wait_for("Bananen").screenshot("setup-finished");
+    assert_eq!(window.view().lane_name, "Kasse 1");
+
+    // The third avocado is free.
+    assert_eq!(sell(&mut window, &["3*4225"]), "2.98");
+    let receipt = devices.wait_for_printout("Avocado");
+    for text in ["Eck", "Weg 1", "USt-IdNr. DE12", "7", "Vielen Dank"] {
+        assert!(receipt.contains(text), "no '{text}' in:\n{receipt}");
+    }
+
+    // No sample offer applies to a new item, or to a sample item that the owner has edited.
+    let owner = Authorization::Manager("1".into(), model::Pin("2580".to_owned()));
+    let client = register.client().with_authorization(owner);
+    import(
+        &client,
+        "item_id,description,department,price\n7001,Torte,Backwaren,80.00\n",
+    );
+    import(&client, "item_id,price\nSAMPLE-02,2.00\n");
+    assert_eq!(sell(&mut window, &["SAMPLE-C1", "7001", "3*4225"]), "86.00");
+
+    open_store_details(&mut window);
+    window.tap("Beispieldaten entfernen").wait_for("rückgängig");
+    window
+        .tap("Beispieldaten entfernen")
+        .wait_for("Beispieldaten entfernt");
+    assert!(!window.has_target("Beispieldaten entfernen"));
+    window.key("Escape").wait_until_gone("Bananen");
+    assert!(!window.sees("Getränke"), "{}", window.text());
+    open_store_details(&mut window);
+    window.wait_for("Weg 1");
+    assert!(!window.has_target("Beispieldaten entfernen"));
+    window.key("Escape");
+    assert_eq!(sell(&mut window, &["7001", "4225"]), "82.00");
+    // The limits for manual discounts outlive the sample offers.
+    window.scan("7001").type_text("10%").key("F6").key("Enter");
+    window.wait_for("72,00");
+    assert_eq!(sell(&mut window, &[]), "72.00");
+    for code in ["4046", "SAMPLE-C1"] {
+        window.scan(code);
+    }
+    assert_eq!(window.model().refused_scans().len(), 2, "{}", window.text());
+}
+
+#[test]
+fn store_details_change_the_receipts_and_tax_rates_of_an_offline_store() {
+    let mut store = TestStore::start(2);
+    store.import(
+        "taxes",
+        "tax_id,name,rate,included,parts\nreduced,2%,2,no,\n",
+    );
+    let mut window = store.window(2);
+    window.sign_in(Role::Manager);
+    store.kill(1);
+    open_store_details(&mut window);
+    window.tap("Tax number").type_text("12-345");
+    window.tap("Rate: 2%").key("Home").type_text("1");
+    window
+        .key("Shift+Tab")
+        .screenshot("store-details")
+        .tap("Save");
+    window.wait_until("the new details", |model| {
+        model
+            .view
+            .as_ref()
+            .is_some_and(|view| view.address.contains(&"Tax ID 12-345".to_owned()))
+    });
+    assert_eq!(window.view().taxes[&"reduced".into()], "12%");
+    // Jam for 4.39, plus 12%.
+    assert_eq!(sell(&mut window, &["16239"]), "4.92");
+}
+
+#[test]
+fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
+    let store = TestStore::start(1);
+    let addresses = block_on(store.lane(1).client.invite())
+        .expect("a code")
+        .addresses;
+    let mut peers = Vec::from_iter(addresses.iter().flat_map(|address| ["--peer", address]));
+    // Without this, the register would also try the stores of other tests.
+    peers.push("--no-mdns");
+    let mut inviting = store.window(1);
+    inviting
+        .sign_in(Role::Manager)
+        .tap("More")
+        .tap("Manager")
+        .tap("Add a register");
+    let screen = inviting.wait_for("Waiting for the new register").text();
+    let is_code = |line: &&str| line.len() == 19 && line.matches('-').count() == 3;
+    let code = screen.lines().find(is_code).expect("a join code");
+
+    let register = NewRegister::start(&peers);
+    let mut window = register.window();
+    window.tap("Deutsch").tap("Einer Filiale beitreten");
+    window
+        .type_text("AAAA-AAAA-AAAA-AAAA")
+        .tap("Jetzt beitreten");
+    window
+        .wait_for("Dieser Code ist falsch")
+        .skip(Duration::from_secs(1));
+    window.type_text(code).tap("Jetzt beitreten");
+    window.wait_until("the store's data", |model| {
+        model
+            .view
+            .as_ref()
+            .is_some_and(|view| view.status.items > 0)
+    });
+    assert_eq!(window.view().lane_name, "Kasse 2");
+    assert_eq!(window.model().language(), Language::English);
+    inviting
+        .wait_for("Kasse 2 has joined")
+        .screenshot("register-joined");
+}

@@ -1,0 +1,294 @@
+//! Tests approvals between registers, the lock, manager access and PIN recovery on real lanes.
+
+use std::time::Duration;
+
+use api::{CommandRequest, LaneProblem};
+use catalog::Role;
+use demo::processes::LaneProcess;
+use model::{ApprovalRequest, Command, DrawerCommand, Pin, Refusal, SessionCommand};
+use testkit::overrides;
+
+use crate::common::{Lane, lanemesh_command, path_str, run_lanemesh};
+use crate::harness::{TestStore, TestWindow, block_on};
+
+fn person(role: Role) -> demo::sample::SampleEmployee {
+    let mut people = demo::sample::employees().into_iter();
+    people
+        .find(|person| person.role == role)
+        .expect("the sample store has every role")
+}
+
+fn touch_pin(window: &mut TestWindow, role: Role) {
+    let person = person(role);
+    window
+        .tap(&person.name)
+        .type_by_touch(&person.pin)
+        .tap("Enter");
+}
+
+fn request_pay_out(lane: &Lane) -> ApprovalRequest {
+    let float = "100".to_owned();
+    block_on(lane.execute(Command::Drawer(DrawerCommand::OpenDrawer { float })));
+    let (amount, reason) = ("20".to_owned(), "Window cleaner".to_owned());
+    let command = Command::Drawer(DrawerCommand::PayOut { amount, reason });
+    let request = block_on(lane.client.request_approval(&command, ""));
+    request
+        .expect("the lane answers")
+        .expect("the payout needs approval")
+}
+
+fn journal(store: &TestStore) -> String {
+    let output = run_lanemesh(&["export", path_str(&store.lane(1).dir)]);
+    String::from_utf8(output.stdout).expect("JSON lines")
+}
+
+#[test]
+fn a_request_is_declined_approved_or_withdrawn_across_registers() {
+    let store = TestStore::start(2);
+    let (mut first, mut second) = (store.window(1), store.window(2));
+    first.sign_in(Role::Cashier);
+    let (cashier, supervisor) = (person(Role::Cashier), person(Role::Supervisor));
+    request_pay_out(store.lane(1));
+    second
+        .tap("Approval requested")
+        .wait_for("Pay out")
+        .wait_for("$20.00")
+        .wait_for(&cashier.name);
+    touch_pin(second.tap("Decline"), Role::Supervisor);
+    first
+        .wait_for(&format!("{} declined.", supervisor.name))
+        .wait_for("Pay out · $20.00");
+    second.wait_until_gone("Approval requested");
+
+    first
+        .scan("4225")
+        .type_text("0.10")
+        .key("F6")
+        .scan("1")
+        .wait_for("Price override");
+    second
+        .tap("Approval requested")
+        .wait_for("$0.10 instead of")
+        .screenshot("remote-approval");
+    let withdrawn = second.view().approvals[0].clone();
+    first
+        .screenshot("own-approval")
+        .key("Escape")
+        .wait_for("Request withdrawn.");
+    let (employee, pin) = (supervisor.number.as_str().into(), Pin(supervisor.pin));
+    let late = block_on(store.lane(2).client.approve(&withdrawn.id, &employee, &pin));
+    assert!(late.expect("the lane answers").is_err());
+    second
+        .wait_for("withdrawn or already answered")
+        .key("Escape");
+    assert_eq!(first.model().lines()[0].price_override, None);
+
+    first
+        .type_text("0.10")
+        .key("F6")
+        .scan("1")
+        .tap("Keep selling")
+        .scan("4225");
+    first.wait_until("the repeated request", |model| {
+        model.lines().len() == 2 && !model.approval_requests().is_empty()
+    });
+    let repeated = first.view().approvals.clone();
+    second.wait_until("the repeated request", |model| {
+        model.approval_requests() == repeated
+    });
+    touch_pin(second.tap("Approval requested"), Role::Supervisor);
+    first
+        .wait_for(&format!("{} approved.", supervisor.name))
+        .screenshot("approved");
+    assert_eq!(first.model().lines()[0].unit_price.minor(), 10);
+}
+
+#[test]
+fn a_three_line_return_asks_for_approval_once() {
+    let store = TestStore::start(1);
+    let mut window = store.window(1);
+    window.sign_in(Role::Cashier);
+    for item in crate::common::plain_items(3) {
+        window.scan(&item);
+    }
+    block_on(store.lane(1).pay_cash());
+    window.wait_until("the receipt", |model| model.receipt.is_some());
+    window
+        .type_text("1-000001")
+        .key("F8")
+        .wait_until("the return", |model| !model.panels.is_empty());
+    window
+        .scan("1")
+        .scan("2")
+        .scan("3")
+        .key("Enter")
+        .wait_for("Requested by")
+        .screenshot("return-approval");
+    touch_pin(&mut window, Role::Supervisor);
+    window.wait_for("Return · 3 items · $");
+    assert_eq!(
+        (window.model().lines().len(), window.model().panels.len()),
+        (3, 0)
+    );
+}
+
+/// Starts the lane without the harness's automatic unlock.
+fn start_lane(store: &TestStore) -> LaneProcess {
+    let mut program = lanemesh_command();
+    program.env(overrides::ENV_VAR, overrides::FAST);
+    let started = LaneProcess::start(program, &store.lane(1).dir, &[], Duration::from_secs(30));
+    block_on(started).expect("the lane starts")
+}
+
+#[test]
+fn a_shutdown_locks_the_register_but_a_crash_does_not() {
+    let mut store = TestStore::start(1);
+    let mut window = store.window(1);
+    window.sign_in(Role::Manager).scan("4225");
+    store.kill(1);
+    let mut lane = start_lane(&store);
+    assert!(
+        !block_on(lane.client.view())
+            .expect("a view")
+            .register
+            .locked
+    );
+    crate::common::stop(&mut lane.process);
+    let lane = start_lane(&store);
+    let request = CommandRequest {
+        id: None,
+        command: crate::common::scan("4225"),
+    };
+    let refused = block_on(lane.client.execute(&request)).expect("the lane answers");
+    assert!(matches!(
+        refused,
+        Err(LaneProblem::Refused {
+            refusal: Refusal::Locked,
+            ..
+        })
+    ));
+    assert!(block_on(lane.client.get_json("/v1/reports/x")).is_err());
+    touch_pin(
+        window.wait_for("Register locked").screenshot("locked"),
+        Role::Cashier,
+    );
+    window.wait_until("the cashier", |model| {
+        model.signed_in_role() == Some(Role::Cashier)
+    });
+    assert_eq!(
+        (window.model().lines().len(), window.model().is_locked()),
+        (1, false)
+    );
+    assert!(journal(&store).contains(r#""reason":"shutdown""#));
+}
+
+#[test]
+fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
+    let mut store = TestStore::start(3);
+    store.kill(2);
+    store.kill(3);
+    let mut window = store.window(1);
+    window
+        .sign_in(Role::Cashier)
+        .tap("More")
+        .tap("Manager")
+        .tap("Employees");
+    touch_pin(&mut window, Role::Manager);
+    window
+        .tap("Add employee")
+        .type_text("Lee Park")
+        .tap("New PIN")
+        .type_by_touch("7391");
+    window
+        .tap("Repeat PIN")
+        .type_by_touch("7391")
+        .tap("Save")
+        .wait_for("Lee Park can now sign in");
+    let text = window
+        .tap("Recovery code")
+        .tap("Create new code")
+        .wait_for("cannot be shown again.")
+        .wait_for("previous one")
+        .text();
+    let is_code = |line: &&str| line.len() == 19 && line.matches('-').count() == 3;
+    let code = text
+        .lines()
+        .find(is_code)
+        .expect("the code is shown")
+        .to_owned();
+    window.tap("I have saved it").key("Escape").key("Ctrl+L");
+    window
+        .tap("Lee Park")
+        .type_by_touch("7391")
+        .tap("Enter")
+        .wait_until_gone("Register locked");
+
+    let manager = person(Role::Manager);
+    for expected in [
+        "This code replaces the one you used.",
+        "not this store's recovery code",
+    ] {
+        window
+            .key("Ctrl+L")
+            .tap("Forgot PIN?")
+            .tap(&manager.name)
+            .tap("Recovery code")
+            .type_text(&code.to_lowercase());
+        window
+            .tap("New PIN")
+            .type_by_touch("5038")
+            .tap("Repeat PIN")
+            .type_by_touch("5038")
+            .tap("Set new PIN")
+            .wait_for(expected);
+        if window.has_target("I have saved it") {
+            window.tap("I have saved it");
+        }
+        window.wait_until("the manager", |model| {
+            model.signed_in_role() == Some(Role::Manager)
+        });
+    }
+    store.restart(2, &[]);
+    window.wait_until("the exception", |model| {
+        model
+            .view
+            .as_ref()
+            .is_some_and(|view| view.status.exceptions > 0)
+    });
+    let journal = journal(&store);
+    assert!(
+        journal.contains("pin-recovered")
+            && journal.contains(&format!(r#""author":"{}""#, manager.number))
+    );
+    assert!(!journal.contains(&code) && !journal.contains(&code.replace('-', "")));
+}
+
+#[test]
+fn a_manager_resets_a_pin_on_the_command_line() {
+    let store = TestStore::start(1);
+    let (cashier, manager, lane) = (person(Role::Cashier), person(Role::Manager), store.lane(1));
+    let reset = |new: &str| {
+        let files = ["manager", "new"].map(|name| lane.dir.with_extension(name));
+        std::fs::write(&files[0], &manager.pin)
+            .and_then(|()| std::fs::write(&files[1], new))
+            .expect("the files are written");
+        let mut program = lanemesh_command();
+        program.args([
+            "employee",
+            path_str(&lane.dir),
+            &cashier.number,
+            "pin",
+            "--manager",
+            &manager.number,
+        ]);
+        program
+            .arg("--pin-file")
+            .arg(&files[0])
+            .arg("--new-pin-file")
+            .arg(&files[1]);
+        program.output().expect("the binary runs").status.success()
+    };
+    assert_eq!((reset("0000"), reset("7391")), (false, true));
+    let (employee, pin) = (cashier.number.as_str().into(), Pin("7391".to_owned()));
+    block_on(lane.execute(Command::Session(SessionCommand::SignIn { employee, pin })));
+}
