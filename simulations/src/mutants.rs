@@ -162,15 +162,12 @@ pub const MUTANTS: &[Mutant] = &[
         2,
         "a lane that shuts down cleanly remains a voter",
     ),
-    with_lanes(
-        3,
-        mutant(
-            "leadership-not-handed-over",
-            "night-shutdown",
-            110,
-            3,
-            "a leader closes without transferring leadership",
-        ),
+    mutant(
+        "leadership-not-handed-over",
+        "night-shutdown",
+        130,
+        8,
+        "a leader closes without transferring leadership",
     ),
     mutant(
         "silent-voter-not-demoted",
