@@ -216,7 +216,7 @@ fn set_up_store(register: &RealRegister, devices: &TestDevices) {
 
 /// Adds a second register with the code that the first one shows.
 fn add_register(first: &RealRegister) -> RealRegister {
-    // Tests cannot rely on multicast, so the new register is told where to look.
+    // Tests cannot rely on multicast, so pass the first register's address.
     let owner = Authorization::Manager("1".into(), model::Pin(OWNER_PIN.to_owned()));
     let client = LaneClient::from_dir(&first.dir)
         .expect("the lane runs")

@@ -38,7 +38,7 @@ impl Panel {
     }
 }
 
-/// What happens to the item that is picked from a search.
+/// The action to perform on an item picked from the search results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ItemPurpose {
     Sell,

@@ -25,7 +25,7 @@ pub struct ApprovalRequest {
     pub at: LocalTime,
 }
 
-/// What a command would do once it is approved, in the store's language.
+/// A description of a command that awaits approval, in the store's language.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ApprovalSummary {
     /// The name of the action, such as `Price override`.

@@ -25,7 +25,7 @@ pub fn reason(model: &Model, values: &FieldValues, reasons: &[&'static str]) -> 
     reason_field(model, reasons).display_value(values)
 }
 
-/// What a form sends to the lane.
+/// The request that a submitted form sends to the lane.
 #[derive(Clone, Debug)]
 pub enum Submission {
     Command(Command),

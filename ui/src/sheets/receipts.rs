@@ -19,7 +19,7 @@ use crate::texts::localize_with_args;
 const SEARCH: &str = "search";
 const PREVIEW: &str = "preview";
 
-/// The search continues by itself until it has found this many receipts or made [`STEPS_MAX`] requests.
+/// The sheet keeps searching until it has found this many receipts or made [`STEPS_MAX`] requests.
 const MATCHES_WANTED: usize = 10;
 const STEPS_MAX: u32 = 10;
 

@@ -13,7 +13,7 @@ use crate::sheets::recovery::ForgotPinSheet;
 use crate::staff::PinPrompt;
 use crate::state::{Job, Model, NoticeKind, RETRY_DELAY_MS};
 
-/// How often the lane is told that the window is in use, in milliseconds. This is well below the shortest
+/// The interval between activity reports to the lane, in milliseconds. This is well below the shortest
 /// idle time, which is one minute.
 const ACTIVITY_INTERVAL_MS: u64 = 15_000;
 

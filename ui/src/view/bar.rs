@@ -234,7 +234,7 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusTex
     );
 }
 
-/// Says in words what the dots show.
+/// Returns a status message about the registers that are down, if there are any.
 fn down_registers(c: &Canvas<'_>, view: &LaneView) -> Option<String> {
     let lanes = view.status.lanes.iter();
     let down =
