@@ -170,6 +170,10 @@ pub enum Query {
     },
     /// Creates an invitation code that lets one more lane join the store.
     Invite,
+    /// Enrolls the store with the head office that issued this code. Requires a manager.
+    Enroll {
+        code: String,
+    },
     /// Continues the store without the lanes that it is waiting for. This needs a manager's PIN or badge,
     /// whoever is signed in.
     ContinueWithoutLanes {
@@ -272,6 +276,7 @@ pub enum QueryReply {
         code: String,
         valid_minutes: u32,
     },
+    Enrolled,
     Continued,
     /// The store was set up. `employee` is the manager's employee number.
     SetUp {

@@ -74,6 +74,8 @@ pub struct PeerStatus {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HqStatus {
     pub configured: bool,
+    /// The URL of head office, or `None` if the store is not enrolled.
+    pub address: Option<String>,
     /// The number of entries that head office lacks. While `problem` is set, this counts from head office's
     /// last known position.
     pub lag_entries: u64,
@@ -85,6 +87,8 @@ pub struct HqStatus {
     pub syncing_lane: Option<String>,
     /// The names of the lanes whose journals forked. Head office keeps the other branches as evidence.
     pub forked_lanes: Vec<String>,
+    /// The number of the store's entries that head office has quarantined for review.
+    pub quarantined_entries: u64,
     /// The latest head office publication that this store has applied, or 0 if there is none.
     #[serde(default)]
     pub published: u64,

@@ -100,6 +100,7 @@ impl Rules<'_, '_> {
                 now_ms,
             } => self.retire(*lane, reason, by, *now_ms),
             Proposal::BeginEpoch(cause) => self.begin_epoch(cause),
+            Proposal::Enroll(enrollment) => self.enroll(enrollment),
             Proposal::EndReplay => self.end_replay(),
             Proposal::Claim {
                 lane,

@@ -8,6 +8,7 @@
 //! Only that last entry has an effect, which makes a change set atomic.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use catalog::{ConflictRule, Employee, EmployeeId, Record, Reference};
 use i18n::Note;
@@ -144,6 +145,8 @@ pub struct Edit {
     pub records: Vec<Record>,
     /// The fields that the author set explicitly, such as the columns of a file.
     pub stated: BTreeSet<String>,
+    /// More fields that were set explicitly, but only for one record. See [`Edit::push_with_stated`].
+    pub stated_by_record: BTreeMap<(u8, Vec<u8>), Arc<BTreeSet<String>>>,
     /// Whether only the `stated` fields of existing records are written. This keeps the changes that others
     /// made after the author read the records.
     pub only_stated: bool,
@@ -163,6 +166,15 @@ impl Edit {
             records,
             ..Edit::default()
         }
+    }
+
+    /// Adds a record, with the fields that the author set explicitly in it.
+    pub fn push_with_stated(&mut self, record: Record, stated: &Arc<BTreeSet<String>>) {
+        if let Some((table, id)) = record_key(&record) {
+            self.stated_by_record
+                .insert((table as u8, id), stated.clone());
+        }
+        self.records.push(record);
     }
 }
 
@@ -414,37 +426,23 @@ impl StoreView<'_> {
                     rule_kind(&record, field).map(|kind| self.settings().conflict_rule(kind));
                 published_revision(published, seen, differs, rule)
             }
-            ChangeSource::Store if differs => Revision {
-                is_local: true,
-                publication: seen.publication,
-                ..id
-            }
-            .above(seen),
-            // Repeating a value does not change where it came from.
-            ChangeSource::Store => Revision {
-                ms: id.ms,
-                step: id.step,
-                lane: id.lane,
-                ..seen
-            }
-            .above(seen),
-            ChangeSource::Accepted => Revision {
-                publication: seen.publication,
-                ..id
-            }
-            .above(seen),
+            source => local_revision(source, id, seen, differs),
         };
         let old = match &record {
             Record::Settings(_) => Some(Record::Settings(self.settings().as_ref().clone())),
             other => self.stored_record(other)?,
         };
+        let own = record_key(&record)
+            .and_then(|(table, id)| edit.stated_by_record.get(&(table as u8, id)));
+        let is_stated =
+            |field: &str| edit.stated.contains(field) || own.is_some_and(|own| own.contains(field));
         let mut revisions = Revisions::default();
         match old {
             None => revisions.0 = revise(Record::PRICE, seen.latest(), true),
             Some(old) => {
                 for (field, differs) in old.compare_fields(&record) {
                     let is_changed = differs && !edit.only_stated;
-                    if is_changed || field == Record::WHOLE || edit.stated.contains(&*field) {
+                    if is_changed || field == Record::WHOLE || is_stated(&field) {
                         revisions.raise(&field, revise(&field, seen.of(&field), differs));
                     }
                 }
@@ -455,6 +453,29 @@ impl StoreView<'_> {
             || (edit.source != ChangeSource::Store && matches!(record, Record::Customer(_)));
         Ok(is_needed.then_some(RecordChange { record, revisions }))
     }
+}
+
+/// Returns the revision of a field that the store writes in change set `id`. Its current revision is `seen`.
+fn local_revision(source: ChangeSource, id: Revision, seen: Revision, differs: bool) -> Revision {
+    let revision = match source {
+        // Repeating a value does not change where it came from.
+        ChangeSource::Store if !differs => Revision {
+            ms: id.ms,
+            step: id.step,
+            lane: id.lane,
+            ..seen
+        },
+        ChangeSource::Store => Revision {
+            is_local: true,
+            publication: seen.publication,
+            ..id
+        },
+        _ => Revision {
+            publication: seen.publication,
+            ..id
+        },
+    };
+    revision.above(seen)
 }
 
 /// Expresses a conflict rule as the revision of a published field whose current revision is `seen`. The

@@ -91,6 +91,8 @@ pub enum Proposal {
         incoming: Vec<Transfer>,
         outgoing: Vec<Transfer>,
     },
+    /// Sets or changes head office's address, after head office has accepted an enrollment code.
+    Enroll(crate::StoreEnrollment),
 }
 
 /// The result of applying a command. A refusal is an outcome too, and is replicated like a success.

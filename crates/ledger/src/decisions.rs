@@ -44,6 +44,7 @@ pub enum Decision {
         lanes: BTreeSet<LaneId>,
         by: String,
     },
+    Enrolled(crate::StoreEnrollment),
 }
 
 /// Identifies an exception in any epoch. Its number cannot be used, because the numbers depend on the order
@@ -135,6 +136,7 @@ impl Rules<'_, '_> {
                     None => Ok(()),
                 }
             }
+            Decision::Enrolled(enrollment) => self.restore_enrollment(enrollment),
             Decision::Transferred { received, sent } => self.restore_transfers(received, sent),
             Decision::ContinuedWithout { epoch, lanes, by } => lanes
                 .iter()

@@ -42,20 +42,19 @@ fn qualified_name(currency: Currency, key: &str) -> String {
     format!("{currency}/{key}")
 }
 
-/// Returns the chain-wide names of the balances that a receipt increases.
-pub fn credited_balances(receipt: &Receipt) -> Vec<String> {
+/// Returns the chain-wide names of the balances that a receipt increases, with the amounts added. A name may
+/// occur more than once. Receipts and transfers are the only sources of a balance.
+pub fn credited_balances(receipt: &Receipt) -> Vec<(String, i64)> {
     let cards = receipt.credit_changes().into_iter();
-    let cards = cards.filter(|(key, added)| *added > 0 && parse_gift_card_key(key).is_some());
-    let earner = receipt
-        .customer
-        .iter()
-        .filter(|_| receipt.totals.points_total() > 0);
-    let refunded = receipt.points_spent().filter(|(_, points)| *points < 0);
-    let points = earner
-        .chain(refunded.map(|(customer, _)| customer))
-        .map(points_key);
-    let keys = cards.map(|(key, _)| key).chain(points);
-    keys.map(|key| qualified_name(receipt.change.currency(), &key))
+    let cards = cards.filter(|(key, _)| parse_gift_card_key(key).is_some());
+    let earned = (receipt.customer.iter()).map(|earner| (earner, receipt.totals.points_total()));
+    let lost = (receipt.detail.points_lost.iter()).map(|(customer, points)| (customer, *points));
+    let restored = (receipt.points_spent().chain(lost))
+        .map(|(customer, points)| (customer, points.saturating_neg()));
+    let points = (earned.chain(restored)).map(|(customer, points)| (points_key(customer), points));
+    let credited = cards.chain(points).filter(|(_, added)| *added > 0);
+    credited
+        .map(|(key, added)| (qualified_name(receipt.change.currency(), &key), added))
         .collect()
 }
 

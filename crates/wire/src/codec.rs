@@ -67,10 +67,19 @@ pub fn decode_compressed<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, WireErr
 }
 
 pub(crate) fn compress(plain: &[u8], dictionary: &[u8]) -> Result<Vec<u8>, WireError> {
+    compress_at(COMPRESSION_LEVEL, plain, dictionary)
+}
+
+/// Like [`compress`], with the given zstd level.
+pub(crate) fn compress_at(
+    level: i32,
+    plain: &[u8],
+    dictionary: &[u8],
+) -> Result<Vec<u8>, WireError> {
     if plain.len() > MESSAGE_BYTES_MAX {
         return Err(WireError::TooLarge { bytes: plain.len() });
     }
-    zstd::bulk::Compressor::with_dictionary(COMPRESSION_LEVEL, dictionary)
+    zstd::bulk::Compressor::with_dictionary(level, dictionary)
         .and_then(|mut compressor| compressor.compress(plain))
         .map_err(|error| WireError::Unreadable(error.to_string()))
 }

@@ -7,7 +7,7 @@ use model::{ApprovalRequest, Approver};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
-use crate::{HqSyncReport, WireError, decode, encode};
+use crate::{HqSyncReport, LaneVitals, WireError, decode, encode};
 
 /// The head of each journal that a lane holds.
 pub type Heads = BTreeMap<LaneId, Head>;
@@ -168,7 +168,8 @@ pub enum LaneResponse {
     Entries(Vec<Entry>),
     /// The answer to [`LaneRequest::ReleaseVote`] or [`LaneRequest::ReclaimVote`].
     Agreed(bool),
-    HqSyncNoted,
+    /// The answer to [`LaneRequest::HqSync`], with the responder's health unless it is still starting.
+    HqSyncNoted(Option<LaneVitals>),
 }
 
 /// A print job that one lane forwards to another because its own printer cannot print it.
@@ -298,8 +299,8 @@ pub struct JoinWelcome {
     pub number: u32,
     /// The store's members, starting with the responding lane.
     pub members: Vec<LaneContact>,
-    /// The URL and access token for head office.
-    pub hq: Option<(String, String)>,
+    /// Head office's address, if the store is enrolled.
+    pub hq: Option<ledger::StoreEnrollment>,
     /// Proves to the joining lane that the store also knows the invitation code.
     #[serde(with = "serde_bytes")]
     pub proof: [u8; 32],

@@ -7,19 +7,22 @@
 //! [`LaneResponse::Refused`] instead of being ignored. This crate performs no I/O.
 
 mod codec;
+mod enrollment;
+mod health;
 mod hq;
 mod lanes;
 mod packed;
+mod publications;
 mod upload;
 
 pub use codec::{
     MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, decode_compressed, encode, encode_compressed,
 };
+pub use enrollment::{HqEnrollRequest, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile};
+pub use health::{HqHeartbeat, LaneFault, LanePresence, LaneVitals};
 pub use hq::{
-    HQ_AUTHOR_CHARS_MAX, HQ_LONG_POLL_TIMEOUT, HQ_PUBLICATION_BYTES_MAX,
-    HQ_PUBLICATION_RECORDS_MAX, HQ_TARGET_STORES_MAX, HQ_TRANSFERS_MAX, HoldReturnRequest,
-    HoldReturnResponse, HqNextPublication, HqPublication, HqPublishRequest, HqReceipt,
-    HqReceiptResponse, HqRecord, HqReservationRequest, HqReservationResponse,
+    HQ_LONG_POLL_TIMEOUT, HQ_TRANSFERS_MAX, HoldReturnRequest, HoldReturnResponse, HqReceipt,
+    HqReceiptResponse, HqReservationRequest, HqReservationResponse,
 };
 pub use lanes::{
     ClusterReport, ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest,
@@ -28,6 +31,9 @@ pub use lanes::{
 };
 pub use model::ReturnedQuantity;
 pub use packed::PackedEntries;
+pub use publications::{
+    ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest, HqPublication,
+};
 pub use upload::{
     HQ_BATCH_ENTRIES_MAX, HQ_PROBES_MAX, HqAck, HqBatch, HqFork, HqJournal, HqJournals, HqLane,
     HqRoster, HqSyncReport, journals_digest,

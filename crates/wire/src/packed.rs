@@ -10,8 +10,8 @@
 use ledger::{Entry, EntryHash, LaneId, Seq, StoreId};
 use serde::{Deserialize, Serialize};
 
-use crate::codec::{compress, decompress};
-use crate::{HQ_BATCH_ENTRIES_MAX, WireError};
+use crate::codec::{compress, compress_at, decompress};
+use crate::{HQ_BATCH_ENTRIES_MAX, MESSAGE_BYTES_MAX, WireError};
 
 const DICTIONARY: &[u8] = include_bytes!("../dictionary/entries.dict");
 
@@ -33,6 +33,15 @@ impl PackedEntries {
         if entries.is_empty() {
             return Ok(PackedEntries::default());
         }
+        compress(&PackedEntries::write_runs(store, entries), DICTIONARY).map(PackedEntries)
+    }
+
+    /// Like [`PackedEntries::pack`], but favors speed over size.
+    pub fn pack_fast(store: StoreId, entries: &[Entry]) -> Result<PackedEntries, WireError> {
+        compress_at(1, &PackedEntries::write_runs(store, entries), DICTIONARY).map(PackedEntries)
+    }
+
+    fn write_runs(store: StoreId, entries: &[Entry]) -> Vec<u8> {
         let mut sorted: Vec<&Entry> = entries.iter().collect();
         sorted.sort_by_key(|entry| entry.lane);
         let mut plain = Vec::new();
@@ -41,7 +50,7 @@ impl PackedEntries {
         for run in sorted.chunk_by(continues) {
             write_run(&mut plain, store, run);
         }
-        compress(&plain, DICTIONARY).map(PackedEntries)
+        plain
     }
 
     /// Returns the entries, grouped by lane. Fails if they are corrupt or exceed the limits of a batch.
@@ -56,6 +65,14 @@ impl PackedEntries {
             read_run(&mut reader, store, &mut entries)?;
         }
         Ok(entries)
+    }
+
+    /// Returns the size after decompression in bytes, without decompressing. It is at most the size of a
+    /// message, because a larger frame cannot be unpacked.
+    pub fn decompressed_len(&self) -> usize {
+        let size = zstd::zstd_safe::get_frame_content_size(&self.0);
+        let size = size.ok().flatten().unwrap_or(0);
+        size.min(MESSAGE_BYTES_MAX as u64) as usize
     }
 
     /// Returns the compressed size in bytes.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use ledger::{EntryHash, Head, LaneId, StoreId};
 use serde::{Deserialize, Serialize};
 
-use crate::{Heads, PackedEntries, encode};
+use crate::{Heads, HqHeartbeat, PackedEntries, encode};
 
 /// The maximum number of entries in one batch.
 pub const HQ_BATCH_ENTRIES_MAX: usize = 2_000;
@@ -48,6 +48,9 @@ pub struct HqBatch {
     /// The [`journals_digest`] of what the sender expects head office to hold after this batch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<u64>,
+    /// The store's health. It is included about every 30 seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub heartbeat: Option<HqHeartbeat>,
 }
 
 impl HqBatch {
@@ -59,6 +62,7 @@ impl HqBatch {
             probes: Vec::new(),
             committed: Heads::new(),
             expected: None,
+            heartbeat: None,
         }
     }
 }
@@ -70,6 +74,13 @@ pub struct HqJournal {
     pub head: Head,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub forks: Vec<HqFork>,
+    /// The number of entries that head office has quarantined for review.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub quarantined: u64,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 /// Another branch of a journal, which head office keeps as evidence. Journals fork when two machines run
@@ -103,9 +114,6 @@ pub struct HqAck {
     /// branch. This lets the sender find the point at which its journal forked.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub found: Heads,
-    /// The number of the latest publication for this store, or 0 if there is none. This lets the store notice
-    /// new publications without polling.
-    pub published: u64,
 }
 
 /// A lane's state of synchronization with head office, which it sends to its peers.

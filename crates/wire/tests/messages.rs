@@ -15,12 +15,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use testkit::golden::{assert_all_variants, format_line, variant_name};
 use wire::{
-    ForwardedPrintJob, Frame, Hello, HelloResponse, HoldReturnRequest, HoldReturnResponse, HqAck,
-    HqBatch, HqFork, HqJournal, HqJournals, HqLane, HqNextPublication, HqPublication,
-    HqPublishRequest, HqReceipt, HqReceiptResponse, HqRecord, HqRoster, HqSyncReport, JoinRefusal,
-    JoinRequest, JoinWelcome, LaneContact, LaneRequest, LaneResponse, MESSAGE_BYTES_MAX,
-    MembershipVerdict, PackedEntries, ReturnedQuantity, SeenIncarnation, WIRE_FORMAT, WireError,
-    decode, encode, peek_request_id,
+    ChunkHash, ForwardedPrintJob, Frame, Hello, HelloResponse, HoldReturnRequest,
+    HoldReturnResponse, HqAck, HqBatch, HqChunk, HqChunkSource, HqFork, HqJournal, HqJournals,
+    HqLane, HqManifest, HqPublication, HqReceipt, HqReceiptResponse, HqRoster, HqSyncReport,
+    JoinRefusal, JoinRequest, JoinWelcome, LaneContact, LaneRequest, LaneResponse,
+    MESSAGE_BYTES_MAX, MembershipVerdict, PackedEntries, ReturnedQuantity, SeenIncarnation,
+    WIRE_FORMAT, WireError, decode, encode, peek_request_id,
 };
 
 const LANE: LaneId = LaneId([0xa0; 16]);
@@ -189,7 +189,10 @@ fn responses() -> Vec<LaneResponse> {
         node: 17,
         number: 2,
         members: vec![contact()],
-        hq: Some(("http://10.0.0.9:7800".to_owned(), "token".to_owned())),
+        hq: Some(ledger::StoreEnrollment {
+            revision: 1,
+            address: "https://hq.example/".to_owned(),
+        }),
         proof: [8; 32],
     };
     let hello_response = |verdict| {
@@ -240,7 +243,7 @@ fn responses() -> Vec<LaneResponse> {
         },
         LaneResponse::PrintJobQueued,
         LaneResponse::Entries(vec![entry()]),
-        LaneResponse::HqSyncNoted,
+        LaneResponse::HqSyncNoted(Some(vitals())),
         LaneResponse::Agreed(true),
     ];
     responses.extend(verdicts().into_iter().map(hello_response));
@@ -267,7 +270,21 @@ fn journals() -> HqJournals {
         head: HEAD,
         is_displaced: true,
     }];
-    [(LANE, HqJournal { head: HEAD, forks })].into()
+    let journal = HqJournal {
+        head: HEAD,
+        forks,
+        quarantined: 0,
+    };
+    [(LANE, journal)].into()
+}
+
+fn vitals() -> wire::LaneVitals {
+    wire::LaneVitals {
+        release: "0.1.0".to_owned(),
+        next_seq: 7,
+        unreplicated_sales: 1,
+        faults: vec![wire::LaneFault::Disk],
+    }
 }
 
 fn batch() -> HqBatch {
@@ -286,23 +303,31 @@ fn batch() -> HqBatch {
         probes: vec![(LANE, HEAD)],
         committed: [(LANE, HEAD)].into(),
         expected: Some(wire::journals_digest(&journals())),
+        heartbeat: Some(wire::HqHeartbeat {
+            time_zone: "UTC".to_owned(),
+            currency: "USD".to_owned(),
+            day_starts_at_hour: 4,
+            unsent_sales: 2,
+            open_exceptions: 1,
+            lanes: vec![
+                (1, wire::LanePresence::Running(vitals())),
+                (2, wire::LanePresence::SwitchedOff),
+                (3, wire::LanePresence::Unreachable),
+            ],
+        }),
     }
 }
 
-fn records() -> Vec<HqRecord> {
-    let promotions = Record::Promotions("schema = 1".to_owned());
-    vec![HqRecord::from_record(&promotions).unwrap()]
-}
-
-fn next() -> HqNextPublication {
-    let publication = HqPublication {
+fn manifest() -> HqManifest {
+    let chunk = HqChunk::pack(&[Record::Promotions("schema = 1".to_owned())]).unwrap();
+    HqManifest {
         number: 7,
         at_ms: 0,
         author: "Ada".to_owned(),
-        records: records(),
-    };
-    HqNextPublication {
-        publication: Some(publication),
+        chunks: vec![
+            HqChunkSource::Inline(chunk),
+            HqChunkSource::Stored(ChunkHash([9; 32])),
+        ],
     }
 }
 
@@ -315,16 +340,10 @@ fn items(milli: i64) -> Vec<ReturnedQuantity> {
 }
 
 /// Returns the golden lines for head office messages.
-fn hq_lines() -> [String; 7] {
+fn hq_lines() -> [String; 6] {
     let ack = HqAck {
         journals: Some(journals()),
         found: [(LANE, HEAD)].into(),
-        published: 7,
-    };
-    let publish = HqPublishRequest {
-        author: "Ada".to_owned(),
-        stores: Some(vec![STORE]),
-        records: records(),
     };
     let receipt = HqReceipt {
         entry: entry(),
@@ -347,8 +366,7 @@ fn hq_lines() -> [String; 7] {
     [
         golden_line("HqBatch", &batch()),
         golden_line("HqAck", &ack),
-        golden_line("HqPublish", &publish),
-        golden_line("HqNext", &next()),
+        golden_line("HqManifest", &manifest()),
         golden_line("HqFound", &found),
         golden_line("HoldReturn", &hold),
         golden_line("ReturnHeld", &held),
@@ -501,9 +519,14 @@ mod later {
 
     #[derive(Serialize)]
     pub struct HqAck {
-        pub published: u64,
+        pub found: wire::Heads,
         pub load_percent: u8,
         pub notices: Vec<String>,
+    }
+
+    #[derive(Serialize)]
+    pub enum Section {
+        Record(serde_bytes::ByteBuf),
     }
 
     #[derive(Serialize)]
@@ -527,14 +550,14 @@ mod later {
 #[test]
 fn ignores_fields_from_a_later_release() {
     let bytes = encode(&later::HqAck {
-        published: 5,
+        found: [(LANE, HEAD)].into(),
         load_percent: 80,
         notices: vec!["closed on Sunday".to_owned()],
     });
     assert_eq!(
         decode(&bytes.unwrap()),
         Ok(HqAck {
-            published: 5,
+            found: [(LANE, HEAD)].into(),
             ..HqAck::default()
         })
     );
@@ -542,15 +565,19 @@ fn ignores_fields_from_a_later_release() {
 
 #[test]
 fn an_unknown_record_does_not_affect_the_others() {
-    let later = HqRecord(encode(&later::Record::Weather("rain".to_owned())).unwrap());
-    let mut message = next();
-    if let Some(publication) = &mut message.publication {
-        publication.records.push(later);
-    }
-    let read: HqNextPublication = decode(&encode(&message).unwrap()).unwrap();
-    let records = read.publication.unwrap().records;
-    let readable: Vec<bool> = records.iter().map(|r| r.to_record().is_ok()).collect();
-    assert_eq!(readable, [true, false]);
+    let sections = [
+        encode(&later::Record::Weather("rain".to_owned())),
+        encode(&Record::Promotions("schema = 1".to_owned())),
+    ];
+    let sections = Vec::from(sections.map(|bytes| later::Section::Record(bytes.unwrap().into())));
+    let publication = HqPublication {
+        number: 7,
+        at_ms: 0,
+        author: "Ada".to_owned(),
+        chunks: vec![HqChunk(encode(&sections).unwrap())],
+    };
+    let readable = Vec::from_iter(publication.records().iter().map(Result::is_ok));
+    assert_eq!(readable, [false, true]);
 }
 
 #[test]

@@ -36,14 +36,14 @@ pub(super) type CellTexts = BTreeMap<Cow<'static, str>, String>;
 /// cleared.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RowPatch {
-    pub(super) kind: ImportKind,
+    pub kind: ImportKind,
     /// The 1-based line number in the file.
-    pub(super) row: u64,
-    pub(super) currency: Currency,
+    pub row: u64,
+    pub currency: Currency,
     /// Whether the row was exported by another system.
-    pub(super) is_foreign: bool,
+    pub is_foreign: bool,
     /// The cell values by field. PINs are already hashed.
-    pub(super) cells: CellTexts,
+    pub cells: BTreeMap<Cow<'static, str>, String>,
 }
 
 impl RowPatch {
@@ -53,7 +53,7 @@ impl RowPatch {
     }
 
     /// Returns a field's value, or an empty string if the row lacks the field.
-    pub(super) fn get(&self, field: &str) -> &str {
+    pub fn get(&self, field: &str) -> &str {
         // A row has few fields and most names differ in length, so a linear scan is faster than a tree
         // lookup.
         let cell = self.cells.iter().find(|(name, _)| *name == field);

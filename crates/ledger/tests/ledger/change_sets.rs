@@ -475,3 +475,17 @@ fn a_change_of_currency_cannot_be_scheduled() {
     assert!(refusal.contains("cannot be scheduled"), "{refusal}");
     store.edit(10, edit()).unwrap();
 }
+
+#[test]
+fn a_field_that_one_published_record_states_is_not_written_in_the_others() {
+    let [mut a, mut b, _] = lanes(vec![priced("milk", 100), priced("tea", 100)]);
+    b.change(10, vec![priced("milk", 150), priced("tea", 150)]);
+    let mut edit = publication(1, 20, Vec::new());
+    for (id, field) in [("milk", "description"), ("tea", "price")] {
+        let stated = std::sync::Arc::new([field.to_owned()].into());
+        edit.push_with_stated(priced(id, 100), &stated);
+    }
+    a.edit(20, edit).unwrap();
+    merge(&mut a, &mut b);
+    assert_eq!((price(&a, "milk"), price(&a, "tea")), (150, 100));
+}

@@ -137,6 +137,11 @@ fn settle(number: u64) -> Proposal {
     }
 }
 
+pub fn enrollment(revision: u32, host: &str) -> ledger::StoreEnrollment {
+    let address = format!("https://{host}.example/");
+    ledger::StoreEnrollment { revision, address }
+}
+
 /// Returns a store that started with the lanes `abc`, and has made every kind of decision that needs no epoch.
 pub fn store_with_decisions() -> TestStore {
     let mut store = TestStore::with_lanes("abc");
@@ -154,6 +159,7 @@ pub fn store_with_decisions() -> TestStore {
         transfer(Some(500)),
         transfer(None),
         transfer(Some(700)),
+        Proposal::Enroll(enrollment(1, "a")),
     ] {
         let outcome = store.apply(&command);
         assert!(!matches!(outcome, Outcome::Refused { .. }), "{outcome:?}");
@@ -343,5 +349,28 @@ fn a_missing_lane_stays_missing_in_later_epochs() {
         founder.finish_replay(&[a.entries, b.entries].concat());
         assert_eq!(founder.missing(), lanes("c"));
         assert_eq!(founder.view().open_exception_count().unwrap(), 1);
+    }
+}
+
+#[test]
+fn head_offices_latest_address_survives_a_new_epoch() {
+    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::for_lane('b'));
+    let mut founder = store.clone();
+    let enroll = |revision, host| Proposal::Enroll(enrollment(revision, host));
+    for command in [enroll(1, "z"), enroll(2, "b"), enroll(2, "b")] {
+        assert_eq!(store.apply(&command), Outcome::Done);
+    }
+    for outdated in [enroll(1, "z"), enroll(2, "c")] {
+        assert_refused(&store.apply(&outdated), "another register");
+    }
+    store.journal_decisions(&mut journal);
+    // A second leader journals the first address again, after the second.
+    let repeated = Fact::Decided(ledger::Decision::Enrolled(enrollment(1, "z")));
+    store.ingest_fact(&mut journal, repeated);
+
+    founder.begin_epoch(without("b"));
+    founder.finish_replay(&journal.entries);
+    for state in [store, founder] {
+        assert_eq!(state.view().enrollment().unwrap(), Some(enrollment(2, "b")));
     }
 }

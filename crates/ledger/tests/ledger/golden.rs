@@ -92,6 +92,7 @@ fn all_commands() -> Vec<Proposal> {
     ]);
     commands.extend(reservation_commands());
     commands.extend(epoch_commands());
+    commands.push(Proposal::Enroll(crate::epochs::enrollment(1, "a")));
     commands
 }
 
