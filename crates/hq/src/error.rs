@@ -3,7 +3,7 @@
 use ledger::{LaneId, StoreId};
 use storage::StorageError;
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub enum HqError {
     #[error(transparent)]
     Storage(#[from] StorageError),
@@ -19,6 +19,33 @@ pub enum HqError {
     UnknownStore(StoreId),
     #[error("store {store} has no lane {lane}: check the id")]
     UnknownLane { store: StoreId, lane: LaneId },
+    /// The request is malformed.
+    #[error("{0}")]
+    Invalid(String),
+    /// The caller's credentials are missing, wrong or expired.
+    #[error("{0}")]
+    Unauthenticated(String),
+    /// The caller is known, but may not do this.
+    #[error("{0}")]
+    Forbidden(String),
+    #[error("{0}")]
+    NotFound(String),
+    /// The request contradicts head office's current state.
+    #[error("{0}")]
+    Conflict(String),
+    /// A temporary failure, such as a lost database connection. A write may or may not have taken effect.
+    #[error("{0}")]
+    Unavailable(String),
+    /// The database rolled back the transaction because it collided with another one.
+    #[error("the database is busy ({0}): nothing was changed, so try again")]
+    Contended(String),
+    #[error("a database operation failed: {0}. Check the database's log")]
+    Database(String),
+    #[error(
+        "the database has schema version {found}, but this release supports only up to {known}: \
+         nothing was changed. Install the latest release"
+    )]
+    NewerSchema { found: usize, known: usize },
     #[error("head office is shutting down: try again in a moment")]
     Closed,
 }

@@ -5,29 +5,67 @@
 //! gaps. If a journal forks, one branch counts and the others are kept as evidence. An entry that belongs to
 //! no branch is quarantined with a reason. Neither blocks other lanes. Head office never modifies an entry.
 //!
-//! In the other direction, head office publishes reference data as a numbered list. Each publication targets
-//! all stores or specific ones. To request the next publication, a store sends the number of the last one
-//! that it applied. That number is all that head office knows about the store's reference data.
+//! In the other direction, head office publishes reference data to the chain, a region or a store. It keeps
+//! the current value of each field, and a numbered list of changes that stores apply in order.
 //!
 //! Items sold in one store can be returned in another. Head office serves the receipt and reserves the items
 //! for one return at a time, so that two stores cannot both refund them.
 //!
-//! `HqStore` abstracts the database, and the server (`hq-http`) depends only on that trait.
+//! [`HeadOffice`] implements all of this once, in SQL that runs on both SQLite and PostgreSQL (see [`sql`]).
 
+mod access;
 mod as_hex;
+pub mod audit;
+mod copies;
+mod enrollment;
 mod error;
+mod feeds;
+mod health;
+mod ingest;
+mod journals;
+mod keyring;
+mod migrations;
+mod office;
 mod offline;
+mod operators;
+mod paging;
+mod publishing;
+mod segments;
+mod sharing;
+mod signals;
+pub mod sql;
 mod sqlite;
-mod store;
+mod tables;
+mod workers;
 
+pub use access::{AccessScope, HqToken, HqTokenRequest, IssuedHqToken};
+pub use audit::AuditRecord;
+pub use copies::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};
+pub use enrollment::{EnrollmentOffer, LaneKeySummary, OwnCertificate, hash_enrollment_secret};
 pub use error::HqError;
-pub use offline::OfflineHq;
-pub use sqlite::{OpenedStore, SqliteStore};
-pub use store::{
-    EntryPage, ForkSummary, HqStore, LaneSummary, PAGE_ENTRIES_MAX, PUBLICATIONS_LISTED_MAX,
-    PublicationProgress, PublicationSummary, Publications, QuarantinedEntry, StoreSummary,
-    StoredEntry, TotalRow, TotalsFilter,
+pub use feeds::{Feed, FeedCursor, FeedPage};
+pub use health::{
+    ALERT_CHECK_INTERVAL, AlertCause, AlertChannel, AlertDelivery, AlertDestination, AlertNotice,
+    ChainAlert, Completeness, DayFinding, DayFindingKind, DayVerdict, DaysQuery,
+    DestinationSummary, LaneContactState, LaneHealth, NoticeBody, StoreCondition,
+    StoreHealthSummary, StoreOutage,
 };
-
-/// The name of the text file that holds the access token. It is in head office's data directory.
-pub const TOKEN_FILE: &str = "hq-token";
+pub use ingest::PreparedBatch;
+pub use journals::{
+    EntryPage, ForkSummary, LaneSummary, PAGE_ENTRIES_MAX, QuarantinedEntry, StoreListing,
+    StoreSummary, StoredEntry, TotalRow, TotalsFilter,
+};
+pub use keyring::KeyStanding;
+pub use migrations::{MIGRATIONS, migrate};
+pub use office::{HeadOffice, HqConnections, HqWorker, HqWorkerHandles, OpenedHq};
+pub use offline::OfflineHq;
+pub use operators::{OperatorAccount, OperatorCredentials, OperatorPassword, OperatorRole};
+pub use paging::{Paged, page_limit};
+pub use publishing::{
+    PUBLICATION_RECORDS_MAX, PUBLICATIONS_LOST_MAX, PreviewFinding, PublicationPreview,
+    PublicationProgress, PublicationPurpose, PublicationSummary, PublishOutcome, PublishRequest,
+    PublishScope, RowOutcome, RowResult, SubmittedKind, SubmittedRows, WithdrawalOutcome,
+};
+pub use sharing::{GIFT_CARD_LOOKUPS_MAX, RECEIPT_LOOKUPS_MAX};
+pub use signals::{RaisedSignals, SeenSignals};
+pub use tables::{SchemaTable, citus_statements, schema_tables};

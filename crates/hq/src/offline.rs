@@ -8,43 +8,48 @@ use std::path::Path;
 use ledger::{LaneId, Seq, StoreId};
 use storage::ReadOnlyDatabase;
 
-use crate::sqlite::{HQ_DATABASE, Reader};
+use crate::journals::{self, StoreListing};
+use crate::migrations::check_version;
+use crate::segments::Branch;
+use crate::sql::Tx;
+use crate::sqlite::{HQ_DATABASE, Sqlite};
 use crate::{EntryPage, HqError, QuarantinedEntry, StoreSummary, TotalRow, TotalsFilter};
 
 /// Head office's database, opened read-only.
 pub struct OfflineHq {
-    database: ReadOnlyDatabase,
+    connection: Sqlite,
 }
 
 impl OfflineHq {
     pub fn open(dir: &Path) -> Result<OfflineHq, HqError> {
         let database = ReadOnlyDatabase::open(dir, &HQ_DATABASE)?;
-        Ok(OfflineHq { database })
+        let connection = Sqlite::Offline(database);
+        check_version(&Tx::new(&connection))?;
+        Ok(OfflineHq { connection })
     }
 
-    fn read<T>(&self, read: impl FnOnce(&Reader<'_>) -> Result<T, HqError>) -> Result<T, HqError> {
-        read(&Reader {
-            connection: self.database.connection(),
-            error: &|error| self.database.classify_error(error),
-        })
+    /// Runs `read` on the snapshot.
+    pub fn read<T>(&self, read: impl FnOnce(&Tx<'_>) -> Result<T, HqError>) -> Result<T, HqError> {
+        read(&Tx::new(&self.connection))
     }
 
     /// Checks every page of the database file.
     pub fn check_integrity(&self) -> Result<(), HqError> {
-        Ok(self.database.check_integrity()?)
+        self.connection.check_integrity()
     }
 
     /// Returns every known store with its lanes and counts, sorted by id.
     pub fn stores(&self) -> Result<Vec<StoreSummary>, HqError> {
-        self.read(|reader| reader.stores())
+        self.read(|tx| journals::stores(tx, &StoreListing::default(), usize::MAX))
     }
 
-    /// Returns totals ordered by store, day and lane.
+    /// Returns totals ordered by store, day and lane id.
     pub fn totals(&self, filter: &TotalsFilter) -> Result<Vec<TotalRow>, HqError> {
-        self.read(|reader| reader.totals(filter))
+        let listing = StoreListing::of(filter.store);
+        self.read(|tx| journals::totals(tx, &listing, filter.from, filter.to, usize::MAX))
     }
 
-    /// Returns a page of a lane's entries starting at `from`, like `HqStore::lane_entries`.
+    /// Returns a page of a lane's entries starting at `from`, like `HeadOffice::lane_entries`.
     pub fn lane_entries(
         &self,
         store: StoreId,
@@ -52,15 +57,14 @@ impl OfflineHq {
         from: Seq,
         limit: usize,
     ) -> Result<EntryPage, HqError> {
-        self.read(|reader| reader.lane_entries(store, lane, from, limit))
+        self.read(|tx| journals::entry_page(tx, Branch::main(store, lane), from, limit))
     }
 
-    /// Returns up to 1,000 quarantined entries, oldest first. If `store` is `None`, entries from all stores
-    /// are included.
+    /// Returns the quarantined entries of one store or of all stores.
     pub fn quarantined_entries(
         &self,
         store: Option<StoreId>,
     ) -> Result<Vec<QuarantinedEntry>, HqError> {
-        self.read(|reader| reader.quarantined_entries(store))
+        self.read(|tx| journals::quarantined(tx, &StoreListing::of(store), usize::MAX))
     }
 }

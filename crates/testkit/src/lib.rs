@@ -6,6 +6,7 @@
 pub mod display;
 pub mod golden;
 pub mod overrides;
+pub mod postgres;
 pub mod scenario;
 pub mod syntax;
 pub mod totals;

@@ -39,17 +39,18 @@ const IMPURE: [&str; 12] = [
 ];
 
 /// Slow-to-build crates, each paired with the only workspace crates that may depend on it.
-const RESTRICTED: [(&str, &[&str]); 9] = [
+const RESTRICTED: [(&str, &[&str]); 10] = [
     ("workspace-hack", &["node", "simulations", "bench"]),
     ("openraft", &["consensus"]),
     ("libp2p", &["mesh"]),
     ("mdns-sd", &["mesh"]),
     ("rusqlite", &["storage", "hq", "simulations"]),
+    ("tokio-postgres", &["hq-postgres"]),
     ("egui-winit", &["ui"]),
     ("axum", &["lane-http", "hq-http"]),
     (
         "reqwest",
-        &["node", "lane-http", "hq-http", "demo", "audit", "adyen"],
+        &["node", "lane-http", "hq-http", "demo", "adyen"],
     ),
     ("getrandom", &["node", "hq-http", "workspace-hack"]),
 ];
@@ -61,7 +62,7 @@ const NOT_SIMULATED: [&str; 5] = ["axum", "libp2p", "mdns-sd", "egui", "reqwest"
 const LEAVES: [&str; 3] = ["ui", "demo", "audit"];
 
 /// The workspace crates that each adapter may depend on.
-const MAY_USE: [(&str, &[&str]); 11] = [
+const MAY_USE: [(&str, &[&str]); 12] = [
     ("providers", &[]),
     ("api", &["money", "catalog", "model"]),
     ("devices", &["money", "i18n", "catalog", "model"]),
@@ -71,6 +72,7 @@ const MAY_USE: [(&str, &[&str]); 11] = [
     (
         "hq",
         &[
+            "promotions",
             "money",
             "catalog",
             "model",
@@ -83,6 +85,8 @@ const MAY_USE: [(&str, &[&str]); 11] = [
     (
         "hq-http",
         &[
+            "money",
+            "catalog",
             "model",
             "ledger",
             "wire",
@@ -90,8 +94,10 @@ const MAY_USE: [(&str, &[&str]); 11] = [
             "storage",
             "sync",
             "hq",
+            "hq-postgres",
         ],
     ),
+    ("hq-postgres", &["hq"]),
     ("consensus", &["providers", "storage", "wire", "ledger"]),
     (
         "ui",

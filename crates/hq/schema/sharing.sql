@@ -1,0 +1,134 @@
+-- Receipts, balances and coupons that stores share, the witness, and signals.
+
+-- distributed by store
+CREATE TABLE signal (
+    -- A store id, or an asterisk for every store.
+    store BYTEA NOT NULL,
+    raised BIGINT NOT NULL,
+    PRIMARY KEY (store)
+);
+
+-- distributed by store
+CREATE TABLE witness (
+    store BYTEA NOT NULL,
+    -- A ledger::WitnessRecord as CBOR.
+    record BYTEA NOT NULL,
+    PRIMARY KEY (store)
+);
+
+-- Rows that exist only to be locked. Each stands for the receipts, balances and coupons that hash to it.
+-- distributed by bucket
+CREATE TABLE name_lock (
+    bucket BIGINT NOT NULL,
+    -- An upsert needs a column outside the key in order to lock a row.
+    unused BIGINT NOT NULL DEFAULT 0,
+    PRIMARY KEY (bucket)
+);
+
+-- Hashes of the names that each store has asked about during the current hour.
+-- distributed by store
+CREATE TABLE lookup (
+    store BYTEA NOT NULL,
+    unix_hour BIGINT NOT NULL,
+    kind TEXT NOT NULL,
+    hash BYTEA NOT NULL,
+    PRIMARY KEY (store, unix_hour, kind, hash)
+);
+
+-- distributed by store
+CREATE TABLE receipt (
+    store BYTEA NOT NULL,
+    -- The receipt number, such as 1-000042.
+    id TEXT NOT NULL,
+    lane BYTEA NOT NULL,
+    seq BIGINT NOT NULL,
+    PRIMARY KEY (store, id)
+);
+
+-- Returns and refunds against each receipt, by the journal entry that made them.
+-- distributed by receipt
+CREATE TABLE returned (
+    -- The receipt's full code, such as 1-000042-K7QF.
+    receipt TEXT NOT NULL,
+    store BYTEA NOT NULL,
+    lane BYTEA NOT NULL,
+    seq BIGINT NOT NULL,
+    -- Distinguishes entries with the same position on different branches of a journal.
+    prev BYTEA NOT NULL,
+    cart BYTEA NOT NULL,
+    -- If set, number and amount refer to a tender, in minor units. Otherwise a line, in thousandths.
+    is_tender BIGINT NOT NULL,
+    number BIGINT NOT NULL,
+    amount BIGINT NOT NULL,
+    PRIMARY KEY (receipt, store, lane, seq, prev, cart, is_tender, number)
+);
+
+-- Receipt lines held for returns in progress.
+-- distributed by receipt
+CREATE TABLE return_hold (
+    receipt TEXT NOT NULL,
+    line BIGINT NOT NULL,
+    store BYTEA NOT NULL,
+    -- The id of the lane that opened the sale, followed by the cart number.
+    cart BYTEA NOT NULL,
+    milli BIGINT NOT NULL,
+    held_ms BIGINT NOT NULL,
+    PRIMARY KEY (receipt, line, store, cart)
+);
+CREATE INDEX return_hold_by_store ON return_hold (store, cart);
+
+-- The total that each store's receipts have added to a gift card or points balance.
+-- distributed by balance
+CREATE TABLE balance_gain (
+    balance TEXT NOT NULL,
+    store BYTEA NOT NULL,
+    gained BIGINT NOT NULL,
+    PRIMARY KEY (balance, store)
+);
+
+-- Customers that a store has merged. Customers with the same family share one points balance in that store.
+-- distributed by store
+CREATE TABLE merged_customer (
+    store BYTEA NOT NULL,
+    customer TEXT NOT NULL,
+    family TEXT NOT NULL,
+    PRIMARY KEY (store, customer)
+);
+CREATE INDEX merged_customer_by_family ON merged_customer (store, family);
+
+-- distributed by balance
+CREATE TABLE transfer (
+    balance TEXT NOT NULL,
+    receiver BYTEA NOT NULL,
+    sender BYTEA NOT NULL,
+    -- When the receiver requested the balance, or 0 once the sender has responded.
+    requested_ms BIGINT NOT NULL,
+    -- Whether any request has called for this transfer. Otherwise it is not offered to the receiver.
+    is_wanted BIGINT NOT NULL,
+    -- Cumulative amounts: reported by the sender, passed on by head office, and confirmed by the receiver.
+    sent BIGINT NOT NULL,
+    released BIGINT NOT NULL,
+    received BIGINT NOT NULL,
+    PRIMARY KEY (balance, receiver, sender)
+);
+CREATE INDEX transfer_to_send ON transfer (sender, requested_ms) WHERE requested_ms > 0;
+CREATE INDEX transfer_to_receive ON transfer (receiver) WHERE sent > received;
+
+-- distributed by code
+CREATE TABLE coupon_hold (
+    code TEXT NOT NULL,
+    store BYTEA NOT NULL,
+    held_ms BIGINT NOT NULL,
+    PRIMARY KEY (code)
+);
+CREATE INDEX coupon_hold_by_store ON coupon_hold (store, held_ms);
+
+-- distributed by code
+CREATE TABLE coupon_use (
+    code TEXT NOT NULL,
+    store BYTEA NOT NULL,
+    receipt TEXT NOT NULL,
+    lane BYTEA NOT NULL,
+    seq BIGINT NOT NULL,
+    PRIMARY KEY (code, store, receipt)
+);

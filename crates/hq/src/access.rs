@@ -1,0 +1,332 @@
+//! Scopes, and the bearer tokens of programs and signed-in operators.
+//!
+//! Only a token's hash is stored. Every token expires, and it is looked up on every request, so revoking it
+//! takes effect at once in every process. A program token never has the `admin` scope, so it cannot outlive
+//! its expiration by creating another.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::str::FromStr;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::sql::{Cbor, SqlRow, Tx, params};
+use crate::{HeadOffice, HqError, Paged, audit};
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+const TOKEN_DAYS_MAX: u32 = 366;
+const NAME_CHARS_MAX: usize = 64;
+
+/// A kind of request that a token may make.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum AccessScope {
+    /// Read stores, totals, health and publications.
+    Read,
+    /// Read journals and feeds, which contain customers' details and gift card numbers.
+    Journals,
+    /// Publish and withdraw changes.
+    Publish,
+    /// Enroll and revoke stores and lanes.
+    Stores,
+    /// Read `/metrics`.
+    Metrics,
+    /// Manage accounts, tokens and alert targets, and read the audit log.
+    Admin,
+}
+
+impl AccessScope {
+    pub const ALL: [AccessScope; 6] = [
+        AccessScope::Read,
+        AccessScope::Journals,
+        AccessScope::Publish,
+        AccessScope::Stores,
+        AccessScope::Metrics,
+        AccessScope::Admin,
+    ];
+}
+
+impl fmt::Display for AccessScope {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
+
+impl FromStr for AccessScope {
+    type Err = serde::de::value::Error;
+
+    fn from_str(text: &str) -> Result<AccessScope, Self::Err> {
+        AccessScope::deserialize(serde::de::value::StrDeserializer::new(text))
+    }
+}
+
+/// A request for a program token.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HqTokenRequest {
+    /// The name of the program, for the audit log.
+    pub name: String,
+    pub scopes: BTreeSet<AccessScope>,
+    /// Limits the token to the stores of one region.
+    pub region: Option<String>,
+    /// The number of days until the token expires, from 1 to 366.
+    pub days: u32,
+}
+
+/// The description of a token, without its secret.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct HqToken {
+    pub id: String,
+    /// The name of the program, or of the account if this is a session.
+    pub name: String,
+    pub is_session: bool,
+    pub scopes: BTreeSet<AccessScope>,
+    /// The region that the token is limited to, or null for the whole chain.
+    pub region: Option<String>,
+    pub created_by: String,
+    pub created_ms: u64,
+    pub expires_ms: u64,
+    pub revoked_ms: Option<u64>,
+}
+
+impl HqToken {
+    /// Returns the name under which the token's changes are audited.
+    pub fn actor(&self) -> String {
+        if self.is_session {
+            format!("user:{}", self.name)
+        } else {
+            format!("token:{}:{}", self.name, self.id)
+        }
+    }
+}
+
+/// A new token. Head office cannot show the secret again.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct IssuedHqToken {
+    /// The value to send as `Authorization: Bearer SECRET`.
+    pub secret: String,
+    pub token: HqToken,
+}
+
+/// A token's secret, and the values that are stored in its place.
+pub(crate) struct Secret {
+    pub(crate) text: String,
+    pub(crate) id: String,
+    hash: blake3::Hash,
+}
+
+impl Secret {
+    /// The prefix lets secret scanners recognize a leaked token.
+    pub(crate) fn generate(random: [u8; 32]) -> Secret {
+        Secret::new(format!("lmhq_{}", hex::encode(random)))
+    }
+
+    fn new(text: String) -> Secret {
+        let hash = blake3::hash(text.as_bytes());
+        let id = hex::encode(&hash.as_bytes()[..8]);
+        Secret { text, id, hash }
+    }
+}
+
+impl HeadOffice {
+    /// Creates a program token from 32 random bytes.
+    pub async fn create_token(
+        &self,
+        actor: &str,
+        request: HqTokenRequest,
+        random: [u8; 32],
+        now_ms: u64,
+    ) -> Result<IssuedHqToken, HqError> {
+        check_name(&request.name)?;
+        check_region(request.region.as_deref())?;
+        if request.scopes.is_empty() || request.scopes.contains(&AccessScope::Admin) {
+            return Err(HqError::Invalid(
+                "a token needs at least one scope, and only operators can have the admin scope"
+                    .to_owned(),
+            ));
+        }
+        if !(1..=TOKEN_DAYS_MAX).contains(&request.days) {
+            let reason = format!("a token must expire after 1 to {TOKEN_DAYS_MAX} days");
+            return Err(HqError::Invalid(reason));
+        }
+        let secret = Secret::generate(random);
+        let token = HqToken {
+            id: secret.id.clone(),
+            name: request.name,
+            is_session: false,
+            scopes: request.scopes,
+            region: request.region,
+            created_by: actor.to_owned(),
+            created_ms: now_ms,
+            expires_ms: now_ms + u64::from(request.days) * DAY_MS,
+            revoked_ms: None,
+        };
+        self.write(move |tx| issue(tx, &secret, token.clone(), "token.create"))
+            .await
+    }
+
+    /// Returns the token with this secret, or `None` if it is unknown, expired or revoked.
+    pub async fn find_token(&self, secret: &str, now_ms: u64) -> Result<Option<HqToken>, HqError> {
+        let secret = Secret::new(secret.to_owned());
+        self.read(move |tx| {
+            tx.query_opt(
+                "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
+                        revoked_ms
+                 FROM api_token WHERE id = $1 AND hash = $2 AND revoked_ms = 0 AND expires_ms > $3",
+                params![secret.id, *secret.hash.as_bytes(), now_ms],
+                read_token,
+            )
+        })
+        .await
+    }
+
+    /// Lists tokens and sessions in the order of their ids.
+    pub async fn tokens(&self, after: String, limit: usize) -> Result<Paged<HqToken>, HqError> {
+        let rows = self.read(move |tx| {
+            tx.query(
+                "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
+                        revoked_ms
+                 FROM api_token WHERE id > $1 ORDER BY id LIMIT $2",
+                params![after, limit + 1],
+                read_token,
+            )
+        });
+        Ok(Paged::from_rows(rows.await?, limit, |last| last.id.clone()))
+    }
+
+    /// Revokes a token or ends a session. Repeating this changes nothing.
+    pub async fn revoke_token(&self, actor: &str, id: String, now_ms: u64) -> Result<(), HqError> {
+        let actor = actor.to_owned();
+        self.write(move |tx| {
+            let found: Option<(String, u64)> = tx.query_opt(
+                "SELECT name, revoked_ms FROM api_token WHERE id = $1 FOR UPDATE",
+                params![id],
+                |row| Ok((row.get(0)?, row.get(1)?)),
+            )?;
+            let (name, revoked_ms) = found.ok_or_else(|| {
+                HqError::NotFound(format!(
+                    "there is no token {id}: see `lanemesh hq token list`"
+                ))
+            })?;
+            if revoked_ms != 0 {
+                return Ok(());
+            }
+            tx.execute(
+                "UPDATE api_token SET revoked_ms = $1 WHERE id = $2",
+                params![now_ms.max(1), id],
+            )?;
+            audit::record(
+                tx,
+                &actor,
+                "token.revoke",
+                &format!("{name} ({id})"),
+                now_ms,
+            )
+        })
+        .await
+    }
+
+    /// Returns a store's region, which is empty if it has none, or `None` if the store is not enrolled.
+    pub async fn region_of_store(&self, store: ledger::StoreId) -> Result<Option<String>, HqError> {
+        self.read(move |tx| {
+            let sql = "SELECT region FROM store WHERE store = $1";
+            tx.query_opt(sql, params![store], |row| row.get(0))
+        })
+        .await
+    }
+
+    /// Checks that the database answers queries.
+    pub async fn check_database(&self) -> Result<(), HqError> {
+        self.read(|tx| tx.query("SELECT id FROM audit_head", params![], |_| Ok(())))
+            .await
+            .map(drop)
+    }
+}
+
+/// Stores a token and audits it as `action`.
+pub(crate) fn issue(
+    tx: &Tx<'_>,
+    secret: &Secret,
+    token: HqToken,
+    action: &str,
+) -> Result<IssuedHqToken, HqError> {
+    tx.execute(
+        "INSERT INTO api_token (id, hash, name, is_session, scopes, region, created_by, created_ms,
+                                expires_ms, revoked_ms)
+         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, 0)",
+        params![
+            token.id,
+            *secret.hash.as_bytes(),
+            token.name,
+            token.is_session,
+            Cbor(&token.scopes),
+            token.region.clone().unwrap_or_default(),
+            token.created_by,
+            token.created_ms,
+            token.expires_ms
+        ],
+    )?;
+    let scopes: Vec<String> = token.scopes.iter().map(ToString::to_string).collect();
+    let detail = format!(
+        "{} ({}) with {} for {}",
+        token.name,
+        token.id,
+        scopes.join(", "),
+        token.region.as_deref().unwrap_or("the chain")
+    );
+    audit::record(tx, &token.created_by, action, &detail, token.created_ms)?;
+    Ok(IssuedHqToken {
+        secret: secret.text.clone(),
+        token,
+    })
+}
+
+fn read_token(row: &SqlRow) -> Result<HqToken, HqError> {
+    let Cbor(scopes) = row.get(3)?;
+    let revoked_ms: u64 = row.get(8)?;
+    Ok(HqToken {
+        id: row.get(0)?,
+        name: row.get(1)?,
+        is_session: row.get(2)?,
+        scopes,
+        region: optional_region(row.get(4)?),
+        created_by: row.get(5)?,
+        created_ms: row.get(6)?,
+        expires_ms: row.get(7)?,
+        revoked_ms: (revoked_ms != 0).then_some(revoked_ms),
+    })
+}
+
+/// Converts a stored region, in which an empty string means the whole chain.
+pub(crate) fn optional_region(stored: String) -> Option<String> {
+    (!stored.is_empty()).then_some(stored)
+}
+
+/// Checks the name of an account or a token. The alphabet keeps names unambiguous in the audit log and in URLs.
+pub(crate) fn check_name(name: &str) -> Result<(), HqError> {
+    let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "._-@".contains(c);
+    let starts_well = name.starts_with(|c: char| c.is_ascii_alphanumeric());
+    if starts_well && name.len() <= NAME_CHARS_MAX && name.chars().all(is_allowed) {
+        return Ok(());
+    }
+    Err(HqError::Invalid(format!(
+        "a name must start with a letter or digit, and have at most {NAME_CHARS_MAX} lowercase \
+         letters, digits and the characters . _ - @"
+    )))
+}
+
+/// Rejects an empty region in particular, because it would be stored as access to the whole chain.
+pub(crate) fn check_region(region: Option<&str>) -> Result<(), HqError> {
+    let is_valid = |region: &str| {
+        (1..=NAME_CHARS_MAX).contains(&region.chars().count()) && !region.contains(char::is_control)
+    };
+    if region.is_none_or(is_valid) {
+        return Ok(());
+    }
+    Err(HqError::Invalid(format!(
+        "a region must have 1 to {NAME_CHARS_MAX} characters: omit it for the whole chain"
+    )))
+}

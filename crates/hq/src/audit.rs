@@ -1,0 +1,66 @@
+//! The audit log of changes made by operators and programs.
+//!
+//! A record is written in the transaction that makes the change, so neither exists without the other. Records
+//! are numbered under a row lock, so the numbers have no gaps and a reader never skips a late commit.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::sql::{Tx, params};
+use crate::{HeadOffice, HqError, Paged};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AuditRecord {
+    pub number: u64,
+    /// The time of the change in Unix milliseconds.
+    pub at_ms: u64,
+    /// The author, such as `user:ada`, `token:erp:ID` or `admin-token`.
+    pub actor: String,
+    pub action: String,
+    pub detail: String,
+}
+
+/// Appends a record. `detail` must not contain secrets.
+pub fn record(
+    tx: &Tx<'_>,
+    actor: &str,
+    action: &str,
+    detail: &str,
+    now_ms: u64,
+) -> Result<(), HqError> {
+    tx.execute(
+        "INSERT INTO audit_head (id, number) VALUES (1, 1)
+         ON CONFLICT (id) DO UPDATE SET number = audit_head.number + 1",
+        params![],
+    )?;
+    let number: u64 = tx.query_one("SELECT number FROM audit_head", params![], |row| row.get(0))?;
+    tx.execute(
+        "INSERT INTO audit (number, at_ms, actor, action, detail) VALUES ($1, $2, $3, $4, $5)",
+        params![number, now_ms, actor, action, detail],
+    )?;
+    Ok(())
+}
+
+impl HeadOffice {
+    /// Returns up to `limit` records that follow the record numbered `after`, oldest first.
+    pub async fn audit_log(&self, after: u64, limit: usize) -> Result<Paged<AuditRecord>, HqError> {
+        let rows = self.read(move |tx| {
+            tx.query(
+                "SELECT number, at_ms, actor, action, detail FROM audit
+                 WHERE number > $1 ORDER BY number LIMIT $2",
+                params![after, limit + 1],
+                |row| {
+                    Ok(AuditRecord {
+                        number: row.get(0)?,
+                        at_ms: row.get(1)?,
+                        actor: row.get(2)?,
+                        action: row.get(3)?,
+                        detail: row.get(4)?,
+                    })
+                },
+            )
+        });
+        let cursor = |last: &AuditRecord| last.number.to_string();
+        Ok(Paged::from_rows(rows.await?, limit, cursor))
+    }
+}

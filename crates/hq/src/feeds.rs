@@ -1,0 +1,307 @@
+//! Cursor feeds, which let a program read every receipt, stock movement, customer change or exception.
+//!
+//! An upload only appends to its own store's queue, so it takes no lock that other stores need. Before a
+//! feed is read, the committed queue rows are given consecutive positions under a row lock, in 16 shards.
+//!
+//! Invariant: a position is visible only if all lower positions of its shard are. A reader therefore never
+//! skips an upload that commits late.
+
+mod lines;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::str::FromStr;
+
+use ledger::{LaneId, Seq, StoreId};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::ingest::NewEntry;
+use crate::sql::{Cbor, Tx, params};
+use crate::{HeadOffice, HqError};
+
+const SHARDS: usize = 16;
+/// The maximum number of items at one position.
+const CHUNK_ITEMS_MAX: usize = 50;
+/// The maximum number of queue rows per shard that get positions in one transaction.
+const ASSIGNED_ROWS_MAX: usize = 64;
+/// The maximum number of positions per shard that one page covers.
+const PAGE_CHUNKS_MAX: usize = 256;
+
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum Feed {
+    Receipts,
+    Stock,
+    Customers,
+    Exceptions,
+}
+
+impl Feed {
+    pub const ALL: [Feed; 4] = [
+        Feed::Receipts,
+        Feed::Stock,
+        Feed::Customers,
+        Feed::Exceptions,
+    ];
+
+    /// Returns the feed's name in URLs.
+    pub fn name(self) -> &'static str {
+        match self {
+            Feed::Receipts => "receipts",
+            Feed::Stock => "stock",
+            Feed::Customers => "customers",
+            Feed::Exceptions => "exceptions",
+        }
+    }
+}
+
+impl FromStr for Feed {
+    type Err = HqError;
+
+    fn from_str(name: &str) -> Result<Feed, HqError> {
+        let feed = Feed::ALL.into_iter().find(|feed| feed.name() == name);
+        feed.ok_or_else(|| {
+            let names = Feed::ALL.map(Feed::name).join(", ");
+            HqError::NotFound(format!("there is no such feed: choose one of {names}"))
+        })
+    }
+}
+
+/// The last position that a reader has seen in each shard of one feed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FeedCursor {
+    feed: Feed,
+    positions: [u64; SHARDS],
+}
+
+impl FeedCursor {
+    /// Parses a cursor of `feed`. Without `text`, returns the start of the feed.
+    pub fn parse(feed: Feed, text: Option<&str>) -> Result<FeedCursor, HqError> {
+        let parse = |text: &str| {
+            let numbers = text
+                .strip_prefix(feed.name())?
+                .strip_prefix('.')?
+                .split('.');
+            let numbers: Option<Vec<u64>> = numbers.map(|number| number.parse().ok()).collect();
+            numbers?.try_into().ok()
+        };
+        let positions = text.map_or(Some([0; SHARDS]), parse).ok_or_else(|| {
+            let reason =
+                "the cursor does not belong to this feed: send the one from the last response";
+            HqError::Invalid(reason.to_owned())
+        })?;
+        Ok(FeedCursor { feed, positions })
+    }
+}
+
+impl fmt::Display for FeedCursor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.feed.name())?;
+        (self.positions.iter()).try_for_each(|position| write!(f, ".{position}"))
+    }
+}
+
+/// A page of a feed.
+#[derive(Clone, Debug)]
+pub struct FeedPage {
+    pub lines: Vec<serde_json::Value>,
+    pub next: FeedCursor,
+    /// Whether the next page can be read right away. If so, this page may still be empty.
+    pub has_more: bool,
+}
+
+/// A reference to a journal entry.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Item(
+    LaneId,
+    Seq,
+    /// The reason, if the item reports that the entry was quarantined.
+    Option<String>,
+);
+
+type Items = BTreeMap<Feed, Vec<Item>>;
+type Positions = BTreeMap<Feed, u64>;
+
+/// Adds newly stored entries to the feeds. The store must be locked.
+pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+    let mut items = Items::new();
+    for entry in entries {
+        for feed in lines::feeds_of(&entry.body.fact) {
+            let item = Item(entry.lane, entry.seq, None);
+            items.entry(*feed).or_default().push(item);
+        }
+    }
+    enqueue(tx, store, &items)
+}
+
+/// Adds a newly quarantined entry to the exceptions feed. The store must be locked.
+pub(crate) fn record_exception(
+    tx: &Tx<'_>,
+    store: StoreId,
+    lane: LaneId,
+    seq: Seq,
+    reason: &str,
+) -> Result<(), HqError> {
+    let item = Item(lane, seq, Some(reason.to_owned()));
+    enqueue(tx, store, &Items::from([(Feed::Exceptions, vec![item])]))
+}
+
+fn enqueue(tx: &Tx<'_>, store: StoreId, items: &Items) -> Result<(), HqError> {
+    if items.is_empty() {
+        return Ok(());
+    }
+    let last = "SELECT coalesce(max(number), 0) FROM feed_pending WHERE store = $1";
+    let last: u64 = tx.query_one(last, params![store], |row| row.get(0))?;
+    let shard = usize::from(store.0[0]) % SHARDS;
+    let sql = "INSERT INTO feed_pending (store, number, shard, items) VALUES ($1, $2, $3, $4)";
+    tx.execute(sql, params![store, last + 1, shard, Cbor(items)])
+        .map(drop)
+}
+
+fn has_pending(tx: &Tx<'_>) -> Result<bool, HqError> {
+    let sql = "SELECT shard FROM feed_pending LIMIT 1";
+    Ok(tx.query_opt(sql, params![], |_| Ok(()))?.is_some())
+}
+
+/// Moves queued items to their positions. Returns whether a shard had more rows than one call handles.
+fn assign_positions(tx: &Tx<'_>) -> Result<bool, HqError> {
+    // Every transaction locks all shards in the same order, so two of them cannot deadlock.
+    let create = "INSERT INTO feed_shard (shard, heads) VALUES ($1, $2) ON CONFLICT DO NOTHING";
+    let shards = (0..SHARDS).map(|shard| params![shard, Cbor(Positions::new())]);
+    tx.execute_each(create, shards.collect())?;
+    let lock = "SELECT heads FROM feed_shard WHERE shard = $1 FOR UPDATE";
+    let shards = (0..SHARDS).map(|shard| params![shard]).collect();
+    let heads: Vec<Cbor<Positions>> = tx.query_each(lock, shards, |row| row.get(0))?;
+    let mut has_more = false;
+    for (shard, Cbor(mut heads)) in heads.into_iter().enumerate() {
+        let sql = "SELECT store, number, items FROM feed_pending WHERE shard = $1
+                   ORDER BY number, store LIMIT $2";
+        let pending: Vec<(StoreId, u64, Cbor<Items>)> =
+            tx.query(sql, params![shard, ASSIGNED_ROWS_MAX], |row| {
+                Ok((row.get(0)?, row.get(1)?, row.get(2)?))
+            })?;
+        if pending.is_empty() {
+            continue;
+        }
+        has_more |= pending.len() == ASSIGNED_ROWS_MAX;
+        let mut chunks = Vec::new();
+        for (store, _, Cbor(items)) in &pending {
+            for (feed, items) in items {
+                let head = heads.entry(*feed).or_default();
+                for chunk in items.chunks(CHUNK_ITEMS_MAX) {
+                    *head += 1;
+                    chunks.push(params![shard, feed.name(), *head, store, Cbor(chunk)]);
+                }
+            }
+        }
+        let columns = ["shard", "feed", "place", "store", "items"];
+        tx.insert_rows("feed_chunk", &columns, chunks)?;
+        let done = (pending.iter()).map(|(store, number, _)| params![store, number]);
+        let sql = "DELETE FROM feed_pending WHERE store = $1 AND number = $2";
+        tx.execute_each(sql, done.collect())?;
+        let sql = "UPDATE feed_shard SET heads = $2 WHERE shard = $1";
+        tx.execute(sql, params![shard, Cbor(heads)])?;
+    }
+    Ok(has_more)
+}
+
+fn heads(tx: &Tx<'_>, feed: Feed) -> Result<[u64; SHARDS], HqError> {
+    let mut heads = [0; SHARDS];
+    tx.query("SELECT shard, heads FROM feed_shard", params![], |row| {
+        let Cbor(positions): Cbor<Positions> = row.get(1)?;
+        if let Some(head) = heads.get_mut(row.get::<usize>(0)?) {
+            *head = positions.get(&feed).copied().unwrap_or(0);
+        }
+        Ok(())
+    })?;
+    Ok(heads)
+}
+
+/// Returns a number that increases whenever the feed grows. Call [`HeadOffice::advance_feeds`] first, or the
+/// latest uploads are not counted.
+pub(crate) fn head(tx: &Tx<'_>, feed: Feed) -> Result<u64, HqError> {
+    Ok(heads(tx, feed)?.iter().sum())
+}
+
+fn is_in_region(tx: &Tx<'_>, store: StoreId, region: Option<&str>) -> Result<bool, HqError> {
+    let Some(region) = region else {
+        return Ok(true);
+    };
+    let sql = "SELECT store FROM store WHERE store = $1 AND region = $2";
+    Ok(tx
+        .query_opt(sql, params![store, region], |_| Ok(()))?
+        .is_some())
+}
+
+fn read_page(
+    tx: &Tx<'_>,
+    mut cursor: FeedCursor,
+    region: Option<&str>,
+    limit: usize,
+) -> Result<FeedPage, HqError> {
+    let (feed, heads) = (cursor.feed, heads(tx, cursor.feed)?);
+    if cursor
+        .positions
+        .iter()
+        .zip(heads)
+        .any(|(at, head)| *at > head)
+    {
+        let reason = "the cursor is beyond the end of the feed, so head office may have been restored \
+                      from a backup: read the feed from the start and skip the lines that you have";
+        return Err(HqError::Conflict(reason.to_owned()));
+    }
+    // The shard that is furthest behind goes first, so that a busy shard cannot starve the others.
+    let mut shards = Vec::from_iter((0..SHARDS).filter(|at| cursor.positions[*at] < heads[*at]));
+    shards.sort_by_key(|at| std::cmp::Reverse(heads[*at] - cursor.positions[*at]));
+    let mut lines = Vec::new();
+    for shard in shards {
+        if lines.len() >= limit {
+            break;
+        }
+        let sql = "SELECT place, store, items FROM feed_chunk
+                   WHERE shard = $1 AND feed = $2 AND place > $3 ORDER BY place LIMIT $4";
+        let from = params![shard, feed.name(), cursor.positions[shard], PAGE_CHUNKS_MAX];
+        let chunks: Vec<(u64, StoreId, Cbor<Vec<Item>>)> =
+            tx.query(sql, from, |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))?;
+        for (position, store, Cbor(items)) in chunks {
+            if lines.len() >= limit {
+                break;
+            }
+            if is_in_region(tx, store, region)? {
+                lines.extend(lines::render(tx, feed, store, &items)?);
+            }
+            cursor.positions[shard] = position;
+        }
+    }
+    Ok(FeedPage {
+        lines,
+        next: cursor,
+        has_more: cursor.positions != heads,
+    })
+}
+
+impl HeadOffice {
+    /// Assigns positions to queued items. Returns whether some are left.
+    pub(crate) async fn advance_feeds(&self) -> Result<bool, HqError> {
+        Ok(self.read(has_pending).await? && self.write(assign_positions).await?)
+    }
+
+    /// Returns the lines after `cursor`, for the stores in `region` or else for all stores. A page ends at
+    /// the first position that brings it to `limit` lines, so it can be up to 49 lines longer.
+    pub async fn read_feed(
+        &self,
+        cursor: FeedCursor,
+        region: Option<&str>,
+        limit: usize,
+    ) -> Result<FeedPage, HqError> {
+        let has_pending = self.advance_feeds().await?;
+        let region = region.map(str::to_owned);
+        let read = move |tx: &Tx<'_>| read_page(tx, cursor, region.as_deref(), limit.max(1));
+        let mut page = self.read(read).await?;
+        page.has_more |= has_pending;
+        Ok(page)
+    }
+}

@@ -1,0 +1,101 @@
+//! Selects the journal entries of each feed and renders them as JSON.
+//!
+//! Only the events that are listed here can appear in a feed. Change sets, which hold PIN hashes, never do.
+
+use std::collections::BTreeMap;
+
+use ledger::{Entry, Fact, LaneId, Seq, StoreId};
+use model::{CartEvent, DrawerEvent, Event, MaskCodes, SaleEvent, SessionEvent};
+use serde_json::{Value, json};
+
+use super::{Feed, Item};
+use crate::sql::Tx;
+use crate::{HqError, PAGE_ENTRIES_MAX, journals};
+
+pub(super) fn feeds_of(fact: &Fact) -> &'static [Feed] {
+    let Fact::Register { event, .. } = fact else {
+        return &[];
+    };
+    match event {
+        Event::Sale(SaleEvent::Completed { .. }) => &[Feed::Receipts, Feed::Stock],
+        Event::Stock(_) => &[Feed::Stock],
+        Event::Customer(_) => &[Feed::Customers],
+        Event::Sale(SaleEvent::CartVoided { .. })
+        | Event::Cart(
+            CartEvent::PriceOverridden { .. }
+            | CartEvent::TaxOverridden { .. }
+            | CartEvent::RefundMethodOverridden { .. },
+        )
+        | Event::Drawer(DrawerEvent::NoSale { .. } | DrawerEvent::PrepaymentRefunded { .. })
+        | Event::Session(SessionEvent::PinRecovered { .. }) => &[Feed::Exceptions],
+        _ => &[],
+    }
+}
+
+pub(super) fn render(
+    tx: &Tx<'_>,
+    feed: Feed,
+    store: StoreId,
+    items: &[Item],
+) -> Result<Vec<Value>, HqError> {
+    // The entries that were last read from each journal. Neighboring items usually share a segment.
+    let mut loaded: BTreeMap<LaneId, Vec<Entry>> = BTreeMap::new();
+    let mut lines = Vec::new();
+    for Item(lane, seq, quarantined) in items {
+        if let Some(reason) = quarantined {
+            lines.push(json!({ "store": store, "lane": lane, "seq": seq, "quarantined": reason }));
+            continue;
+        }
+        let entries = loaded.entry(*lane).or_default();
+        if !entries.iter().any(|entry| entry.seq == *seq) {
+            *entries = journals::entries(tx, store, *lane, *seq, span(items, *lane, *seq))?;
+        }
+        let entry = entries.iter().find(|entry| entry.seq == *seq);
+        lines.extend(entry.and_then(|entry| line(feed, store, entry)));
+    }
+    Ok(lines)
+}
+
+/// Returns how many entries to read from `from` on in order to cover the lane's items.
+fn span(items: &[Item], lane: LaneId, from: Seq) -> usize {
+    let own = items.iter().filter(|Item(of, ..)| *of == lane);
+    let last = own.map(|Item(_, seq, _)| *seq).fold(from, Seq::max);
+    usize::try_from(last - from).map_or(PAGE_ENTRIES_MAX, |gap| gap.min(PAGE_ENTRIES_MAX - 1) + 1)
+}
+
+/// Returns `None` if the entry has nothing for this feed, for example because a fork has replaced it.
+fn line(feed: Feed, store: StoreId, entry: &Entry) -> Option<Value> {
+    let body = entry.body().ok()?;
+    let is_listed = feeds_of(&body.fact).contains(&feed);
+    let event = match body.fact {
+        Fact::Register { event, .. } if is_listed => event.masked(),
+        _ => return None,
+    };
+    let mut line = json!({
+        "store": store,
+        "lane": entry.lane,
+        "seq": entry.seq,
+        "hash": hex::encode(entry.hash().0),
+        "at_ms": body.hlc.wall_ms,
+    });
+    if feed == Feed::Stock {
+        let moves = event.stock_moves().into_iter().map(|moved| {
+            let limit = if moved.milli < 0 { i64::MIN } else { i64::MAX };
+            let milli = i64::try_from(moved.milli).unwrap_or(limit);
+            json!({ "item": moved.item, "lot": moved.lot, "milli": milli })
+        });
+        let moves = Vec::from_iter(moves);
+        if moves.is_empty() {
+            return None;
+        }
+        line["moves"] = moves.into();
+    }
+    match &event {
+        Event::Sale(SaleEvent::Completed { receipt, .. }) if feed == Feed::Stock => {
+            line["receipt_id"] = json!(receipt.id);
+        }
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => line["receipt"] = json!(receipt),
+        event => line["event"] = json!(event),
+    }
+    Some(line)
+}

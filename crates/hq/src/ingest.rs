@@ -1,0 +1,538 @@
+//! Ingests batches. Each entry is stored in its journal or on a fork, quarantined, or skipped because it is a
+//! duplicate or follows a gap.
+//!
+//! The batches of a group share their statements. Unless a batch overlaps stored entries or something is
+//! wrong with it, this module's round trips to the database do not depend on the size of the group.
+
+mod forks;
+mod prepare;
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use ledger::{DayTotal, Entry, Head, LaneId, StoreId};
+use model::BusinessDay;
+use wire::{Heads, HqAck, HqBatch, HqJournal, HqJournals, journals_digest};
+
+use crate::segments::{self, Branch, Segment};
+use crate::sql::{Cbor, SqlValue, Tx, params};
+use crate::{HeadOffice, HqError, feeds, health, sharing};
+
+pub(crate) use forks::StoredFork;
+pub(crate) use prepare::NewEntry;
+pub use prepare::PreparedBatch;
+use prepare::{PreparedEntries, Run, receipt};
+
+/// The maximum number of journals in one store. It keeps the list of heads within the size of a message.
+const JOURNALS_MAX: usize = 4_096;
+/// The length at which the name of a store or lane is cut, in characters.
+const NAME_CHARS_MAX: usize = 200;
+
+impl HeadOffice {
+    /// Atomically ingests a batch and returns the head of each of the store's journals. All entries up to
+    /// those heads are durable.
+    ///
+    /// Entries that would leave a gap in their journal are ignored. `now_ms` is head office's wall-clock time
+    /// in Unix milliseconds.
+    ///
+    /// Fails with [`HqError::BadBatch`] if the entries cannot be unpacked, and with [`HqError::UnknownStore`]
+    /// if the store has not enrolled.
+    pub async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck, HqError> {
+        self.ingest_prepared(PreparedBatch::new(batch)?, now_ms)
+            .await
+    }
+
+    /// Like [`HeadOffice::ingest`], for a batch that the caller has prepared.
+    pub async fn ingest_prepared(
+        &self,
+        batch: PreparedBatch,
+        now_ms: u64,
+    ) -> Result<HqAck, HqError> {
+        self.queues.upload(Upload { batch, now_ms }).await
+    }
+}
+
+/// A batch, and the time at which it arrived.
+pub(crate) struct Upload {
+    pub batch: PreparedBatch,
+    pub now_ms: u64,
+}
+
+impl Upload {
+    fn store(&self) -> StoreId {
+        self.batch.header.store
+    }
+}
+
+/// Ingests a group of batches, and returns the response to each. A batch that is refused stores no entries.
+pub(crate) fn ingest_group(
+    tx: &Tx<'_>,
+    uploads: &[&Upload],
+) -> Result<Vec<Result<HqAck, HqError>>, HqError> {
+    if uploads.is_empty() {
+        return Ok(Vec::new());
+    }
+    // Every process takes its locks in the order of the store ids, so that groups do not deadlock.
+    let mut sorted = Vec::from_iter(uploads.iter().copied().enumerate());
+    sorted.sort_by_key(|(_, upload)| upload.store());
+    let mut ingestion = Ingestion::lock(tx, uploads.iter().map(|upload| upload.store()).collect())?;
+    let (mut responses, mut admitted) = (vec![Ok(HqAck::default()); uploads.len()], Vec::new());
+    for (index, upload) in sorted {
+        match ingestion.admit(&upload.batch) {
+            Ok(()) => {
+                ingestion.record_contact(upload)?;
+                let placed = ingestion.place(upload.store(), &upload.batch.entries, upload.now_ms);
+                admitted.push((index, upload, placed?));
+            }
+            Err(error) => responses[index] = Err(error),
+        }
+    }
+    ingestion.save_contacts()?;
+    // The hooks read journals, so they must see every entry of the group.
+    ingestion.save_journals()?;
+    let batches = admitted.iter();
+    ingestion.load_totals(batches.map(|(_, upload, _)| (upload.store(), &upload.batch.entries)))?;
+    for (_, upload, placed) in &mut admitted {
+        ingestion.complete(upload, placed)?;
+    }
+    ingestion.save_journals()?;
+    ingestion.save_totals()?;
+    for (index, upload, placed) in admitted {
+        let journals = ingestion.heads(upload.store());
+        let is_expected = upload.batch.header.expected == Some(journals_digest(&journals));
+        responses[index] = Ok(HqAck {
+            journals: (!is_expected).then_some(journals),
+            found: placed.found,
+        });
+    }
+    Ok(responses)
+}
+
+/// A row of the `lane` table, after the entries processed so far.
+struct Journal {
+    main: Branch,
+    number: u32,
+    name: String,
+    head: Head,
+    forks: Vec<StoredFork>,
+    forked_ms: u64,
+    quarantined: u64,
+    /// Whether the row must be saved.
+    is_changed: bool,
+}
+
+/// What became of a batch's entries.
+#[derive(Default)]
+struct Placed {
+    /// For each run, the index from which its entries were added to the main branch.
+    new_from: Vec<usize>,
+    /// See [`HqAck::found`].
+    found: Heads,
+}
+
+impl Placed {
+    fn note_found(&mut self, lane: LaneId, head: Head) {
+        let found = self.found.entry(lane).or_default();
+        *found = std::cmp::max_by_key(*found, head, |head| head.next_seq);
+    }
+}
+
+struct LockedStore {
+    is_revoked: bool,
+    last_seen_ms: u64,
+}
+
+type TotalKey = (StoreId, BusinessDay, LaneId);
+
+/// The rows of the stores that a group has locked.
+struct Ingestion<'a> {
+    tx: &'a Tx<'a>,
+    stores: BTreeMap<StoreId, LockedStore>,
+    unsaved_contacts: Vec<Vec<SqlValue>>,
+    journals: BTreeMap<(StoreId, LaneId), Journal>,
+    unsaved_segments: Vec<Vec<SqlValue>>,
+    /// The totals loaded so far. `None` means that the day has no receipts.
+    totals: BTreeMap<TotalKey, Option<DayTotal>>,
+    changed_totals: BTreeSet<TotalKey>,
+}
+
+fn shorten(name: &str) -> String {
+    name.chars().take(NAME_CHARS_MAX).collect()
+}
+
+impl<'a> Ingestion<'a> {
+    /// Locks the stores and loads their journals.
+    fn lock(tx: &'a Tx<'a>, stores: BTreeSet<StoreId>) -> Result<Ingestion<'a>, HqError> {
+        let keys = Vec::from_iter(stores.iter().map(|store| params![store]));
+        let stores = tx.query_each(
+            "SELECT store, revoked_ms, last_seen_ms FROM store WHERE store = $1 FOR UPDATE",
+            keys.clone(),
+            |row| {
+                let store = LockedStore {
+                    is_revoked: row.get(1)?,
+                    last_seen_ms: row.get(2)?,
+                };
+                Ok((row.get::<StoreId>(0)?, store))
+            },
+        )?;
+        let journals = tx.query_each(
+            "SELECT store, lane, number, name, next_seq, hash, forks, quarantined, forked_ms
+             FROM lane WHERE store = $1",
+            keys,
+            |row| {
+                let (store, lane) = (row.get(0)?, row.get(1)?);
+                let (next_seq, hash) = (row.get(4)?, row.get(5)?);
+                let forks: Option<Cbor<_>> = row.get(6)?;
+                let journal = Journal {
+                    main: Branch::main(store, lane),
+                    number: row.get(2)?,
+                    name: row.get(3)?,
+                    head: Head { next_seq, hash },
+                    forks: forks.map_or_else(Vec::new, |forks| forks.0),
+                    quarantined: row.get(7)?,
+                    forked_ms: row.get(8)?,
+                    is_changed: false,
+                };
+                Ok(((store, lane), journal))
+            },
+        )?;
+        Ok(Ingestion {
+            tx,
+            stores: BTreeMap::from_iter(stores),
+            unsaved_contacts: Vec::new(),
+            journals: BTreeMap::from_iter(journals),
+            unsaved_segments: Vec::new(),
+            totals: BTreeMap::new(),
+            changed_totals: BTreeSet::new(),
+        })
+    }
+
+    fn journals_of(&self, store: StoreId) -> impl Iterator<Item = &Journal> {
+        let all = (store, LaneId([0; 16]))..=(store, LaneId([u8::MAX; 16]));
+        self.journals.range(all).map(|(_, journal)| journal)
+    }
+
+    fn journal(&mut self, store: StoreId, lane: LaneId) -> &mut Journal {
+        self.journals
+            .entry((store, lane))
+            .or_insert_with(|| Journal {
+                main: Branch::main(store, lane),
+                number: 0,
+                name: String::new(),
+                head: Head::default(),
+                forks: Vec::new(),
+                forked_ms: 0,
+                quarantined: 0,
+                is_changed: true,
+            })
+    }
+
+    /// Checks that the store may upload the batch, and records the names of its lanes.
+    fn admit(&mut self, batch: &PreparedBatch) -> Result<(), HqError> {
+        let store = batch.header.store;
+        let locked = self.stores.get(&store);
+        if locked.ok_or(HqError::UnknownStore(store))?.is_revoked {
+            return Err(HqError::Forbidden(format!(
+                "store {store} has been revoked, so nothing was stored: enroll it again with a new code"
+            )));
+        }
+        let roster = batch.header.roster.iter().flat_map(|roster| &roster.lanes);
+        let mut lanes = BTreeSet::from_iter(self.journals_of(store).map(|known| known.main.lane));
+        lanes.extend(roster.clone().map(|lane| lane.lane));
+        lanes.extend(batch.entries.runs.iter().map(|run| run.lane));
+        if lanes.len() > JOURNALS_MAX {
+            let reason = format!("a store can have at most {JOURNALS_MAX} journals");
+            return Err(HqError::BadBatch(reason));
+        }
+        for lane in roster {
+            let (journal, name) = (self.journal(store, lane.lane), shorten(&lane.name));
+            journal.is_changed |= (journal.number, &journal.name) != (lane.number, &name);
+            (journal.number, journal.name) = (lane.number, name);
+        }
+        Ok(())
+    }
+
+    /// Records that a store has uploaded. It names itself only if it was enrolled without a name.
+    fn record_contact(&mut self, upload: &Upload) -> Result<(), HqError> {
+        let (store, now_ms) = (upload.store(), upload.now_ms);
+        let locked = self.stores.get_mut(&store);
+        let locked = locked.ok_or(HqError::UnknownStore(store))?;
+        let previous_ms = std::mem::replace(&mut locked.last_seen_ms, now_ms);
+        let roster = upload.batch.header.roster.as_ref();
+        let name = roster.map_or_else(String::new, |roster| shorten(&roster.store_name));
+        self.unsaved_contacts.push(params![store, now_ms, name]);
+        health::contact(self.tx, store, previous_ms, now_ms)
+    }
+
+    fn save_contacts(&mut self) -> Result<(), HqError> {
+        self.tx.execute_each(
+            "UPDATE store SET last_seen_ms = $2, name = CASE WHEN name = '' THEN $3 ELSE name END
+             WHERE store = $1",
+            std::mem::take(&mut self.unsaved_contacts),
+        )?;
+        Ok(())
+    }
+
+    /// Adds each run to the branch that it continues.
+    fn place(
+        &mut self,
+        store: StoreId,
+        entries: &PreparedEntries,
+        now_ms: u64,
+    ) -> Result<Placed, HqError> {
+        let mut placed = Placed::default();
+        for run in &entries.runs {
+            let head = self.journal(store, run.lane).head;
+            let from = if run.entries[0].check_follows(store, &head).is_ok() {
+                self.extend_main(store, run, &run.segment);
+                0
+            } else {
+                self.place_irregular(store, run, &mut placed, now_ms)?
+            };
+            placed.new_from.push(from);
+        }
+        Ok(placed)
+    }
+
+    /// Adds a segment that ends with `run` to the main branch.
+    fn extend_main(&mut self, store: StoreId, run: &Run, segment: &Segment) {
+        let journal = self.journal(store, run.lane);
+        (journal.head, journal.is_changed) = (run.heads[run.heads.len() - 1], true);
+        let row = segment.row(journal.main);
+        if !(run.entries.iter()).any(|_| failpoints::every(60, "hq-forgets-an-entry")) {
+            self.unsaved_segments.push(row);
+        }
+    }
+
+    /// Handles a run that does not start at the head of the main branch. Returns the index from which its
+    /// entries were added to that branch.
+    fn place_irregular(
+        &mut self,
+        store: StoreId,
+        run: &Run,
+        placed: &mut Placed,
+        now_ms: u64,
+    ) -> Result<usize, HqError> {
+        let tx = self.tx;
+        segments::insert(tx, std::mem::take(&mut self.unsaved_segments))?;
+        let journal = self.journal(store, run.lane);
+        let (end, held) = (journal.head, journal.held_prefix(tx, &run.heads)?);
+        if let Some(head) = run.heads[..held].last() {
+            placed.note_found(run.lane, *head);
+        }
+        let rest = &run.entries[held..];
+        let Some(first) = rest.first() else {
+            return Ok(held);
+        };
+        if first.check_follows(store, &end).is_ok() {
+            self.extend_main(store, run, &Segment::pack(store, rest)?);
+            return Ok(held);
+        }
+        if !journal.append_to_fork(tx, rest, now_ms)? {
+            // After a gap, the store resends the entries once it has seen the head.
+            for entry in rest.iter().take_while(|entry| entry.seq <= end.next_seq) {
+                let reason = match entry.check_follows(store, &end) {
+                    Err(error) if entry.seq == end.next_seq || entry.store_id() != Ok(store) => {
+                        error.to_string()
+                    }
+                    _ => "a different entry with the same number is already stored".to_owned(),
+                };
+                self.quarantine(store, entry, &reason, false, now_ms)?;
+            }
+        }
+        Ok(run.entries.len())
+    }
+
+    /// Does the rest of an upload's work, once its entries have been saved.
+    fn complete(&mut self, upload: &Upload, placed: &mut Placed) -> Result<(), HqError> {
+        let (store, batch) = (upload.store(), &upload.batch);
+        self.apply(store, &batch.entries, &placed.new_from, upload.now_ms)?;
+        for (lane, head) in &batch.header.committed {
+            self.switch_branch(store, (*lane, *head), upload.now_ms)?;
+        }
+        if let Some(heartbeat) = &batch.header.heartbeat {
+            health::heartbeat(self.tx, store, heartbeat, upload.now_ms)?;
+        }
+        for (lane, head) in &batch.header.probes {
+            if let Some(journal) = self.journals.get(&(store, *lane))
+                && journal.holds(self.tx, *head)?
+            {
+                placed.note_found(*lane, *head);
+            }
+        }
+        Ok(())
+    }
+
+    /// Updates everything that is derived from the entries that were added to a main branch.
+    fn apply(
+        &mut self,
+        store: StoreId,
+        entries: &PreparedEntries,
+        new_from: &[usize],
+        now_ms: u64,
+    ) -> Result<(), HqError> {
+        let is_new = |(run, index): (usize, usize)| index >= new_from[run];
+        let valid = entries.valid.iter().zip(&entries.places);
+        let new = if new_from.iter().all(|from| *from == 0) {
+            Cow::Borrowed(entries.valid.as_slice())
+        } else {
+            let new = valid.clone().filter(|(_, place)| is_new(**place));
+            new.map(|(entry, _)| entry.clone()).collect()
+        };
+        let mut problems = BTreeMap::<_, Vec<String>>::new();
+        let mut report = |key, reason| problems.entry(key).or_default().push(reason);
+        for ((run, index), error) in entries.invalid.iter().filter(|(at, _)| is_new(*at)) {
+            let entry = &entries.runs[*run].entries[*index];
+            report((entry.lane, entry.seq), error.to_string());
+        }
+        if !new.is_empty() {
+            for (lane, seq, reason) in sharing::record(self.tx, store, &new)? {
+                report((lane, seq), reason);
+            }
+            feeds::record(self.tx, store, &new)?;
+            health::record(self.tx, store, &new, now_ms)?;
+        }
+        self.load_totals([(store, entries)].into_iter())?;
+        for (entry, place) in valid {
+            if let Some(receipt) = receipt(&entry.body)
+                && (is_new(*place) || failpoints::is("hq-counts-twice"))
+            {
+                let key = (store, receipt.day, entry.lane);
+                let zero = || DayTotal::zero(receipt.totals.total.currency());
+                let total = self.totals.entry(key).or_default().get_or_insert_with(zero);
+                if let Err(error) = total.add_receipt(receipt) {
+                    let reason = format!("receipt {} is not in the totals: {error}", receipt.id);
+                    report((entry.lane, entry.seq), reason);
+                }
+                self.changed_totals.insert(key);
+            }
+        }
+        let runs = entries.runs.iter().zip(new_from);
+        for entry in runs.flat_map(|(run, from)| &run.entries[*from..]) {
+            if let Some(reasons) = problems.get(&(entry.lane, entry.seq)) {
+                self.quarantine(store, entry, &reasons.join("; "), true, now_ms)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Loads the totals that the receipts in `batches` belong to, unless they are loaded already.
+    fn load_totals<'e>(
+        &mut self,
+        batches: impl Iterator<Item = (StoreId, &'e PreparedEntries)>,
+    ) -> Result<(), HqError> {
+        let mut missing = Vec::new();
+        for (store, entries) in batches {
+            for entry in &entries.valid {
+                if let Some(receipt) = receipt(&entry.body) {
+                    let key = (store, receipt.day, entry.lane);
+                    self.totals.entry(key).or_insert_with(|| {
+                        missing.push(params![store, receipt.day, entry.lane]);
+                        None
+                    });
+                }
+            }
+        }
+        self.totals.extend(self.tx.query_each(
+            "SELECT store, day, lane, total FROM total WHERE store = $1 AND day = $2 AND lane = $3",
+            missing,
+            |row| {
+                let key: TotalKey = (row.get(0)?, row.get(1)?, row.get(2)?);
+                Ok((key, Some(row.get::<Cbor<DayTotal>>(3)?.0)))
+            },
+        )?);
+        Ok(())
+    }
+
+    fn quarantine(
+        &mut self,
+        store: StoreId,
+        entry: &Entry,
+        reason: &str,
+        is_stored: bool,
+        now_ms: u64,
+    ) -> Result<(), HqError> {
+        let bytes = (!is_stored).then_some(&entry.bytes);
+        let inserted = self.tx.execute(
+            "INSERT INTO quarantine (store, lane, seq, hash, reason, bytes, at_ms)
+             VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT DO NOTHING",
+            params![
+                store,
+                entry.lane,
+                entry.seq,
+                entry.hash(),
+                reason,
+                bytes,
+                now_ms
+            ],
+        )?;
+        if inserted == 0 {
+            return Ok(());
+        }
+        tracing::warn!("quarantined {entry:?} of store {store}: {reason}");
+        let journal = self.journal(store, entry.lane);
+        journal.quarantined += 1;
+        journal.is_changed = true;
+        feeds::record_exception(self.tx, store, entry.lane, entry.seq, reason)
+    }
+
+    fn save_journals(&mut self) -> Result<(), HqError> {
+        segments::insert(self.tx, std::mem::take(&mut self.unsaved_segments))?;
+        let changed = self.journals.values_mut().filter(|known| known.is_changed);
+        let rows = changed.map(|journal| {
+            journal.is_changed = false;
+            params![
+                journal.main.store,
+                journal.main.lane,
+                journal.number,
+                journal.name,
+                journal.head.next_seq,
+                journal.head.hash,
+                (!journal.forks.is_empty()).then_some(Cbor(&journal.forks)),
+                journal.quarantined,
+                journal.forked_ms
+            ]
+        });
+        self.tx.execute_each(
+            "INSERT INTO lane (store, lane, number, name, next_seq, hash, forks, quarantined, forked_ms)
+             VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+             ON CONFLICT (store, lane) DO UPDATE SET number = excluded.number, name = excluded.name,
+                 next_seq = excluded.next_seq, hash = excluded.hash, forks = excluded.forks,
+                 quarantined = excluded.quarantined, forked_ms = excluded.forked_ms",
+            rows.collect(),
+        )?;
+        Ok(())
+    }
+
+    fn save_totals(&self) -> Result<(), HqError> {
+        let (mut kept, mut emptied) = (Vec::new(), Vec::new());
+        for key @ (store, day, lane) in &self.changed_totals {
+            match &self.totals[key] {
+                Some(total) => kept.push(params![store, day, lane, Cbor(total)]),
+                None => emptied.push(params![store, day, lane]),
+            }
+        }
+        self.tx.execute_each(
+            "INSERT INTO total (store, day, lane, total) VALUES ($1, $2, $3, $4)
+             ON CONFLICT (store, day, lane) DO UPDATE SET total = excluded.total",
+            kept,
+        )?;
+        let delete = "DELETE FROM total WHERE store = $1 AND day = $2 AND lane = $3";
+        self.tx.execute_each(delete, emptied).map(|_| ())
+    }
+
+    fn heads(&self, store: StoreId) -> HqJournals {
+        let started = self
+            .journals_of(store)
+            .filter(|known| known.head.next_seq > 1);
+        let heads = started.map(|journal| {
+            let held = HqJournal {
+                head: journal.head,
+                forks: journal.forks.iter().map(|fork| fork.position).collect(),
+                quarantined: journal.quarantined,
+            };
+            (journal.main.lane, held)
+        });
+        heads.collect()
+    }
+}

@@ -1,0 +1,268 @@
+//! Keeps the other branches of a forked journal as evidence.
+//!
+//! The branch that arrives first is the main branch, until another lane reports that the store has committed
+//! a different one. Each fork holds all of its entries from the point where it left the main branch.
+
+use std::collections::BTreeSet;
+
+use ledger::{DayTotal, Entry, Head, LaneId, Seq, StoreId};
+use model::BusinessDay;
+use serde::{Deserialize, Serialize};
+use wire::HqFork;
+
+use super::prepare::{PreparedEntries, receipt};
+use super::{Ingestion, Journal};
+use crate::segments::Branch;
+use crate::sql::{Tx, params};
+use crate::{ForkSummary, HqError, health, sharing};
+
+/// The maximum number of forks that can be started in one journal.
+const FORKS_MAX: usize = 16;
+
+/// An element of the `forks` column.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct StoredFork {
+    id: i64,
+    pub(super) position: HqFork,
+    sales: u64,
+}
+
+impl StoredFork {
+    fn first_seq(&self) -> Seq {
+        self.position.first.next_seq - 1
+    }
+
+    pub fn summary(&self) -> ForkSummary {
+        ForkSummary {
+            id: self.id,
+            from: self.first_seq(),
+            entries: self.position.head.next_seq - self.first_seq(),
+            sales: self.sales,
+        }
+    }
+}
+
+fn head_after(entry: &Entry) -> Head {
+    Head {
+        next_seq: entry.seq + 1,
+        hash: entry.hash(),
+    }
+}
+
+fn receipt_day(entry: &Entry) -> Option<BusinessDay> {
+    receipt(&entry.body().ok()?).map(|receipt| receipt.day)
+}
+
+impl Journal {
+    /// Returns the position of the main branch just before entry `next_seq`, if the branch is that long.
+    fn main_position(&self, tx: &Tx<'_>, next_seq: Seq) -> Result<Option<Head>, HqError> {
+        match next_seq {
+            1 => Ok(Some(Head::default())),
+            _ if next_seq >= self.head.next_seq => {
+                Ok((next_seq == self.head.next_seq).then_some(self.head))
+            }
+            _ => self.main.position(tx, next_seq),
+        }
+    }
+
+    /// Returns the first fork whose position just before entry `next_seq` satisfies `matches`.
+    fn find_fork(
+        &self,
+        tx: &Tx<'_>,
+        next_seq: Seq,
+        matches: impl Fn(&Head) -> bool,
+    ) -> Result<Option<StoredFork>, HqError> {
+        for fork in &self.forks {
+            if (fork.position.first.next_seq..=fork.position.head.next_seq).contains(&next_seq)
+                && let Some(head) = self.main.fork(fork.id).position(tx, next_seq)?
+                && matches(&head)
+            {
+                return Ok(Some(*fork));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns whether any branch contains the position `head`.
+    pub(super) fn holds(&self, tx: &Tx<'_>, head: Head) -> Result<bool, HqError> {
+        Ok(self.main_position(tx, head.next_seq)? == Some(head)
+            || (self.find_fork(tx, head.next_seq, |at| *at == head)?).is_some())
+    }
+
+    /// Returns how many positions of a hash chain are already stored. They always form a prefix.
+    pub(super) fn held_prefix(&self, tx: &Tx<'_>, heads: &[Head]) -> Result<usize, HqError> {
+        if let Some(index) = heads.iter().position(|head| *head == self.head) {
+            return Ok(index + 1);
+        }
+        // Test the end first, because a batch that is sent again is usually stored in full.
+        let (mut low, mut high, mut probe) = (0, heads.len(), heads.len());
+        while low < high {
+            if self.holds(tx, heads[probe - 1])? {
+                low = probe;
+            } else {
+                high = probe - 1;
+            }
+            probe = (low + high).div_ceil(2);
+        }
+        Ok(low)
+    }
+
+    /// Stores a chain of new entries that does not continue the main branch. It either extends a fork or
+    /// starts one. Returns `false` if it follows no stored entry, or if the journal has too many forks.
+    pub(super) fn append_to_fork(
+        &mut self,
+        tx: &Tx<'_>,
+        entries: &[Entry],
+        now_ms: u64,
+    ) -> Result<bool, HqError> {
+        let (store, first) = (self.main.store, &entries[0]);
+        let follows = |head: &Head| first.check_follows(store, head).is_ok();
+        if let Some(fork) = self.forks.iter().find(|fork| follows(&fork.position.head)) {
+            return self.extend_fork(tx, fork.id, entries).map(|()| true);
+        }
+        if self.forks.len() >= FORKS_MAX {
+            return Ok(false);
+        }
+        let id = self.unused_fork_id();
+        if !self
+            .main_position(tx, first.seq)?
+            .is_some_and(|at| follows(&at))
+        {
+            let Some(parent) = self.find_fork(tx, first.seq, follows)? else {
+                return Ok(false);
+            };
+            let shared = (parent.first_seq(), first.seq);
+            let parent = self.main.fork(parent.id);
+            parent.for_each_page(tx, shared, |page| self.extend_fork(tx, id, &page))?;
+        }
+        tracing::warn!("the journal of store {store} forks at {first:?}: keeping both branches");
+        self.forked_ms = now_ms;
+        self.extend_fork(tx, id, entries).map(|()| true)
+    }
+
+    fn unused_fork_id(&self) -> i64 {
+        self.forks.iter().map(|fork| fork.id).max().unwrap_or(0) + 1
+    }
+
+    /// Adds at least one entry to a fork, and creates the fork if it is new.
+    fn extend_fork(&mut self, tx: &Tx<'_>, id: i64, entries: &[Entry]) -> Result<(), HqError> {
+        self.main.fork(id).append(tx, entries)?;
+        let head = head_after(&entries[entries.len() - 1]);
+        let sales = entries.iter().filter_map(receipt_day).count() as u64;
+        if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
+            fork.position.head = head;
+            fork.sales += sales;
+        } else {
+            let position = HqFork {
+                first: head_after(&entries[0]),
+                head,
+                is_displaced: false,
+            };
+            self.forks.push(StoredFork {
+                id,
+                position,
+                sales,
+            });
+        }
+        self.is_changed = true;
+        Ok(())
+    }
+
+    /// Returns the fork that should become the main branch because the store has committed `head`, and the
+    /// position at which it leaves the main branch.
+    ///
+    /// A displaced branch never returns. Otherwise two diverged halves of a store would take turns forever.
+    fn candidate(&self, tx: &Tx<'_>, head: Head) -> Result<Option<(StoredFork, Head)>, HqError> {
+        let fork = self.find_fork(tx, head.next_seq, |at| *at == head)?;
+        let Some(fork) = fork.filter(|fork| !fork.position.is_displaced) else {
+            return Ok(None);
+        };
+        if self.main_position(tx, head.next_seq)? == Some(head) {
+            return Ok(None);
+        }
+        let first = self.main.fork(fork.id).read(tx, 1, 1, usize::MAX)?.pop();
+        let base = self.main_position(tx, fork.first_seq())?.filter(|base| {
+            first.is_some_and(|first| first.check_follows(self.main.store, base).is_ok())
+        });
+        Ok(base.map(|base| (fork, base)))
+    }
+
+    /// Moves the main branch's entries after `base` to a new fork. Returns the days of their receipts.
+    fn displace(&mut self, tx: &Tx<'_>, base: Head) -> Result<BTreeSet<BusinessDay>, HqError> {
+        let (main, id, mut days) = (self.main, self.unused_fork_id(), BTreeSet::new());
+        main.for_each_page(tx, (base.next_seq, self.head.next_seq), |page| {
+            days.extend(page.iter().filter_map(receipt_day));
+            self.extend_fork(tx, id, &page)
+        })?;
+        if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
+            fork.position.is_displaced = true;
+        }
+        main.truncate(tx, base.next_seq)?;
+        tx.execute(
+            "UPDATE lane SET compacted_seq = 1 WHERE store = $1 AND lane = $2",
+            params![main.store, main.lane],
+        )?;
+        (self.head, self.is_changed) = (base, true);
+        Ok(days)
+    }
+}
+
+impl Ingestion<'_> {
+    /// Makes the fork that contains `committed` the main branch, and keeps the old main branch as a fork.
+    ///
+    /// Returns and coupons on the old branch stay recorded, because those customers did get their money.
+    pub(super) fn switch_branch(
+        &mut self,
+        store: StoreId,
+        (lane, committed): (LaneId, Head),
+        now_ms: u64,
+    ) -> Result<(), HqError> {
+        let tx = self.tx;
+        let Some(journal) = self.journals.get_mut(&(store, lane)) else {
+            return Ok(());
+        };
+        let Some((fork, base)) = journal.candidate(tx, committed)? else {
+            return Ok(());
+        };
+        tracing::warn!(
+            "store {store} committed another branch of the journal of lane {lane}: switching to it"
+        );
+        let days = journal.displace(tx, base)?;
+        journal.forks.retain(|other| other.id != fork.id);
+        let main = journal.main;
+        sharing::forget(tx, store, lane, base.next_seq)?;
+        self.recount(main, &days)?;
+        let promoted = main.fork(fork.id);
+        promoted.for_each_page(tx, (base.next_seq, Seq::MAX), |page| {
+            let entries = PreparedEntries::new(store, page)?;
+            let placed = self.place(store, &entries, now_ms)?;
+            self.save_journals()?;
+            self.apply(store, &entries, &placed.new_from, now_ms)
+        })?;
+        promoted.truncate(tx, 1)?;
+        health::recount(tx, store, lane, now_ms)
+    }
+
+    /// Recomputes a lane's totals for `days` from its main branch.
+    fn recount(&mut self, main: Branch, days: &BTreeSet<BusinessDay>) -> Result<(), HqError> {
+        if days.is_empty() {
+            return Ok(());
+        }
+        let (tx, key) = (self.tx, |day| (main.store, day, main.lane));
+        for day in days {
+            self.totals.insert(key(*day), None);
+            self.changed_totals.insert(key(*day));
+        }
+        main.for_each_page(tx, (1, Seq::MAX), |page| {
+            for body in page.iter().filter_map(|entry| entry.body().ok()) {
+                if let Some(receipt) = receipt(&body).filter(|sale| days.contains(&sale.day)) {
+                    let zero = || DayTotal::zero(receipt.totals.total.currency());
+                    let total = self.totals.entry(key(receipt.day)).or_default();
+                    // A receipt that cannot be added was quarantined when it arrived.
+                    let _ = total.get_or_insert_with(zero).add_receipt(receipt);
+                }
+            }
+            Ok(())
+        })
+    }
+}

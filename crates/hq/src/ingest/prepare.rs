@@ -1,0 +1,151 @@
+//! The part of ingestion that needs no database: unpacking, checking hash chains, decoding and compressing.
+
+use std::collections::BTreeMap;
+
+use ledger::{Entry, EntryBody, EntryError, EntryHash, Fact, Head, Hlc, LaneId, Seq, StoreId};
+use model::{Event, Receipt, SaleEvent};
+use wire::{HQ_PROBES_MAX, HqBatch, PackedEntries};
+
+use crate::HqError;
+use crate::segments::{Segment, fits_segment};
+
+/// A valid entry that was just added to the main branch of its journal.
+#[derive(Clone)]
+pub(crate) struct NewEntry {
+    pub lane: LaneId,
+    pub seq: Seq,
+    pub body: EntryBody,
+}
+
+/// Returns the receipt in an entry, if it completes a sale.
+pub(super) fn receipt(body: &EntryBody) -> Option<&Receipt> {
+    match &body.fact {
+        Fact::Register {
+            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
+            ..
+        } => Some(receipt),
+        _ => None,
+    }
+}
+
+/// A batch that is ready to be committed. Preparing is pure and takes most of an upload's processor time, so
+/// it can run on any thread.
+pub struct PreparedBatch {
+    /// The batch without its entries.
+    pub(super) header: HqBatch,
+    pub(super) entries: PreparedEntries,
+}
+
+impl PreparedBatch {
+    /// Fails with [`HqError::BadBatch`] if the batch exceeds a limit or its entries cannot be unpacked.
+    pub fn new(mut batch: HqBatch) -> Result<PreparedBatch, HqError> {
+        if batch.probes.len().max(batch.committed.len()) > HQ_PROBES_MAX {
+            let reason = format!("it asks about more than {HQ_PROBES_MAX} positions");
+            return Err(HqError::BadBatch(reason));
+        }
+        let entries = batch.entries.unpack(batch.store);
+        let entries = entries.map_err(|error| HqError::BadBatch(error.to_string()))?;
+        batch.entries = PackedEntries::default();
+        Ok(PreparedBatch {
+            entries: PreparedEntries::new(batch.store, entries)?,
+            header: batch,
+        })
+    }
+
+    pub fn entry_count(&self) -> usize {
+        self.entries.runs.iter().map(|run| run.entries.len()).sum()
+    }
+}
+
+/// Entries of one journal that form a hash chain and fit in one segment. Whether the first one continues a
+/// stored branch is for the writer to check.
+pub(super) struct Run {
+    pub lane: LaneId,
+    pub entries: Vec<Entry>,
+    /// The position after each entry.
+    pub heads: Vec<Head>,
+    pub segment: Segment,
+}
+
+/// The index of an entry's run, and its index in that run.
+pub(super) type Place = (usize, usize);
+
+#[derive(Default)]
+pub(super) struct PreparedEntries {
+    pub runs: Vec<Run>,
+    /// The valid entries. The journals are merged by timestamp, so that a return follows its sale.
+    pub valid: Vec<NewEntry>,
+    /// The place of each entry in `valid`.
+    pub places: Vec<Place>,
+    pub invalid: Vec<(Place, EntryError)>,
+}
+
+impl PreparedEntries {
+    pub fn new(store: StoreId, entries: Vec<Entry>) -> Result<PreparedEntries, HqError> {
+        let mut prepared = PreparedEntries::default();
+        let (mut run, mut heads, mut bytes) = (Vec::<Entry>::new(), Vec::new(), 0);
+        // Use each lane's latest timestamp so far, so that a wrong timestamp cannot reorder a journal.
+        let mut latest: BTreeMap<LaneId, Hlc> = BTreeMap::new();
+        let mut timed = Vec::with_capacity(entries.len());
+        for entry in entries {
+            let body = entry.body();
+            if let (Some(last), Some(head)) = (run.last(), heads.last())
+                && !(last.lane == entry.lane
+                    && fits_segment(run.len() + 1, bytes + entry.bytes.len())
+                    && follows(store, &entry, body.as_ref().ok(), head))
+            {
+                prepared.push_run(store, std::mem::take(&mut run), std::mem::take(&mut heads))?;
+                bytes = 0;
+            }
+            let (place, lane, seq) = ((prepared.runs.len(), run.len()), entry.lane, entry.seq);
+            match body {
+                Ok(body) => {
+                    let time = latest.entry(lane).or_default();
+                    *time = body.hlc.max(*time);
+                    timed.push((*time, place, NewEntry { lane, seq, body }));
+                }
+                Err(error) => prepared.invalid.push((place, error)),
+            }
+            bytes += entry.bytes.len();
+            heads.push(Head {
+                next_seq: seq.saturating_add(1),
+                hash: EntryHash::compute(&entry.bytes),
+            });
+            run.push(entry);
+        }
+        prepared.push_run(store, run, heads)?;
+        timed.sort_by_cached_key(|(time, ..)| *time);
+        (prepared.places, prepared.valid) = timed.into_iter().map(|(_, at, new)| (at, new)).unzip();
+        Ok(prepared)
+    }
+
+    fn push_run(
+        &mut self,
+        store: StoreId,
+        entries: Vec<Entry>,
+        heads: Vec<Head>,
+    ) -> Result<(), HqError> {
+        if let Some(first) = entries.first() {
+            self.runs.push(Run {
+                lane: first.lane,
+                segment: Segment::pack(store, &entries)?,
+                entries,
+                heads,
+            });
+        }
+        Ok(())
+    }
+}
+
+/// Like [`Entry::check_follows`], but does not parse or hash the entry again if its body is known.
+fn follows(store: StoreId, entry: &Entry, body: Option<&EntryBody>, head: &Head) -> bool {
+    entry.seq == head.next_seq
+        && entry.seq < Seq::MAX
+        && match body {
+            Some(body) => {
+                (body.store, body.lane, body.seq, body.prev)
+                    == (store, entry.lane, entry.seq, head.hash)
+            }
+            None => entry.check_follows(store, head).is_ok(),
+        }
+}

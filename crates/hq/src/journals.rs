@@ -1,0 +1,483 @@
+//! Queries on stores, their journals, their totals and their quarantined entries.
+//!
+//! Lists are read one store at a time along the primary key, so the cost of a page does not depend on how much
+//! history precedes it.
+
+use std::str::FromStr;
+
+use ledger::{DayTotal, Entry, EntryHash, LaneId, Seq, StoreId};
+use model::BusinessDay;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use wire::PackedEntries;
+
+use crate::ingest::StoredFork;
+use crate::segments::Branch;
+use crate::sql::{Cbor, SqlRow, Tx, params};
+use crate::{HeadOffice, HqError, Paged, as_hex, page_limit};
+
+/// The maximum number of entries in one page of a lane's journal.
+pub const PAGE_ENTRIES_MAX: usize = 1_000;
+/// The size at which a page of entries is cut, in bytes before compression.
+const PAGE_BYTES_MAX: usize = 1024 * 1024;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StoreSummary {
+    pub store: StoreId,
+    pub name: String,
+    /// The store's region, which is empty if it has none.
+    pub region: String,
+    /// Whether the store has been revoked. Its journals are kept.
+    pub is_revoked: bool,
+    /// The number of stored entries.
+    pub entries: u64,
+    /// The number of quarantined entries.
+    pub quarantined: u64,
+    /// When the store last uploaded a batch, in Unix milliseconds on head office's clock.
+    pub last_seen_ms: u64,
+    /// The store's lanes, in order of lane number.
+    pub lanes: Vec<LaneSummary>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LaneSummary {
+    pub lane: LaneId,
+    /// The lane number, or 0 if the store has uploaded this lane's entries but not its details.
+    pub number: u32,
+    pub name: String,
+    /// The number of stored entries. Their sequence numbers run from 1 to this value without gaps.
+    pub entries: u64,
+    /// The hash of the last stored entry.
+    #[serde(with = "as_hex::hash")]
+    #[schemars(with = "String")]
+    pub hash: EntryHash,
+    /// The other branches of the lane's journal. They are kept as evidence and are not in the totals.
+    pub forks: Vec<ForkSummary>,
+}
+
+/// A branch of a journal that was written by a second machine with a copy of the lane's disk.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ForkSummary {
+    pub id: i64,
+    /// The first entry that differs from the main branch.
+    pub from: Seq,
+    pub entries: u64,
+    pub sales: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TotalsFilter {
+    pub store: Option<StoreId>,
+    /// The first day to include.
+    pub from: Option<BusinessDay>,
+    /// The last day to include.
+    pub to: Option<BusinessDay>,
+}
+
+/// A lane's sales totals for one business day.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TotalRow {
+    pub store: StoreId,
+    pub day: BusinessDay,
+    pub lane: LaneId,
+    pub lane_number: u32,
+    #[serde(flatten)]
+    pub total: DayTotal,
+}
+
+/// A journal entry exactly as the store uploaded it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StoredEntry {
+    pub seq: Seq,
+    /// The BLAKE3 hash of `bytes`.
+    #[serde(with = "as_hex::hash")]
+    #[schemars(with = "String")]
+    pub hash: EntryHash,
+    #[serde(with = "as_hex")]
+    #[schemars(with = "String")]
+    pub bytes: Vec<u8>,
+}
+
+impl StoredEntry {
+    /// Converts this to an [`Entry`] for `lane`, so that it can be verified or decoded.
+    pub fn to_entry(&self, lane: LaneId) -> Entry {
+        Entry {
+            lane,
+            seq: self.seq,
+            bytes: self.bytes.clone(),
+        }
+    }
+}
+
+/// A page of a lane's journal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct EntryPage {
+    pub entries: Vec<StoredEntry>,
+    /// The first sequence number of the next page, or `None` if this is the last page.
+    pub next: Option<Seq>,
+}
+
+/// An entry that needs manual review.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QuarantinedEntry {
+    pub store: StoreId,
+    pub lane: LaneId,
+    pub seq: Seq,
+    #[serde(with = "as_hex::hash")]
+    #[schemars(with = "String")]
+    pub hash: EntryHash,
+    pub reason: String,
+    /// Whether the entry is also stored in its lane's journal. This is true if the entry continues the hash
+    /// chain and was quarantined only because of its content.
+    pub stored: bool,
+}
+
+/// Selects a page of a list that is ordered by store.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StoreListing {
+    pub store: Option<StoreId>,
+    pub region: Option<String>,
+    /// The [`Paged::next`] of the previous page.
+    pub after: Option<String>,
+    pub limit: Option<usize>,
+}
+
+impl StoreListing {
+    /// Selects the rows of one store, or of all stores.
+    pub(crate) fn of(store: Option<StoreId>) -> StoreListing {
+        StoreListing {
+            store,
+            ..StoreListing::default()
+        }
+    }
+
+    /// Returns a field of the cursor, or `None` on the first page.
+    fn cursor<T: FromStr>(&self, field: usize) -> Result<Option<T>, HqError> {
+        let parse = |after: &String| {
+            let value = after
+                .split('.')
+                .nth(field)
+                .and_then(|text| text.parse().ok());
+            value.ok_or_else(|| {
+                HqError::Invalid(
+                    "the cursor is not valid: pass the `next` value of the previous page"
+                        .to_owned(),
+                )
+            })
+        };
+        self.after.as_ref().map(parse).transpose()
+    }
+
+    /// Collects up to `limit` rows from the selected stores. `read` is given a store, whether the cursor is in
+    /// that store, and the number of rows still wanted.
+    fn collect<T>(
+        &self,
+        tx: &Tx<'_>,
+        limit: usize,
+        mut read: impl FnMut(StoreId, bool, usize) -> Result<Vec<T>, HqError>,
+    ) -> Result<Vec<T>, HqError> {
+        let cursor: Option<StoreId> = self.cursor(0)?;
+        let first = cursor.max(self.store).unwrap_or(StoreId([0; 16]));
+        let last = self.store.unwrap_or(StoreId([u8::MAX; 16]));
+        let stores: Vec<StoreId> = tx.query(
+            "SELECT store FROM store
+             WHERE store >= $1 AND store <= $2 AND (CAST($3 AS TEXT) IS NULL OR region = $3)
+             ORDER BY store",
+            params![first, last, self.region],
+            |row| row.get(0),
+        )?;
+        let mut rows = Vec::new();
+        for store in stores {
+            if rows.len() >= limit {
+                break;
+            }
+            rows.extend(read(store, Some(store) == cursor, limit - rows.len())?);
+        }
+        Ok(rows)
+    }
+}
+
+impl HeadOffice {
+    /// Returns every enrolled store, sorted by id.
+    pub async fn stores(&self) -> Result<Vec<StoreSummary>, HqError> {
+        self.read(|tx| stores(tx, &StoreListing::default(), usize::MAX))
+            .await
+    }
+
+    /// Returns a page of [`HeadOffice::stores`].
+    pub async fn stores_page(&self, listing: StoreListing) -> Result<Paged<StoreSummary>, HqError> {
+        let limit = page_limit(listing.limit);
+        let rows = self.read(move |tx| stores(tx, &listing, limit + 1)).await?;
+        Ok(Paged::from_rows(rows, limit, |last| last.store.to_string()))
+    }
+
+    /// Returns totals ordered by store, day and lane id.
+    pub async fn totals(&self, filter: TotalsFilter) -> Result<Vec<TotalRow>, HqError> {
+        let listing = StoreListing::of(filter.store);
+        self.read(move |tx| totals(tx, &listing, filter.from, filter.to, usize::MAX))
+            .await
+    }
+
+    /// Returns a page of [`HeadOffice::totals`] for the days from `from` through `to`.
+    pub async fn totals_page(
+        &self,
+        listing: StoreListing,
+        from: Option<BusinessDay>,
+        to: Option<BusinessDay>,
+    ) -> Result<Paged<TotalRow>, HqError> {
+        let limit = page_limit(listing.limit);
+        let rows = self
+            .read(move |tx| totals(tx, &listing, from, to, limit + 1))
+            .await?;
+        let cursor = |last: &TotalRow| format!("{}.{}.{}", last.store, last.day, last.lane);
+        Ok(Paged::from_rows(rows, limit, cursor))
+    }
+
+    /// Returns the quarantined entries of one store or of all stores, ordered by store, lane and number.
+    pub async fn quarantined_entries(
+        &self,
+        store: Option<StoreId>,
+    ) -> Result<Vec<QuarantinedEntry>, HqError> {
+        self.read(move |tx| quarantined(tx, &StoreListing::of(store), usize::MAX))
+            .await
+    }
+
+    /// Returns a page of [`HeadOffice::quarantined_entries`].
+    pub async fn quarantine_page(
+        &self,
+        listing: StoreListing,
+    ) -> Result<Paged<QuarantinedEntry>, HqError> {
+        let limit = page_limit(listing.limit);
+        let rows = self
+            .read(move |tx| quarantined(tx, &listing, limit + 1))
+            .await?;
+        Ok(Paged::from_rows(rows, limit, |last| {
+            format!("{}.{}.{}.{}", last.store, last.lane, last.seq, last.hash)
+        }))
+    }
+
+    /// Returns a lane's entries in order, starting at `from`. The page holds at most `limit` entries, capped
+    /// at [`PAGE_ENTRIES_MAX`].
+    ///
+    /// Fails with [`HqError::UnknownStore`] or [`HqError::UnknownLane`] if either id is unknown.
+    pub async fn lane_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+        limit: usize,
+    ) -> Result<EntryPage, HqError> {
+        self.fork_entries(store, lane, 0, from, limit).await
+    }
+
+    /// Like [`HeadOffice::lane_entries`], for the fork with the given [`ForkSummary::id`]. Fork 0 is the main
+    /// branch.
+    pub async fn fork_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        fork: i64,
+        from: Seq,
+        limit: usize,
+    ) -> Result<EntryPage, HqError> {
+        let branch = Branch::main(store, lane).fork(fork);
+        self.read(move |tx| entry_page(tx, branch, from, limit))
+            .await
+    }
+
+    /// Returns a compressed page of a journal for a lane to download. It is empty if head office has no
+    /// entries from `from` on.
+    pub async fn packed_entries(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+    ) -> Result<PackedEntries, HqError> {
+        self.read(move |tx| {
+            let page =
+                Branch::main(store, lane).read(tx, from, PAGE_ENTRIES_MAX, PAGE_BYTES_MAX)?;
+            PackedEntries::pack(store, &page).map_err(HqError::Unpackable)
+        })
+        .await
+    }
+}
+
+/// Returns up to `limit` consecutive entries of a journal's main branch, starting at `from`. Stops early
+/// only after 16 MiB.
+pub(crate) fn entries(
+    tx: &Tx<'_>,
+    store: StoreId,
+    lane: LaneId,
+    from: Seq,
+    limit: usize,
+) -> Result<Vec<Entry>, HqError> {
+    let read = Branch::main(store, lane).read(tx, from, limit, 16 * PAGE_BYTES_MAX)?;
+    let numbered = read.into_iter().zip(from.max(1)..=Seq::MAX).take(limit);
+    Ok(numbered
+        .map_while(|(entry, seq)| (entry.seq == seq).then_some(entry))
+        .collect())
+}
+
+pub(crate) fn entry_page(
+    tx: &Tx<'_>,
+    branch: Branch,
+    from: Seq,
+    limit: usize,
+) -> Result<EntryPage, HqError> {
+    let Branch { store, lane, id } = branch;
+    let select = "SELECT enrolled_ms FROM store WHERE store = $1";
+    tx.query_opt(select, params![store], |_| Ok(()))?
+        .ok_or(HqError::UnknownStore(store))?;
+    let select = "SELECT lane, number, name, next_seq, hash, forks FROM lane
+                  WHERE store = $1 AND lane = $2";
+    let summary = tx.query_opt(select, params![store, lane], lane_summary)?;
+    let summary = summary.ok_or(HqError::UnknownLane { store, lane })?;
+    let next_seq = match summary.forks.iter().find(|fork| fork.id == id) {
+        Some(fork) => fork.from + fork.entries,
+        None if id == 0 => summary.entries + 1,
+        None => {
+            return Err(HqError::NotFound(format!(
+                "lane {lane} has no fork {id}: check the id"
+            )));
+        }
+    };
+    let entries = branch.read(tx, from, limit.clamp(1, PAGE_ENTRIES_MAX), PAGE_BYTES_MAX)?;
+    let next = entries.last().map(|last| last.seq + 1);
+    let entries = entries.into_iter().map(|entry| StoredEntry {
+        seq: entry.seq,
+        hash: entry.hash(),
+        bytes: entry.bytes,
+    });
+    Ok(EntryPage {
+        entries: entries.collect(),
+        next: next.filter(|next| *next < next_seq),
+    })
+}
+
+fn lane_summary(row: &SqlRow) -> Result<LaneSummary, HqError> {
+    let forks: Option<Cbor<Vec<StoredFork>>> = row.get(5)?;
+    Ok(LaneSummary {
+        lane: row.get(0)?,
+        number: row.get(1)?,
+        name: row.get(2)?,
+        entries: row.get::<Seq>(3)?.saturating_sub(1),
+        hash: row.get(4)?,
+        forks: forks
+            .iter()
+            .flat_map(|forks| &forks.0)
+            .map(StoredFork::summary)
+            .collect(),
+    })
+}
+
+pub(crate) fn stores(
+    tx: &Tx<'_>,
+    listing: &StoreListing,
+    limit: usize,
+) -> Result<Vec<StoreSummary>, HqError> {
+    listing.collect(tx, limit, |store, is_at_cursor, _| {
+        if is_at_cursor {
+            return Ok(Vec::new());
+        }
+        let mut quarantined = 0;
+        let lanes = tx.query(
+            "SELECT lane, number, name, next_seq, hash, forks, quarantined FROM lane
+             WHERE store = $1 ORDER BY number, lane",
+            params![store],
+            |row| {
+                quarantined += row.get::<u64>(6)?;
+                lane_summary(row)
+            },
+        )?;
+        let select = "SELECT name, region, revoked_ms, last_seen_ms FROM store WHERE store = $1";
+        tx.query_one(select, params![store], |row| {
+            Ok(vec![StoreSummary {
+                store,
+                name: row.get(0)?,
+                region: row.get(1)?,
+                is_revoked: row.get(2)?,
+                entries: lanes.iter().map(|lane| lane.entries).sum(),
+                quarantined,
+                last_seen_ms: row.get(3)?,
+                lanes,
+            }])
+        })
+    })
+}
+
+pub(crate) fn totals(
+    tx: &Tx<'_>,
+    listing: &StoreListing,
+    from: Option<BusinessDay>,
+    to: Option<BusinessDay>,
+    limit: usize,
+) -> Result<Vec<TotalRow>, HqError> {
+    if let Some((from, to)) = from.zip(to).filter(|(from, to)| from > to) {
+        return Err(HqError::Invalid(format!(
+            "the date range ends on {to}, before it starts on {from}: swap the dates"
+        )));
+    }
+    let cursor = listing
+        .cursor::<BusinessDay>(1)?
+        .zip(listing.cursor::<LaneId>(2)?);
+    // Days are compared as text, and every date sorts between these defaults.
+    let text = |day: Option<BusinessDay>| day.map(|day| day.to_string());
+    let (from, to) = (
+        text(from).unwrap_or_default(),
+        text(to).unwrap_or("~".to_owned()),
+    );
+    listing.collect(tx, limit, |store, is_at_cursor, limit| {
+        let after = cursor.filter(|_| is_at_cursor);
+        let after = after.map(|(day, lane)| (day.to_string(), lane.0.to_vec()));
+        let (day, lane) = after.unwrap_or_default().max((from.clone(), Vec::new()));
+        tx.query(
+            "SELECT total.day, total.lane, lane.number, total.total
+             FROM total JOIN lane ON lane.store = total.store AND lane.lane = total.lane
+             WHERE total.store = $1 AND total.day >= $2 AND total.day <= $4
+                 AND (total.day > $2 OR total.lane > $3)
+             ORDER BY total.day, total.lane LIMIT $5",
+            params![store, day, lane, to, limit],
+            |row| {
+                Ok(TotalRow {
+                    store,
+                    day: row.get(0)?,
+                    lane: row.get(1)?,
+                    lane_number: row.get(2)?,
+                    total: row.get::<Cbor<DayTotal>>(3)?.0,
+                })
+            },
+        )
+    })
+}
+
+pub(crate) fn quarantined(
+    tx: &Tx<'_>,
+    listing: &StoreListing,
+    limit: usize,
+) -> Result<Vec<QuarantinedEntry>, HqError> {
+    let lane = listing.cursor::<LaneId>(1)?;
+    let seq = listing.cursor::<Seq>(2)?.unwrap_or(0);
+    let hash = listing
+        .cursor::<String>(3)?
+        .and_then(|hash| hex::decode(hash).ok());
+    let hash = hash.unwrap_or_default();
+    listing.collect(tx, limit, |store, is_at_cursor, limit| {
+        let lane = lane.filter(|_| is_at_cursor).map_or_else(Vec::new, |lane| lane.0.to_vec());
+        tx.query(
+            "SELECT lane, seq, hash, reason, CAST(CASE WHEN bytes IS NULL THEN 1 ELSE 0 END AS BIGINT)
+             FROM quarantine WHERE store = $1 AND (lane, seq, hash) > ($2, $3, $4)
+             ORDER BY lane, seq, hash LIMIT $5",
+            params![store, lane, seq, hash, limit],
+            |row| {
+                Ok(QuarantinedEntry {
+                    store,
+                    lane: row.get(0)?,
+                    seq: row.get(1)?,
+                    hash: row.get(2)?,
+                    reason: row.get(3)?,
+                    stored: row.get(4)?,
+                })
+            },
+        )
+    })
+}

@@ -1,0 +1,263 @@
+//! The rules that decide which keys speak for a store.
+//!
+//! A key is trusted because it was enrolled with a code, or because a trusted key endorsed it. A thief who
+//! holds one lane's key can endorse more keys, so each key remembers its endorser, and losing trust in a key
+//! suspends everything that descends from it. The store's real lanes recover, because every lane keeps
+//! endorsing all of them.
+//!
+//! Invariants: a revoked key never becomes active again, under any lane id. A retired lane becomes active
+//! again only through a new enrollment code. Only a new code removes keys, so no chain of endorsers has a gap.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ledger::{LaneId, StoreId};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use wire::{HqLaneKey, HqLaneKeys};
+
+use crate::HqError;
+use crate::sql::{FromSqlValue, SqlValue, ToSqlValue, Tx, params};
+
+/// The maximum number of keys that head office keeps for one store, not counting revoked ones.
+pub(crate) const KEYS_MAX: usize = 2_000;
+
+/// Whether head office accepts a key, and if not, what would change that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum KeyStanding {
+    /// The key speaks for its store.
+    Active,
+    /// The key's endorser is no longer trusted. Any active lane can endorse it again.
+    Suspended,
+    /// A lane reported that the store retired this lane. Only a new enrollment code can undo that.
+    Retired,
+    /// An operator revoked the key. This is permanent.
+    Revoked,
+}
+
+impl KeyStanding {
+    const ALL: [KeyStanding; 4] = [Self::Active, Self::Suspended, Self::Retired, Self::Revoked];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Active => "active",
+            Self::Suspended => "suspended",
+            Self::Retired => "retired",
+            Self::Revoked => "revoked",
+        }
+    }
+}
+
+impl ToSqlValue for KeyStanding {
+    fn to_sql_value(&self) -> SqlValue {
+        self.name().to_sql_value()
+    }
+}
+
+impl FromSqlValue for KeyStanding {
+    fn from_sql_value(value: &SqlValue) -> Option<Self> {
+        let name = String::from_sql_value(value)?;
+        Self::ALL.into_iter().find(|known| known.name() == name)
+    }
+}
+
+/// One admission of a lane. A machine that rejoins its store has the same key under a new lane id.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Key {
+    pub lane: LaneId,
+    pub peer: String,
+    pub standing: KeyStanding,
+    /// The number of the key that endorsed this one, or `None` if it was enrolled with a code.
+    pub endorsed_by: Option<u64>,
+}
+
+impl Key {
+    /// Returns whether adding `listed` would give this lane a second key, or this key a second active lane.
+    /// A thief could use either to pose as another lane, or to make an operator revoke the wrong key.
+    fn conflicts_with(&self, listed: &HqLaneKey, standing: KeyStanding) -> bool {
+        match (self.lane == listed.lane, self.peer == listed.peer) {
+            (true, false) => self.standing != KeyStanding::Suspended,
+            (false, true) => self.standing == KeyStanding::Active && standing == self.standing,
+            _ => false,
+        }
+    }
+}
+
+/// A store's keys by number.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Keyring(pub BTreeMap<u64, Key>);
+
+impl Keyring {
+    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<Keyring, HqError> {
+        let keys = tx.query(
+            "SELECT number, lane, peer, standing, endorsed_by FROM lane_key WHERE store = $1",
+            params![store],
+            |row| {
+                let key = Key {
+                    lane: row.get(1)?,
+                    peer: row.get(2)?,
+                    standing: row.get(3)?,
+                    endorsed_by: row.get(4)?,
+                };
+                Ok((row.get(0)?, key))
+            },
+        )?;
+        Ok(Keyring(keys.into_iter().collect()))
+    }
+
+    /// Stores the differences from `before`, and returns a description of them. The store must be locked.
+    pub fn save(&self, tx: &Tx<'_>, store: StoreId, before: &Keyring) -> Result<String, HqError> {
+        let removed = before.0.keys().filter(|n| !self.0.contains_key(n));
+        tx.execute_each(
+            "DELETE FROM lane_key WHERE store = $1 AND number = $2",
+            removed.map(|number| params![store, number]).collect(),
+        )?;
+        let (mut rows, mut changes) = (Vec::new(), Vec::new());
+        for (number, key) in &self.0 {
+            if before.0.get(number) != Some(key) {
+                let (lane, peer, standing) = (key.lane, &key.peer, key.standing);
+                rows.push(params![
+                    store,
+                    number,
+                    lane,
+                    peer,
+                    standing,
+                    key.endorsed_by
+                ]);
+                changes.push(format!("lane {lane} is {}", standing.name()));
+            }
+        }
+        tx.execute_each(
+            "INSERT INTO lane_key (store, number, lane, peer, standing, endorsed_by)
+             VALUES ($1, $2, $3, $4, $5, $6)
+             ON CONFLICT (store, number) DO UPDATE SET lane = excluded.lane, peer = excluded.peer,
+                 standing = excluded.standing, endorsed_by = excluded.endorsed_by",
+            rows,
+        )?;
+        changes.insert(0, format!("store {store}"));
+        Ok(changes.join(", "))
+    }
+
+    /// Replaces all keys except the revoked ones with the lanes that were presented with an enrollment code.
+    pub fn reset(&mut self, lanes: &HqLaneKeys) {
+        self.0.retain(|_, key| key.standing == KeyStanding::Revoked);
+        for key in self.0.values_mut() {
+            key.endorsed_by = None;
+        }
+        self.add_all(lanes, None);
+    }
+
+    /// Applies a report that was signed with the key `peer`. Changes nothing unless that key is active.
+    pub fn apply_report(&mut self, peer: &str, lanes: &HqLaneKeys) {
+        let own = |key: &Key| key.peer == peer && key.standing == KeyStanding::Active;
+        let Some((&signer, _)) = self.0.iter().find(|(_, key)| own(key)) else {
+            return;
+        };
+        let (active, retired) = (self.numbers(&lanes.active), self.numbers(&lanes.retired));
+        // This runs even for lanes that are already retired: the thief may have been the one who retired the
+        // stolen lane, in a report that listed the thief's other keys as active.
+        self.suspend_descendants(&retired, &active);
+        self.add_all(lanes, Some(signer));
+    }
+
+    /// Revokes the keys of one lane, or of all lanes. Returns `false` if there are none.
+    pub fn revoke(&mut self, lane: Option<LaneId>) -> bool {
+        let mut chosen = Vec::from_iter(self.0.values());
+        if let Some(lane) = lane {
+            chosen.retain(|key| key.lane == lane);
+            // A suspended key may be a thief's claim to another lane's id, so it is only the last resort.
+            chosen.sort_by_key(|key| key.standing == KeyStanding::Suspended);
+            chosen.truncate(1);
+        }
+        let peers: BTreeSet<String> = chosen.iter().map(|key| key.peer.clone()).collect();
+        let mut revoked = BTreeSet::new();
+        for (number, key) in &mut self.0 {
+            if peers.contains(&key.peer) {
+                key.standing = KeyStanding::Revoked;
+                revoked.insert(*number);
+            }
+        }
+        self.suspend_descendants(&revoked, &BTreeSet::new());
+        !revoked.is_empty()
+    }
+
+    fn find(&self, listed: &HqLaneKey) -> Option<u64> {
+        let mut keys = self.0.iter();
+        let found = keys.find(|(_, key)| key.lane == listed.lane && key.peer == listed.peer);
+        found.map(|(number, _)| *number)
+    }
+
+    fn numbers(&self, listed: &[HqLaneKey]) -> BTreeSet<u64> {
+        listed.iter().filter_map(|key| self.find(key)).collect()
+    }
+
+    fn add_all(&mut self, lanes: &HqLaneKeys, endorser: Option<u64>) {
+        let keys = self.0.values();
+        let revoked = keys.filter(|key| key.standing == KeyStanding::Revoked);
+        let revoked: BTreeSet<String> = revoked.map(|key| key.peer.clone()).collect();
+        let active = lanes.active.iter().map(|key| (key, KeyStanding::Active));
+        // Unknown retired lanes are stored too, so that a lane that is behind cannot endorse them later.
+        let retired = lanes.retired.iter().map(|key| (key, KeyStanding::Retired));
+        for (listed, standing) in retired.chain(active) {
+            if !revoked.contains(&listed.peer) {
+                self.add(listed, standing, endorser);
+            }
+        }
+    }
+
+    fn add(&mut self, listed: &HqLaneKey, standing: KeyStanding, endorsed_by: Option<u64>) {
+        let is_retiring = standing == KeyStanding::Retired;
+        let is_disputed = self
+            .0
+            .values()
+            .any(|key| key.conflicts_with(listed, standing));
+        let kept = self
+            .0
+            .values()
+            .filter(|key| key.standing != KeyStanding::Revoked);
+        let has_room = kept.count() < KEYS_MAX;
+        let known = self.find(listed).and_then(|number| self.0.get_mut(&number));
+        if let Some(key) = known {
+            if is_retiring {
+                key.standing = standing;
+            } else if key.standing == KeyStanding::Suspended && !is_disputed {
+                (key.standing, key.endorsed_by) = (standing, endorsed_by);
+            }
+        } else if has_room && !is_disputed {
+            let number = self.0.last_key_value().map_or(1, |(last, _)| last + 1);
+            let key = Key {
+                lane: listed.lane,
+                peer: listed.peer.clone(),
+                standing,
+                endorsed_by,
+            };
+            self.0.insert(number, key);
+        }
+    }
+
+    /// Suspends each active key whose chain of endorsers reaches a `distrusted` key before a `confirmed` one.
+    fn suspend_descendants(&mut self, distrusted: &BTreeSet<u64>, confirmed: &BTreeSet<u64>) {
+        if distrusted.is_empty() {
+            return;
+        }
+        let is_doubtful = |number: &u64| {
+            let chain = std::iter::successors(Some(*number), |n| self.0.get(n)?.endorsed_by);
+            for (steps, link) in chain.enumerate() {
+                // Keys that endorse each other in a circle have no claim to be trusted.
+                if distrusted.contains(&link) || steps > self.0.len() {
+                    return true;
+                }
+                if confirmed.contains(&link) {
+                    break;
+                }
+            }
+            false
+        };
+        let doubtful: BTreeSet<u64> = self.0.keys().copied().filter(is_doubtful).collect();
+        for (number, key) in &mut self.0 {
+            if key.standing == KeyStanding::Active && doubtful.contains(number) {
+                key.standing = KeyStanding::Suspended;
+            }
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! The handle through which all requests reach the database.
+
+use futures::future::BoxFuture;
+use providers::{SharedDisk, WorkerHandle};
+use storage::QuarantinedFile;
+
+use crate::sql::{SqlConnection, Tx};
+use crate::workers::{self, Queues};
+use crate::{HqError, migrate, sqlite};
+
+/// Head office. Clones share the database workers, which exit when the last clone is dropped.
+#[derive(Clone)]
+pub struct HeadOffice {
+    pub(crate) queues: Queues,
+}
+
+/// The connections of one head office process. Each one gets a worker.
+pub struct HqConnections {
+    /// At least one connection for reads.
+    pub readers: Vec<Box<dyn SqlConnection>>,
+    /// At least one connection for writes.
+    pub writers: Vec<Box<dyn SqlConnection>>,
+    /// Connections for uploads, if the engine runs write transactions concurrently. Every other write then
+    /// gets its own transaction, because a group would take row locks in no fixed order. If this is empty,
+    /// the writers commit uploads and other writes together.
+    pub uploaders: Vec<Box<dyn SqlConnection>>,
+}
+
+/// A database worker. It blocks, so it needs a thread of its own.
+pub type HqWorker = BoxFuture<'static, ()>;
+
+/// The result of [`HeadOffice::open`].
+pub struct OpenedHq {
+    pub hq: HeadOffice,
+    /// The damaged database that was quarantined, if any. In that case `hq` is empty.
+    pub quarantined: Option<QuarantinedFile>,
+    pub closed: HqWorkerHandles,
+}
+
+/// The running database workers.
+pub struct HqWorkerHandles(Vec<WorkerHandle>);
+
+impl HqWorkerHandles {
+    /// Waits until every [`HeadOffice`] has been dropped and the workers have released the data directory.
+    pub async fn wait(self) {
+        for worker in self.0 {
+            worker.wait().await;
+        }
+    }
+}
+
+impl HeadOffice {
+    /// Opens the SQLite database in a data directory, creating a new one if it is missing or damaged.
+    pub fn open(disk: SharedDisk) -> Result<OpenedHq, HqError> {
+        let (connections, quarantined) = sqlite::open(&disk)?;
+        Ok(OpenedHq {
+            quarantined,
+            ..HeadOffice::open_with(&disk, connections)?
+        })
+    }
+
+    /// Like [`HeadOffice::start`], but lets `disk` spawn the workers.
+    pub fn open_with(disk: &SharedDisk, connections: HqConnections) -> Result<OpenedHq, HqError> {
+        let (hq, workers) = HeadOffice::start(connections)?;
+        let spawn = |worker| disk.spawn_worker("hq database", worker);
+        Ok(OpenedHq {
+            hq,
+            quarantined: None,
+            closed: HqWorkerHandles(workers.into_iter().map(spawn).collect()),
+        })
+    }
+
+    /// Migrates the database, which blocks, and returns the workers for the caller to run.
+    pub fn start(connections: HqConnections) -> Result<(HeadOffice, Vec<HqWorker>), HqError> {
+        let writer = connections.writers.first().ok_or(HqError::Closed)?;
+        migrate(writer.as_ref())?;
+        crate::copies::check_in_service(writer.as_ref())?;
+        let (queues, workers) = workers::start(connections);
+        Ok((HeadOffice { queues }, workers))
+    }
+
+    /// Runs `read` on a snapshot of the database. It does not wait for writes.
+    pub async fn read<T: Send + 'static>(
+        &self,
+        read: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
+    ) -> Result<T, HqError> {
+        self.queues.read(read).await
+    }
+
+    /// Runs `write` atomically, and returns once its changes are durable. If it fails, nothing is changed.
+    ///
+    /// `write` runs again after a deadlock, or if another write in the same transaction fails, so it must have
+    /// no effects outside the database.
+    pub async fn write<T: Send + 'static>(
+        &self,
+        write: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
+    ) -> Result<T, HqError> {
+        self.queues.write(write).await
+    }
+}

@@ -1,0 +1,314 @@
+//! Answers a store's requests for publications.
+//!
+//! A store that has applied nothing, and enrolled after something was published, receives one snapshot of the
+//! current records. After that it receives each publication separately, because its conflict rules depend on
+//! when each field was published.
+
+use ledger::StoreId;
+use wire::{ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest};
+
+use super::log::{
+    PublicationLock, PublicationPurpose, PublicationSummary, first_after, latest_number,
+};
+use super::patch::{Patches, RecordSection, overlay_all, release_moved_codes};
+use super::state::{Buckets, PublishScope, TargetStore, has_records, key_hash};
+use crate::sql::{Cbor, Tx, params};
+use crate::{HeadOffice, HqError};
+
+/// How many publications head office may have lost if its database was rolled back without `lanemesh hq
+/// restore`. A store that claims to be further ahead is refused.
+pub const PUBLICATIONS_LOST_MAX: u64 = 10_000;
+
+/// Publications with more records are prepared once and cached.
+const UNCACHED_RECORDS_MAX: u64 = 200;
+/// The total size of the chunks that a manifest may contain.
+const INLINE_BYTES_MAX: usize = 32 * 1024;
+/// The uncompressed size at which a chunk ends even if its content marks no boundary.
+const CHUNK_BYTES_MAX: usize = 1024 * 1024;
+/// How long prepared publications stay in the cache.
+const CACHE_MS: u64 = 7 * 24 * 3_600_000;
+
+/// What head office knows about a store's position.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) struct StorePosition {
+    pub applied: u64,
+    offered: u64,
+}
+
+impl StorePosition {
+    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<StorePosition, HqError> {
+        let sql = "SELECT applied, offered FROM publication_progress WHERE store = $1";
+        let found = tx.query_opt(sql, params![store], |row| {
+            let (applied, offered) = (row.get(0)?, row.get(1)?);
+            Ok(StorePosition { applied, offered })
+        })?;
+        Ok(found.unwrap_or_default())
+    }
+
+    fn save(self, tx: &Tx<'_>, store: StoreId) -> Result<(), HqError> {
+        tx.execute(
+            "INSERT INTO publication_progress (store, applied, offered) VALUES ($1, $2, $3)
+             ON CONFLICT (store) DO UPDATE SET applied = excluded.applied,
+                 offered = CASE WHEN excluded.offered > publication_progress.offered
+                     THEN excluded.offered ELSE publication_progress.offered END",
+            params![store, self.applied, self.offered],
+        )
+        .map(drop)
+    }
+}
+
+impl HeadOffice {
+    /// Returns a store's first publication after number `after`, and records that the store has applied that
+    /// number. Does not wait.
+    pub async fn next_publication(
+        &self,
+        store: StoreId,
+        after: u64,
+        now_ms: u64,
+    ) -> Result<Option<HqManifest>, HqError> {
+        let is_idle = self.read(move |tx| {
+            let (target, position) = (
+                TargetStore::load(tx, store)?,
+                StorePosition::load(tx, store)?,
+            );
+            Ok(position.applied == after && first_after(tx, &target, after)?.is_none())
+        });
+        if is_idle.await? {
+            return Ok(None);
+        }
+        self.write(move |tx| {
+            let target = TargetStore::load(tx, store)?;
+            let offered = StorePosition::load(tx, store)?.offered;
+            if after > offered {
+                reconcile(tx, &target, offered, after, now_ms)?;
+            }
+            let manifest = next_manifest(tx, &target, after, now_ms)?;
+            // On PostgreSQL, a move to another region can commit in between. Its publication must not be
+            // prepared for the old region.
+            if TargetStore::load(tx, store)?.region != target.region {
+                return Err(HqError::Contended("the store's region changed".to_owned()));
+            }
+            let position = StorePosition {
+                applied: after,
+                offered: manifest.as_ref().map_or(after, |next| next.number),
+            };
+            position.save(tx, store)?;
+            Ok(manifest)
+        })
+        .await
+    }
+
+    /// Returns a chunk that a recent manifest lists.
+    pub async fn publication_chunk(&self, hash: ChunkHash) -> Result<HqChunk, HqError> {
+        let sql = "SELECT body FROM publication_chunk WHERE hash = $1";
+        let found = self.read(move |tx| tx.query_opt(sql, params![hash.0], |row| row.get(0)));
+        found.await?.map(HqChunk).ok_or_else(|| {
+            HqError::NotFound(format!(
+                "there is no chunk {hash}: request the publication again"
+            ))
+        })
+    }
+}
+
+/// Handles a store that has applied number `after`, although head office remembers sending it only `offered`.
+///
+/// Either head office was restored from a backup, or the request is forged. Head office cannot tell which, so
+/// its response is harmless in both cases: it skips a bounded range of numbers, and sends the store the
+/// current values of whatever it has published under the numbers that the store has passed.
+fn reconcile(
+    tx: &Tx<'_>,
+    store: &TargetStore,
+    offered: u64,
+    after: u64,
+    now_ms: u64,
+) -> Result<(), HqError> {
+    let mut lock = PublicationLock::acquire(tx)?;
+    if after > lock.issued + PUBLICATIONS_LOST_MAX {
+        return Err(HqError::Conflict(format!(
+            "head office has not issued publication {after}, so nothing was recorded: check that \
+             the store is enrolled with the right head office"
+        )));
+    }
+    lock.reserve(after)?;
+    let (mut missed, mut last) = (Patches::new(), offered);
+    while let Some((number, _)) = first_after(tx, store, last)?.filter(|next| next.0 <= after) {
+        let summary = PublicationSummary::load(tx, number)?;
+        overlay_all(&mut missed, &summary.changes(tx)?);
+        last = number;
+    }
+    if !missed.is_empty() {
+        let scopes = [PublishScope::Store(store.store)];
+        let purpose = PublicationPurpose::CatchUp;
+        let draft = PublicationSummary::draft(purpose, "catch-up", &scopes, now_ms);
+        lock.append(draft, missed)?;
+    }
+    Ok(())
+}
+
+fn next_manifest(
+    tx: &Tx<'_>,
+    store: &TargetStore,
+    after: u64,
+    now_ms: u64,
+) -> Result<Option<HqManifest>, HqError> {
+    let skips = failpoints::is("publication-skipped") && after % 3 == 2;
+    let Some((mut number, published_ms)) = first_after(tx, store, after + u64::from(skips))? else {
+        return Ok(None);
+    };
+    let is_snapshot = after == 0 && published_ms < store.enrolled_ms;
+    if is_snapshot {
+        // Nothing may be published between choosing the number and reading the records.
+        PublicationLock::acquire(tx)?;
+        number = latest_number(tx, store)?;
+    }
+    let summary = PublicationSummary::load(tx, number)?;
+    let chunks = if is_snapshot {
+        cached_chunks(tx, store, (number, true), now_ms, || {
+            Buckets::all().combine(tx, &store.scopes())
+        })?
+    } else if summary.is_withdrawn {
+        Vec::new()
+    } else if summary.records > UNCACHED_RECORDS_MAX {
+        cached_chunks(tx, store, (number, false), now_ms, || {
+            changes_for(tx, store, &summary)
+        })?
+    } else {
+        store_chunks(tx, changes_for(tx, store, &summary)?, now_ms)?
+    };
+    Ok(Some(HqManifest {
+        number,
+        author: summary.author,
+        at_ms: summary.published_ms,
+        chunks,
+    }))
+}
+
+/// Returns what a publication changes in one store.
+fn changes_for(
+    tx: &Tx<'_>,
+    store: &TargetStore,
+    summary: &PublicationSummary,
+) -> Result<Patches, HqError> {
+    let (changes, scopes) = (summary.changes(tx)?, store.scopes());
+    let level = scopes.iter().rposition(|it| summary.scopes.contains(it));
+    let (inherited, overriding) = scopes.split_at(level.map_or(0, |level| level + 1));
+    let buckets = Buckets::of(&changes);
+    let overrides = buckets.combine(tx, overriding)?;
+    let current = match summary.purpose {
+        PublicationPurpose::Change => None,
+        _ => Some(buckets.combine(tx, inherited)?),
+    };
+    let mut own = Patches::new();
+    for (key, mut patch) in changes {
+        let overriding = overrides.get(&key);
+        let is_overridden =
+            |field: &str| overriding.is_some_and(|it| it.fields.contains_key(field));
+        let selected = match (&current, overriding) {
+            (None, None) => Some(patch),
+            // The store may have refused the overriding fields, because it lacked the record until now.
+            (None, Some(overriding)) if patch.is_new => {
+                patch.overlay(overriding);
+                Some(patch)
+            }
+            (None, Some(_)) => patch.select(|field| !is_overridden(field)),
+            // Sending an old stock count again would undo the sales since then.
+            (Some(current), _) => current.get(&key).and_then(|values| {
+                let is_named = |field: &str| patch.fields.contains_key(field) && field != "stock";
+                let values = values.select(|field| is_named(field) && !is_overridden(field));
+                values.filter(|values| values.has_values())
+            }),
+        };
+        let is_cleared = selected.is_none() && overriding.is_none();
+        if is_cleared && key.0 == RecordSection::Promotions {
+            own.extend([super::no_promotions()?]);
+        }
+        own.extend(selected.map(|patch| (key, patch)));
+    }
+    Ok(own)
+}
+
+/// Returns the chunks of a publication or a snapshot, which are prepared once for all stores that inherit
+/// the same records.
+fn cached_chunks(
+    tx: &Tx<'_>,
+    store: &TargetStore,
+    (number, is_snapshot): (u64, bool),
+    now_ms: u64,
+    prepare: impl FnOnce() -> Result<Patches, HqError>,
+) -> Result<Vec<HqChunkSource>, HqError> {
+    PublicationLock::acquire(tx)?;
+    let mut audience = PublishScope::Chain.to_string();
+    for scope in store.scopes() {
+        if has_records(tx, &scope)? {
+            audience = scope.to_string();
+        }
+    }
+    let cached = tx.query_opt(
+        "SELECT chunks FROM publication_manifest
+         WHERE number = $1 AND audience = $2 AND is_snapshot = $3",
+        params![number, audience, is_snapshot],
+        |row| Ok(row.get::<Cbor<Vec<HqChunkSource>>>(0)?.0),
+    )?;
+    if let Some(chunks) = cached {
+        return Ok(chunks);
+    }
+    let expired = || params![now_ms.saturating_sub(CACHE_MS)];
+    tx.execute(
+        "DELETE FROM publication_manifest WHERE used_ms < $1",
+        expired(),
+    )?;
+    tx.execute(
+        "DELETE FROM publication_chunk WHERE used_ms < $1",
+        expired(),
+    )?;
+    let chunks = store_chunks(tx, prepare()?, now_ms)?;
+    tx.execute(
+        "INSERT INTO publication_manifest (number, audience, is_snapshot, chunks, used_ms)
+         VALUES ($1, $2, $3, $4, $5)",
+        params![number, audience, is_snapshot, Cbor(&chunks), now_ms],
+    )?;
+    Ok(chunks)
+}
+
+/// Splits records into chunks, and stores those that are not sent with the manifest.
+fn store_chunks(
+    tx: &Tx<'_>,
+    mut patches: Patches,
+    now_ms: u64,
+) -> Result<Vec<HqChunkSource>, HqError> {
+    release_moved_codes(&mut patches);
+    let mut patches = Vec::from_iter(patches);
+    // A recall can cancel earlier ones, so their order matters.
+    patches.sort_by_key(|((section, _), patch)| {
+        (
+            *section,
+            (*section == RecordSection::Recalls).then_some(patch.order),
+        )
+    });
+    let (mut chunks, mut records, mut bytes) = (Vec::new(), Vec::new(), 0);
+    let count = patches.len();
+    for ((key, patch), place) in patches.into_iter().zip(1..) {
+        bytes += patch.fields.values().map(|it| it.len() + 8).sum::<usize>();
+        records.push(patch.into_record(key.0)?);
+        // One key in 2,048 ends a chunk, so catalogs that differ in a few records share most chunks.
+        let [_, high, low, ..] = key_hash(&key);
+        let is_full = bytes >= CHUNK_BYTES_MAX || records.len() == HQ_CHUNK_RECORDS_MAX;
+        if (high < 32 && low == 0) || is_full || place == count {
+            chunks.push(HqChunk::pack(&records).map_err(HqError::Unpackable)?);
+            (records, bytes) = (Vec::new(), 0);
+        }
+    }
+    if chunks.iter().map(|chunk| chunk.0.len()).sum::<usize>() <= INLINE_BYTES_MAX {
+        return Ok(chunks.into_iter().map(HqChunkSource::Inline).collect());
+    }
+    let rows = chunks.iter().map(|it| params![it.hash().0, now_ms, it.0]);
+    tx.execute_each(
+        "INSERT INTO publication_chunk (hash, used_ms, body) VALUES ($1, $2, $3)
+         ON CONFLICT (hash) DO UPDATE SET used_ms = CASE
+             WHEN excluded.used_ms > publication_chunk.used_ms
+             THEN excluded.used_ms ELSE publication_chunk.used_ms END",
+        rows.collect(),
+    )?;
+    let hashes = chunks.iter().map(HqChunk::hash);
+    Ok(hashes.map(HqChunkSource::Stored).collect())
+}

@@ -1,0 +1,240 @@
+//! Reads the CSV, JSON and promotion files that other systems send, with a result for each row.
+
+use std::collections::BTreeMap;
+
+use catalog::{Import, ImportKind, Record};
+use money::Currency;
+use promotions::{CompiledBook, PromotionFile};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::{PUBLICATION_RECORDS_MAX, RowOutcome};
+use crate::HqError;
+
+/// The columns that a price list may have.
+const PRICE_COLUMNS: [&str; 6] = [
+    "item_id",
+    "gtin",
+    "price",
+    "price_per_kg",
+    "price_per_lb",
+    "sold_by",
+];
+
+/// What the rows of a request describe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SubmittedKind {
+    Items,
+    /// Items, of which only the prices may change.
+    Prices,
+    Customers,
+}
+
+/// The result for one row of a request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RowResult {
+    /// The line in a CSV file, or the position in a JSON array. Both start at 1.
+    pub row: u64,
+    pub outcome: RowOutcome,
+    /// Why the row was rejected.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<String>,
+}
+
+/// The valid records of a request, and the problems in its other rows.
+#[derive(Debug, Default)]
+pub struct SubmittedRows {
+    pub records: Vec<Record>,
+    /// The row of each record.
+    rows: Vec<u64>,
+    problems: BTreeMap<u64, Vec<String>>,
+}
+
+impl SubmittedRows {
+    /// Reads a CSV file. Rows that describe nothing to sell, such as archived items, have no result.
+    pub fn from_csv(
+        kind: SubmittedKind,
+        bytes: &[u8],
+        currency: Currency,
+    ) -> Result<SubmittedRows, HqError> {
+        let mut rows = SubmittedRows::default();
+        rows.read_csv(kind, bytes, currency, |line| line)
+            .map_err(HqError::BadPublication)?;
+        Ok(rows)
+    }
+
+    /// Reads a JSON array of objects. Their members are the columns of a CSV file, and `null` clears a field.
+    pub fn from_json(
+        kind: SubmittedKind,
+        bytes: &[u8],
+        currency: Currency,
+    ) -> Result<SubmittedRows, HqError> {
+        let objects: Vec<Map<String, Value>> = serde_json::from_slice(bytes).map_err(|error| {
+            let (line, column) = (error.line(), error.column());
+            HqError::BadPublication(format!(
+                "the body is not a JSON array of objects (line {line}, column {column})"
+            ))
+        })?;
+        if objects.len() > PUBLICATION_RECORDS_MAX {
+            return Err(HqError::BadPublication(too_many_rows()));
+        }
+        // Objects with the same members become one CSV file, so that a missing member changes nothing.
+        let mut files: BTreeMap<String, (String, Vec<u64>)> = BTreeMap::new();
+        let mut rows = SubmittedRows::default();
+        for (object, place) in objects.into_iter().zip(1..) {
+            let header = csv_line(object.keys().map(|name| Some(name.clone())));
+            let Some((header, line)) = header.zip(csv_line(object.values().map(cell_text))) else {
+                rows.reject(place, "a value is an object or has a line break".to_owned());
+                continue;
+            };
+            let (file, places) = files.entry(header.clone()).or_insert((header, Vec::new()));
+            file.push_str(&line);
+            places.push(place);
+        }
+        for (file, places) in files.into_values() {
+            let place_of =
+                |line: u64| places[(line.saturating_sub(2) as usize).min(places.len() - 1)];
+            let start = rows.rows.len();
+            let failure = rows
+                .read_csv(kind, file.as_bytes(), currency, place_of)
+                .err();
+            let read = std::collections::BTreeSet::from_iter(&rows.rows[start..]);
+            let unread = places.iter().filter(|place| !read.contains(place));
+            let reason = failure.unwrap_or_else(|| "it is empty, archived or inactive".to_owned());
+            for place in unread {
+                let problems = rows.problems.entry(*place);
+                problems.or_insert_with(|| vec![reason.clone()]);
+            }
+        }
+        // If two objects set the same field, the later one wins.
+        let mut ordered = Vec::from_iter(rows.rows.into_iter().zip(rows.records));
+        ordered.sort_by_key(|(row, _)| *row);
+        (rows.rows, rows.records) = ordered.into_iter().unzip();
+        Ok(rows)
+    }
+
+    /// Reads a promotion file, which is accepted or refused as a whole.
+    pub fn from_promotions(bytes: &[u8], currency: Currency) -> Result<SubmittedRows, HqError> {
+        let refused = |reason: &str| HqError::BadPublication(reason.to_owned());
+        let text = std::str::from_utf8(bytes).map_err(|_| refused("the file is not UTF-8"))?;
+        let record = Record::Promotions(text.to_owned());
+        if text.trim().is_empty() {
+            return Err(refused("the file is empty"));
+        } else if catalog::value_contains_card_data(&record) {
+            return Err(refused("the file seems to contain a payment card number"));
+        }
+        let book =
+            PromotionFile::parse(text).and_then(|file| CompiledBook::compile(&file, currency));
+        if let Err(problems) = book {
+            let first = problems.iter().take(10).map(ToString::to_string);
+            return Err(refused(&Vec::from_iter(first).join("; ")));
+        }
+        Ok(SubmittedRows {
+            records: vec![record],
+            rows: vec![1],
+            problems: BTreeMap::new(),
+        })
+    }
+
+    /// Adds the rows of a CSV file. `row_of` maps its lines to the rows of the request. Fails if the header
+    /// is invalid.
+    fn read_csv(
+        &mut self,
+        kind: SubmittedKind,
+        bytes: &[u8],
+        currency: Currency,
+        row_of: impl Fn(u64) -> u64,
+    ) -> Result<(), String> {
+        let import_kind = match kind {
+            SubmittedKind::Items | SubmittedKind::Prices => ImportKind::Items,
+            SubmittedKind::Customers => ImportKind::Customers,
+        };
+        // Neither kind of row has a PIN.
+        let mut import = Import::new(
+            bytes,
+            Some(import_kind),
+            currency,
+            Box::new(|_| String::new()),
+        );
+        if import.kind().is_none() {
+            let problem = import.next_row_record().and_then(Result::err);
+            return Err(problem.map_or("the header is invalid".to_owned(), |it| it.message));
+        }
+        let is_allowed = |field: &str| match kind {
+            SubmittedKind::Prices => PRICE_COLUMNS.contains(&field),
+            _ => !field.is_empty(),
+        };
+        if let Some(unknown) = import.columns().iter().find(|it| !is_allowed(&it.field)) {
+            return Err(format!(
+                "'{}' is not a field of this request",
+                unknown.column
+            ));
+        }
+        while let Some(next) = import.next_row_record() {
+            match next {
+                Ok(Record::Row(row)) => {
+                    self.rows.push(row_of(row.row));
+                    self.records.push(Record::Row(row));
+                }
+                Ok(_) => {}
+                Err(problem) => {
+                    let column = problem.column.map(|name| format!("{name}: "));
+                    let reason = column.unwrap_or_default() + &problem.message;
+                    self.reject(row_of(problem.row), reason);
+                }
+            }
+            if self.rows.len() + self.problems.len() > PUBLICATION_RECORDS_MAX {
+                return Err(too_many_rows());
+            }
+        }
+        Ok(())
+    }
+
+    fn reject(&mut self, row: u64, reason: String) {
+        self.problems.entry(row).or_default().push(reason);
+    }
+
+    /// Returns the result of each row in order, given the outcome of each record.
+    pub fn into_results(self, outcomes: Vec<RowOutcome>) -> Vec<RowResult> {
+        let accepted = self.rows.into_iter().zip(outcomes);
+        let accepted = accepted.map(|(row, outcome)| (row, outcome, Vec::new()));
+        let rejected = self.problems.into_iter();
+        let rejected = rejected.map(|(row, problems)| (row, RowOutcome::Rejected, problems));
+        let all = accepted.chain(rejected);
+        let mut results = Vec::from_iter(all.map(|(row, outcome, problems)| RowResult {
+            row,
+            outcome,
+            problems,
+        }));
+        results.sort_by_key(|result| result.row);
+        results
+    }
+}
+
+fn too_many_rows() -> String {
+    format!("there are more than {PUBLICATION_RECORDS_MAX} rows: split them")
+}
+
+fn cell_text(value: &Value) -> Option<String> {
+    match value {
+        Value::Null => Some(String::new()),
+        Value::Bool(is) => Some(if *is { "yes" } else { "no" }.to_owned()),
+        Value::Number(number) => Some(number.to_string()),
+        Value::String(text) => Some(text.clone()),
+        Value::Array(values) => {
+            let texts: Option<Vec<_>> = values.iter().map(cell_text).collect();
+            Some(texts?.join(";"))
+        }
+        Value::Object(_) => None,
+    }
+}
+
+/// Joins cells into exactly one line, or returns `None` if that is not possible.
+fn csv_line(cells: impl Iterator<Item = Option<String>>) -> Option<String> {
+    let quoted = cells.map(|cell| {
+        let cell = cell.filter(|text| !text.contains(char::is_control))?;
+        Some(format!("\"{}\"", cell.replace('"', "\"\"")))
+    });
+    Some(quoted.collect::<Option<Vec<_>>>()?.join(",") + "\n")
+}

@@ -1,0 +1,258 @@
+//! Receipts, balances and coupons that the stores of a chain share, and each store's witness.
+//!
+//! A request may come from a thief who has a lane's key. It can therefore change only rows that name the
+//! requesting store, and a store can ask about only a limited number of names per hour.
+//!
+//! Locks are taken in this order: the requesting store, then names in the order of their buckets.
+
+mod balances;
+mod coupons;
+mod receipts;
+mod witness;
+
+use std::collections::BTreeSet;
+
+use ledger::{Fact, LaneId, Seq, StoreId};
+use model::{Event, Receipt, SaleEvent};
+use wire::{HqReservationRequest, HqReservationResponse};
+
+use crate::ingest::NewEntry;
+use crate::sql::{Tx, params};
+use crate::{HeadOffice, HqError};
+
+/// The longest name of a receipt, balance or coupon. A longer one might not fit in an index.
+const NAME_BYTES_MAX: usize = 256;
+/// The largest amount that is stored for one receipt, so that sums cannot overflow.
+const AMOUNT_MAX: i64 = 1 << 53;
+const LOCK_BUCKETS: u16 = 16_384;
+const HOUR_MS: u64 = 60 * 60 * 1000;
+
+/// The number of different receipts of other stores that a store may ask about per hour.
+pub const RECEIPT_LOOKUPS_MAX: u64 = 200;
+/// The number of different gift cards that a store may request per hour.
+pub const GIFT_CARD_LOOKUPS_MAX: u64 = 300;
+/// The same limit for customers' points, and for coupons. A busy store sees one of these in most sales.
+const ROUTINE_LOOKUPS_MAX: u64 = 2_000;
+
+#[derive(Clone, Copy)]
+enum Lookup {
+    Receipt,
+    GiftCard,
+    Points,
+    Coupon,
+}
+
+/// Counts `name` against the store's hourly limit. Asking about the same name again is free.
+fn count_lookup(
+    tx: &Tx<'_>,
+    store: StoreId,
+    lookup: Lookup,
+    name: &str,
+    now_ms: u64,
+) -> Result<(), HqError> {
+    let (kind, max) = match lookup {
+        Lookup::Receipt => ("receipts", RECEIPT_LOOKUPS_MAX),
+        Lookup::GiftCard => ("gift cards", GIFT_CARD_LOOKUPS_MAX),
+        Lookup::Points => ("customers", ROUTINE_LOOKUPS_MAX),
+        Lookup::Coupon => ("coupons", ROUTINE_LOOKUPS_MAX),
+    };
+    let (hour, hash) = (now_ms / HOUR_MS, blake3::hash(name.as_bytes()));
+    let key = params![store, hour, kind, hash.as_bytes()];
+    tx.lock_store(store)?;
+    let known = "SELECT kind FROM lookup
+                 WHERE store = $1 AND unix_hour = $2 AND kind = $3 AND hash = $4";
+    if tx.query_opt(known, key.clone(), |_| Ok(()))?.is_some() {
+        return Ok(());
+    }
+    let count = "SELECT count(*) FROM lookup WHERE store = $1 AND unix_hour = $2 AND kind = $3";
+    let count: u64 = tx.query_one(count, params![store, hour, kind], |row| row.get(0))?;
+    if count >= max {
+        return Err(HqError::Forbidden(format!(
+            "this store has asked about {max} different {kind} within an hour, which is the limit: \
+             try again in the next hour, and check whether a register was stolen"
+        )));
+    }
+    if count + 1 == max {
+        tracing::warn!("store {store} has reached its hourly limit of {max} different {kind}");
+    }
+    let expire = "DELETE FROM lookup WHERE store = $1 AND unix_hour < $2";
+    tx.execute(expire, params![store, hour])?;
+    let insert = "INSERT INTO lookup (store, unix_hour, kind, hash) VALUES ($1, $2, $3, $4)";
+    tx.execute(insert, key).map(drop)
+}
+
+/// Locks receipts, balances or coupons by name until the transaction ends.
+fn lock_names(
+    tx: &Tx<'_>,
+    names: impl IntoIterator<Item = impl AsRef<str>>,
+) -> Result<(), HqError> {
+    let buckets = names.into_iter().map(|name| {
+        let [high, low, ..] = *blake3::hash(name.as_ref().as_bytes()).as_bytes();
+        u16::from_be_bytes([high, low]) % LOCK_BUCKETS
+    });
+    let buckets = BTreeSet::from_iter(buckets).into_iter();
+    let buckets = Vec::from_iter(buckets.map(|bucket| params![bucket]));
+    // The update never applies, but it locks an existing row.
+    let lock = "INSERT INTO name_lock (bucket) VALUES ($1)
+                ON CONFLICT (bucket) DO UPDATE SET unused = 0 WHERE 1 = 0";
+    tx.execute_each(lock, buckets).map(drop)
+}
+
+fn is_storable(name: &str) -> bool {
+    name.len() <= NAME_BYTES_MAX && !name.contains('\0')
+}
+
+fn completed_receipt(entry: &NewEntry) -> Option<&Receipt> {
+    match event(entry)? {
+        Event::Sale(SaleEvent::Completed { receipt, .. }) if is_storable(receipt.id.as_str()) => {
+            Some(receipt)
+        }
+        _ => None,
+    }
+}
+
+fn event(entry: &NewEntry) -> Option<&Event> {
+    match &entry.body.fact {
+        Fact::Register { event, .. } => Some(event),
+        _ => None,
+    }
+}
+
+/// Records what newly stored entries mean for other stores. Returns the entries to quarantine, with reasons.
+/// The store must be locked.
+pub(crate) fn record(
+    tx: &Tx<'_>,
+    store: StoreId,
+    entries: &[NewEntry],
+) -> Result<Vec<(LaneId, Seq, String)>, HqError> {
+    balances::record(tx, store, entries)?;
+    receipts::index(tx, store, entries)?;
+    receipts::release_holds(tx, store, entries)?;
+    let sales = (entries.iter()).filter_map(|entry| Some((entry, completed_receipt(entry)?)));
+    let names = sales.clone().flat_map(|(_, receipt)| {
+        let returned = receipts::returns(store, receipt).into_keys();
+        (returned.map(|(code, ..)| code)).chain(coupons::used(receipt))
+    });
+    lock_names(tx, names)?;
+    let mut findings = Vec::new();
+    for (entry, receipt) in sales {
+        let returned = receipts::record_returns(tx, store, entry, receipt)?;
+        let coupon = coupons::record(tx, store, entry, receipt)?;
+        let reasons = Vec::from_iter(returned.into_iter().chain(coupon));
+        if !reasons.is_empty() {
+            findings.push((entry.lane, entry.seq, reasons.join("; ")));
+        }
+    }
+    Ok(findings)
+}
+
+/// Stops serving a lane's receipts from entry `from` on. Their returns, coupons and balances stay recorded,
+/// because those customers did get their money.
+pub(crate) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId, from: Seq) -> Result<(), HqError> {
+    let sql = "DELETE FROM receipt WHERE store = $1 AND lane = $2 AND seq >= $3";
+    tx.execute(sql, params![store, lane, from]).map(drop)
+}
+
+fn handle_reservations(
+    tx: &Tx<'_>,
+    store: StoreId,
+    request: &HqReservationRequest,
+    now_ms: u64,
+) -> Result<HqReservationResponse, HqError> {
+    let other = "SELECT store FROM store WHERE store <> $1 AND revoked_ms = 0 LIMIT 1";
+    let mut response = HqReservationResponse {
+        has_other_stores: tx.query_opt(other, params![store], |_| Ok(()))?.is_some(),
+        ..HqReservationResponse::default()
+    };
+    match request {
+        HqReservationRequest::Probe => {}
+        HqReservationRequest::RequestBalance(name)
+        | HqReservationRequest::PollBalance(name)
+        | HqReservationRequest::Coupon(name)
+            if !is_storable(name) =>
+        {
+            return Err(HqError::Invalid(format!(
+                "a card, customer or coupon number must be text of at most {NAME_BYTES_MAX} bytes"
+            )));
+        }
+        HqReservationRequest::RequestBalance(balance) => {
+            if response.has_other_stores {
+                balances::request(tx, store, balance, now_ms)?;
+            }
+            response.is_elsewhere = balances::poll(tx, store, balance)?;
+        }
+        HqReservationRequest::PollBalance(balance) => {
+            response.is_elsewhere = balances::poll(tx, store, balance)?;
+        }
+        HqReservationRequest::Coupon(code) => {
+            if response.has_other_stores {
+                count_lookup(tx, store, Lookup::Coupon, code, now_ms)?;
+            }
+            response.is_elsewhere = !coupons::reserve(tx, store, code, now_ms)?;
+        }
+        HqReservationRequest::Exchange { sent, received } => {
+            response.incoming = balances::exchange(tx, store, sent, received)?;
+            response.outgoing = balances::requested_from(tx, store, now_ms)?;
+        }
+    }
+    Ok(response)
+}
+
+impl HeadOffice {
+    /// Handles a request about gift cards, points or coupons, and signals the stores that now have transfers
+    /// to process. `now_ms` is head office's wall-clock time in Unix milliseconds.
+    ///
+    /// Fails with [`HqError::Forbidden`] if the store has reached its hourly limit.
+    pub async fn handle_reservations(
+        &self,
+        store: StoreId,
+        request: HqReservationRequest,
+        now_ms: u64,
+    ) -> Result<HqReservationResponse, HqError> {
+        let is_probe = request == HqReservationRequest::Probe;
+        let handle = move |tx: &Tx<'_>| handle_reservations(tx, store, &request, now_ms.max(1));
+        if is_probe {
+            self.read(handle).await
+        } else {
+            self.write(handle).await
+        }
+    }
+
+    /// Undoes a stolen lane's effect on other stores' receipts and coupons. The lane's entries from `from` on
+    /// no longer count as refundable receipts, returns or coupon uses, and the store's holds and unreleased
+    /// transfers end. The entries stay in the journal and in the totals.
+    pub async fn repudiate(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+        actor: &str,
+        now_ms: u64,
+    ) -> Result<(), HqError> {
+        let actor = actor.to_owned();
+        self.write(move |tx: &Tx<'_>| {
+            tx.lock_store(store)?;
+            let known = "SELECT number FROM lane WHERE store = $1 AND lane = $2";
+            tx.query_opt(known, params![store, lane], |_| Ok(()))?
+                .ok_or(HqError::UnknownLane { store, lane })?;
+            forget(tx, store, lane, from)?;
+            for sql in [
+                "DELETE FROM returned WHERE store = $1 AND lane = $2 AND seq >= $3",
+                "DELETE FROM coupon_use WHERE store = $1 AND lane = $2 AND seq >= $3",
+            ] {
+                tx.execute(sql, params![store, lane, from])?;
+            }
+            for sql in [
+                "DELETE FROM return_hold WHERE store = $1",
+                "DELETE FROM coupon_hold WHERE store = $1",
+                // The store reports its true totals again when a balance is next requested.
+                "UPDATE transfer SET sent = released WHERE sender = $1 AND sent > released",
+            ] {
+                tx.execute(sql, params![store])?;
+            }
+            let detail = format!("store {store}, lane {lane}, from entry {from}");
+            crate::audit::record(tx, &actor, "repudiate", &detail, now_ms)
+        })
+        .await
+    }
+}

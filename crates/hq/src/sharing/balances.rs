@@ -1,0 +1,336 @@
+//! Arranges transfers of gift card and points balances between stores. See [`Transfer`] for the stores' side.
+//!
+//! Invariant: for every balance and store, the amount released from the store is at most the amount that its
+//! uploaded receipts added plus the amount released to it. A store may report more than that, for example
+//! because its upload is behind. The rest is released once the receipts arrive.
+//!
+//! Spending is not subtracted. An offline lane can legitimately overspend a balance that is already on its way
+//! to another store, and the customer must still receive it.
+//!
+//! Head office holds no money. Stores journal their transfers, so these tables are rebuilt from the uploads.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ledger::{Decision, Fact, StoreId, Transfer, credited_balances};
+use model::{CustomerEvent, Event, parse_points_key};
+use wire::HQ_TRANSFERS_MAX;
+
+use super::{AMOUNT_MAX, Lookup, completed_receipt, count_lookup, event, is_storable, lock_names};
+use crate::ingest::NewEntry;
+use crate::sql::{SqlRow, Tx, params};
+use crate::{HqError, signals};
+
+/// How long a store has to transfer a requested balance. After that the customer has probably left, so the
+/// balance stays where it is.
+const REQUEST_TTL_MS: u64 = 60_000;
+/// The number of steps after which [`releasable`] gives up until the next request.
+const RELEASE_STEPS_MAX: usize = 256;
+/// The number of merged customer numbers whose points count toward one balance.
+const FAMILY_MAX: usize = 100;
+
+/// Records the balances that entries increase, the transfers that they report and the customers that they
+/// merge.
+pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+    let mut gains: BTreeMap<String, i64> = BTreeMap::new();
+    let mut transfers = BTreeMap::new();
+    for entry in entries {
+        for (balance, added) in completed_receipt(entry)
+            .into_iter()
+            .flat_map(credited_balances)
+        {
+            let gained = gains.entry(balance).or_default();
+            *gained = gained.saturating_add(added).min(AMOUNT_MAX);
+        }
+        if let Fact::Decided(Decision::Transferred { sent, .. }) = &entry.body.fact {
+            for one in valid(store, sent).filter(|one| one.total > 0) {
+                let total: &mut i64 = transfers.entry((&one.balance, one.store)).or_default();
+                *total = one.total.max(*total);
+            }
+        }
+        if let Some(Event::Customer(CustomerEvent::CustomersMerged { from, into, .. })) =
+            event(entry)
+        {
+            record_merge(tx, store, &from.0, &into.0)?;
+        }
+    }
+    let gains = gains.iter().filter(|(balance, _)| is_storable(balance));
+    let gains = gains.map(|(balance, gained)| params![balance, store, gained, AMOUNT_MAX]);
+    let sql = "INSERT INTO balance_gain (balance, store, gained) VALUES ($1, $2, $3)
+               ON CONFLICT (balance, store) DO UPDATE SET gained = balance_gain.gained + excluded.gained
+               WHERE balance_gain.gained < $4";
+    tx.execute_each(sql, gains.collect())?;
+    let transfers = (transfers.into_iter())
+        .map(|((balance, receiver), total)| params![balance, receiver, store, total]);
+    let sql = "INSERT INTO transfer (balance, receiver, sender, requested_ms, is_wanted, sent, released, received)
+               VALUES ($1, $2, $3, 0, 0, $4, 0, 0)
+               ON CONFLICT (balance, receiver, sender) DO UPDATE SET sent = excluded.sent
+               WHERE transfer.sent < excluded.sent";
+    tx.execute_each(sql, transfers.collect()).map(drop)
+}
+
+fn valid(store: StoreId, transfers: &[Transfer]) -> impl Iterator<Item = &Transfer> {
+    let transfers = transfers.iter().take(HQ_TRANSFERS_MAX);
+    transfers.filter(move |one| one.store != store && is_storable(&one.balance))
+}
+
+fn family_of(tx: &Tx<'_>, store: StoreId, customer: &str) -> Result<Option<String>, HqError> {
+    let sql = "SELECT family FROM merged_customer WHERE store = $1 AND customer = $2";
+    tx.query_opt(sql, params![store, customer], |row| row.get(0))
+}
+
+fn record_merge(tx: &Tx<'_>, store: StoreId, from: &str, into: &str) -> Result<(), HqError> {
+    if !is_storable(from) || !is_storable(into) {
+        return Ok(());
+    }
+    let family = family_of(tx, store, into)?.unwrap_or_else(|| into.to_owned());
+    if let Some(old) = family_of(tx, store, from)? {
+        let sql = "UPDATE merged_customer SET family = $3 WHERE store = $1 AND family = $2";
+        tx.execute(sql, params![store, old, family])?;
+    }
+    let sql = "INSERT INTO merged_customer (store, customer, family) VALUES ($1, $2, $3)
+               ON CONFLICT DO NOTHING";
+    let members = [from, into].map(|customer| params![store, customer, family]);
+    tx.execute_each(sql, members.into()).map(drop)
+}
+
+/// Returns the customer number in the name of a points balance.
+fn customer_of(balance: &str) -> Option<&str> {
+    parse_points_key(balance.split_once('/')?.1)
+}
+
+/// The cumulative amounts of one balance that one store has sent to another.
+#[derive(Clone, Copy, Debug)]
+struct Flow {
+    sender: StoreId,
+    receiver: StoreId,
+    sent: i64,
+    released: i64,
+}
+
+/// Everything that head office knows about one balance.
+struct Account {
+    gains: BTreeMap<StoreId, i128>,
+    flows: Vec<Flow>,
+}
+
+impl Account {
+    fn load(tx: &Tx<'_>, balance: &str) -> Result<Account, HqError> {
+        let sql = "SELECT store, gained FROM balance_gain WHERE balance = $1";
+        let gains = tx.query(sql, params![balance], |row| {
+            Ok((row.get(0)?, i128::from(row.get::<i64>(1)?)))
+        })?;
+        let sql = "SELECT sender, receiver, sent, released FROM transfer
+                   WHERE balance = $1 AND sent > 0 ORDER BY receiver, sender";
+        let flows = tx.query(sql, params![balance], |row| {
+            Ok(Flow {
+                sender: row.get(0)?,
+                receiver: row.get(1)?,
+                sent: row.get(2)?,
+                released: row.get(3)?,
+            })
+        })?;
+        let gains = gains.into_iter().collect();
+        Ok(Account { gains, flows })
+    }
+
+    /// Returns how much more may be released from each store that has ever held part of the balance.
+    fn allowances(&self) -> BTreeMap<StoreId, i128> {
+        let mut allowances = self.gains.clone();
+        for flow in self.flows.iter().filter(|flow| flow.released > 0) {
+            *allowances.entry(flow.sender).or_default() -= i128::from(flow.released);
+            *allowances.entry(flow.receiver).or_default() += i128::from(flow.released);
+        }
+        allowances
+    }
+}
+
+/// Returns the total allowance that `store` has under the other numbers of a merged customer.
+fn merged_allowance(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<i128, HqError> {
+    let Some(customer) = customer_of(balance) else {
+        return Ok(0);
+    };
+    let Some(family) = family_of(tx, store, customer)? else {
+        return Ok(0);
+    };
+    // The lock keeps the same points from being released under two numbers at once.
+    let sql = "SELECT customer FROM merged_customer WHERE store = $1 AND family = $2
+               ORDER BY customer LIMIT $3 FOR UPDATE";
+    let members: Vec<String> =
+        tx.query(sql, params![store, family, FAMILY_MAX], |row| row.get(0))?;
+    let prefix = &balance[..balance.len() - customer.len()];
+    let mut sum = 0;
+    for other in members.iter().filter(|other| *other != customer) {
+        let account = Account::load(tx, &format!("{prefix}{other}"))?;
+        sum += account.allowances().get(&store).copied().unwrap_or(0);
+    }
+    Ok(sum)
+}
+
+/// Returns how much more of each flow can be released without making an allowance negative.
+///
+/// This starts from releasing everything and then cuts back. Releasing one flow at a time would get stuck
+/// when the tables are rebuilt, because a balance that went back and forth is then a cycle of flows.
+fn releasable(flows: &[Flow], mut allowances: BTreeMap<StoreId, i128>) -> Vec<i64> {
+    let mut more = Vec::from_iter(flows.iter().map(|flow| flow.sent - flow.released));
+    let shift = |allowances: &mut BTreeMap<StoreId, i128>, flow: &Flow, amount: i64| {
+        *allowances.entry(flow.sender).or_default() -= i128::from(amount);
+        *allowances.entry(flow.receiver).or_default() += i128::from(amount);
+    };
+    for (flow, amount) in flows.iter().zip(&more) {
+        shift(&mut allowances, flow, *amount);
+    }
+    for _ in 0..RELEASE_STEPS_MAX {
+        let mut is_covered = true;
+        for (flow, amount) in flows.iter().zip(&mut more) {
+            let excess = i64::try_from(-allowances[&flow.sender].min(0)).unwrap_or(i64::MAX);
+            let cut = excess.min(*amount);
+            *amount -= cut;
+            shift(&mut allowances, flow, -cut);
+            is_covered &= cut == 0;
+        }
+        if is_covered {
+            return more;
+        }
+    }
+    vec![0; flows.len()]
+}
+
+/// Releases as much of a balance's transfers as the invariant allows, and returns the stores that have ever
+/// held part of it. The balance must be locked.
+fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>, HqError> {
+    let account = Account::load(tx, balance)?;
+    let mut allowances = account.allowances();
+    let mut holders = BTreeSet::from_iter(allowances.keys().copied());
+    let waiting = account
+        .flows
+        .iter()
+        .filter(|flow| flow.sent > flow.released);
+    for sender in BTreeSet::from_iter(waiting.map(|flow| flow.sender)) {
+        *allowances.entry(sender).or_default() += merged_allowance(tx, sender, balance)?;
+    }
+    let more = releasable(&account.flows, allowances);
+    for (flow, more) in account.flows.iter().zip(more).filter(|(_, more)| *more > 0) {
+        let sql =
+            "UPDATE transfer SET released = $4, sent = CASE WHEN sent < $4 THEN $4 ELSE sent END
+                   WHERE balance = $1 AND receiver = $2 AND sender = $3";
+        let released = flow.released + more;
+        tx.execute(sql, params![balance, flow.receiver, flow.sender, released])?;
+        signals::raise(tx, flow.receiver)?;
+        holders.insert(flow.receiver);
+    }
+    Ok(holders)
+}
+
+fn is_active(tx: &Tx<'_>, store: StoreId) -> Result<bool, HqError> {
+    let sql = "SELECT store FROM store WHERE store = $1 AND revoked_ms = 0";
+    Ok(tx.query_opt(sql, params![store], |_| Ok(()))?.is_some())
+}
+
+/// Asks every other store that may hold part of a balance to transfer it to `store`.
+pub(super) fn request(
+    tx: &Tx<'_>,
+    store: StoreId,
+    balance: &str,
+    now_ms: u64,
+) -> Result<(), HqError> {
+    // A store can make itself a holder with a forged receipt, so holders are counted too.
+    let lookup = customer_of(balance).map_or(Lookup::GiftCard, |_| Lookup::Points);
+    count_lookup(tx, store, lookup, balance, now_ms)?;
+    lock_names(tx, [balance])?;
+    for holder in release(tx, balance)? {
+        if holder != store && is_active(tx, holder)? {
+            let sql = "INSERT INTO transfer (balance, receiver, sender, requested_ms, is_wanted, sent, released, received)
+                       VALUES ($1, $2, $3, $4, 1, 0, 0, 0)
+                       ON CONFLICT (balance, receiver, sender)
+                       DO UPDATE SET requested_ms = excluded.requested_ms, is_wanted = 1";
+            tx.execute(sql, params![balance, store, holder, now_ms])?;
+            signals::raise(tx, holder)?;
+        }
+    }
+    // A transfer that was rebuilt from a journal may never have reached its receiver.
+    let sql =
+        "UPDATE transfer SET is_wanted = 1 WHERE balance = $1 AND is_wanted = 0 AND released > 0";
+    tx.execute(sql, params![balance]).map(drop)
+}
+
+/// Returns whether `store` is still waiting for part of a balance that it has requested.
+pub(super) fn poll(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<bool, HqError> {
+    let sql = "SELECT sender, sent, released, received FROM transfer
+               WHERE balance = $1 AND receiver = $2 AND is_wanted = 1
+                 AND (requested_ms > 0 OR sent > received) ORDER BY sender";
+    let open: Vec<(StoreId, i64, i64, i64)> = tx.query(sql, params![balance, store], |row| {
+        Ok((row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?))
+    })?;
+    if open.iter().any(|(_, sent, released, _)| sent > released) {
+        lock_names(tx, [balance])?;
+        release(tx, balance)?;
+    }
+    for (sender, _, released, received) in open {
+        if released > received || is_active(tx, sender)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Records what `store` has sent and received, and returns the transfers that it has yet to receive.
+///
+/// A store can answer only requests that were made to it, and confirm only amounts that were released to it.
+pub(super) fn exchange(
+    tx: &Tx<'_>,
+    store: StoreId,
+    sent: &[Transfer],
+    received: &[Transfer],
+) -> Result<Vec<Transfer>, HqError> {
+    // Uploads do not release anything, so that they never wait for a balance's lock.
+    let sql = "SELECT balance FROM transfer
+               WHERE receiver = $1 AND sent > received AND sent > released AND is_wanted = 1
+               ORDER BY balance LIMIT $2";
+    let waiting: Vec<String> = tx.query(sql, params![store, HQ_TRANSFERS_MAX], |row| row.get(0))?;
+    let mut balances = BTreeSet::from_iter(waiting.iter().map(String::as_str));
+    balances.extend(valid(store, sent).map(|one| one.balance.as_str()));
+    let confirmed = valid(store, received).map(|one| one.balance.as_str());
+    lock_names(tx, balances.iter().copied().chain(confirmed))?;
+    let answers = valid(store, sent).map(|one| params![one.balance, one.store, store, one.total]);
+    let sql =
+        "UPDATE transfer SET requested_ms = 0, sent = CASE WHEN sent < $4 THEN $4 ELSE sent END
+               WHERE balance = $1 AND receiver = $2 AND sender = $3";
+    tx.execute_each(sql, answers.collect())?;
+    let confirmations =
+        valid(store, received).map(|one| params![one.balance, store, one.store, one.total]);
+    let sql = "UPDATE transfer SET received = CASE WHEN released < $4 THEN released ELSE $4 END
+               WHERE balance = $1 AND receiver = $2 AND sender = $3 AND received < $4";
+    tx.execute_each(sql, confirmations.collect())?;
+    for balance in balances {
+        release(tx, balance)?;
+    }
+    let sql = "SELECT balance, sender, released FROM transfer
+               WHERE receiver = $1 AND sent > received AND released > received AND is_wanted = 1
+               ORDER BY balance, sender LIMIT $2";
+    tx.query(sql, params![store, HQ_TRANSFERS_MAX], read_transfer)
+}
+
+/// Returns the balances that other stores have recently requested from `store`.
+pub(super) fn requested_from(
+    tx: &Tx<'_>,
+    store: StoreId,
+    now_ms: u64,
+) -> Result<Vec<Transfer>, HqError> {
+    let since_ms = now_ms.saturating_sub(REQUEST_TTL_MS);
+    let sql = "SELECT balance, receiver, sent FROM transfer
+               WHERE sender = $1 AND requested_ms > 0 AND requested_ms > $2
+               ORDER BY requested_ms, balance, receiver LIMIT $3";
+    tx.query(
+        sql,
+        params![store, since_ms, HQ_TRANSFERS_MAX],
+        read_transfer,
+    )
+}
+
+fn read_transfer(row: &SqlRow) -> Result<Transfer, HqError> {
+    Ok(Transfer {
+        balance: row.get(0)?,
+        store: row.get(1)?,
+        total: row.get(2)?,
+    })
+}

@@ -1,0 +1,252 @@
+//! The database workers, and group commit.
+//!
+//! A writer takes everything that is queued into one transaction, so that one sync of the disk serves many
+//! stores. It needs no timer, because the next group forms while the previous one commits.
+//!
+//! Invariants: a response is sent only after its commit is durable, and a job that fails does not fail the
+//! other jobs in its group.
+
+use std::sync::Arc;
+
+use tokio::sync::{Mutex, mpsc, oneshot};
+use wire::HqAck;
+
+use crate::ingest::{self, Upload};
+use crate::sql::{SqlConnection, Tx, TxMode};
+use crate::{HqConnections, HqError, HqWorker};
+
+/// The capacity of each queue. When it is full, callers wait.
+const QUEUE_CAPACITY: usize = 256;
+/// The weight at which a group is closed. A job weighs 1, plus 1 for each entry that it uploads.
+const GROUP_WEIGHT_MAX: usize = 8_000;
+/// The maximum number of attempts at a transaction that keeps deadlocking.
+const ATTEMPTS_MAX: usize = 5;
+
+type Reply<T> = oneshot::Sender<Result<T, HqError>>;
+
+/// A closure whose result is held back until its transaction has ended.
+trait Call: Send {
+    fn run(&mut self, tx: &Tx<'_>) -> Result<(), HqError>;
+    fn finish(self: Box<Self>, outcome: Result<(), HqError>);
+}
+
+struct PendingCall<F, T> {
+    body: F,
+    result: Result<T, HqError>,
+    reply: Reply<T>,
+}
+
+impl<F: Fn(&Tx<'_>) -> Result<T, HqError> + Send, T: Send> Call for PendingCall<F, T> {
+    fn run(&mut self, tx: &Tx<'_>) -> Result<(), HqError> {
+        self.result = (self.body)(tx);
+        self.result.as_ref().map(|_| ()).map_err(HqError::clone)
+    }
+
+    fn finish(self: Box<Self>, outcome: Result<(), HqError>) {
+        // The caller may have dropped the receiver. The changes are committed regardless.
+        let _ = self.reply.send(outcome.and(self.result));
+    }
+}
+
+enum Job {
+    Call(Box<dyn Call>),
+    Upload(Box<Upload>, Reply<HqAck>),
+}
+
+#[derive(Clone)]
+pub(crate) struct Queues {
+    reads: mpsc::Sender<Box<dyn Call>>,
+    writes: mpsc::Sender<Job>,
+    uploads: mpsc::Sender<Job>,
+}
+
+impl Queues {
+    pub async fn read<T: Send + 'static>(
+        &self,
+        body: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
+    ) -> Result<T, HqError> {
+        submit(&self.reads, |reply| pending_call(body, reply)).await
+    }
+
+    pub async fn write<T: Send + 'static>(
+        &self,
+        body: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
+    ) -> Result<T, HqError> {
+        submit(&self.writes, |reply| Job::Call(pending_call(body, reply))).await
+    }
+
+    pub async fn upload(&self, upload: Upload) -> Result<HqAck, HqError> {
+        submit(&self.uploads, |reply| Job::Upload(Box::new(upload), reply)).await
+    }
+}
+
+fn pending_call<T: Send + 'static>(
+    body: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
+    reply: Reply<T>,
+) -> Box<dyn Call> {
+    Box::new(PendingCall {
+        body,
+        result: Err(HqError::Closed),
+        reply,
+    })
+}
+
+async fn submit<J, T>(
+    queue: &mpsc::Sender<J>,
+    job: impl FnOnce(Reply<T>) -> J,
+) -> Result<T, HqError> {
+    let (reply, response) = oneshot::channel();
+    queue.send(job(reply)).await.map_err(|_| HqError::Closed)?;
+    response.await.map_err(|_| HqError::Closed)?
+}
+
+/// The receiving end of a queue. Idle workers take turns waiting on it.
+type Inbox<J> = Arc<Mutex<mpsc::Receiver<J>>>;
+
+fn queue<J>() -> (mpsc::Sender<J>, Inbox<J>) {
+    let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);
+    (sender, Arc::new(Mutex::new(receiver)))
+}
+
+pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
+    let mut workers: Vec<HqWorker> = Vec::new();
+    let (reads, inbox) = queue();
+    for connection in connections.readers {
+        workers.push(Box::pin(run_reader(connection, inbox.clone())));
+    }
+    let mut start_writers = |connections: Vec<_>, weight_max| {
+        let (jobs, inbox) = queue();
+        for connection in connections {
+            workers.push(Box::pin(run_writer(connection, inbox.clone(), weight_max)));
+        }
+        jobs
+    };
+    let (writes, uploads) = if connections.uploaders.is_empty() {
+        let jobs = start_writers(connections.writers, GROUP_WEIGHT_MAX);
+        (jobs.clone(), jobs)
+    } else {
+        let writes = start_writers(connections.writers, 1);
+        let uploads = start_writers(connections.uploaders, GROUP_WEIGHT_MAX);
+        (writes, uploads)
+    };
+    let queues = Queues {
+        reads,
+        writes,
+        uploads,
+    };
+    (queues, workers)
+}
+
+async fn run_reader(connection: Box<dyn SqlConnection>, inbox: Inbox<Box<dyn Call>>) {
+    loop {
+        let Some(mut call) = inbox.lock().await.recv().await else {
+            return;
+        };
+        let connection = connection.as_ref();
+        let outcome = connection.transact(TxMode::Read, &mut || call.run(&Tx::new(connection)));
+        call.finish(outcome);
+    }
+}
+
+async fn run_writer(connection: Box<dyn SqlConnection>, inbox: Inbox<Job>, weight_max: usize) {
+    loop {
+        let mut group = Group::default();
+        {
+            let mut inbox = inbox.lock().await;
+            let Some(job) = inbox.recv().await else {
+                return;
+            };
+            group.push(job);
+            while group.weight < weight_max
+                && let Ok(job) = inbox.try_recv()
+            {
+                group.push(job);
+            }
+        }
+        group.commit(connection.as_ref());
+    }
+}
+
+/// Runs `body` in a write transaction of its own, and again after a deadlock.
+pub(crate) fn write_alone(
+    connection: &dyn SqlConnection,
+    body: &mut dyn FnMut(&Tx<'_>) -> Result<(), HqError>,
+) -> Result<(), HqError> {
+    let mut attempts = 1;
+    loop {
+        match connection.transact(TxMode::Write, &mut || body(&Tx::new(connection))) {
+            Err(HqError::Contended(_)) if attempts < ATTEMPTS_MAX => attempts += 1,
+            outcome => return outcome,
+        }
+    }
+}
+
+/// The jobs that share a transaction.
+#[derive(Default)]
+struct Group {
+    calls: Vec<Box<dyn Call>>,
+    uploads: Vec<(Box<Upload>, Reply<HqAck>)>,
+    weight: usize,
+}
+
+impl Group {
+    fn push(&mut self, job: Job) {
+        self.weight += 1;
+        match job {
+            Job::Call(call) => self.calls.push(call),
+            Job::Upload(upload, reply) => {
+                self.weight += upload.batch.entry_count();
+                self.uploads.push((upload, reply));
+            }
+        }
+    }
+
+    /// Commits the group and responds to its jobs. If a job fails, each half of the group is committed
+    /// separately, until that job is alone.
+    fn commit(mut self, connection: &dyn SqlConnection) {
+        let (mut acks, mut has_job_failed) = (Vec::new(), false);
+        let outcome = write_alone(connection, &mut |tx| {
+            let result = self.run(tx);
+            has_job_failed = result.is_err();
+            result.map(|result| acks = result)
+        });
+        // A failed commit is never repeated, because it may have taken effect.
+        let is_outage = matches!(outcome, Err(HqError::Unavailable(_)));
+        let jobs = self.calls.len() + self.uploads.len();
+        if has_job_failed && !is_outage && jobs > 1 {
+            let calls = self.calls.into_iter().map(Job::Call);
+            let uploads = self.uploads.into_iter();
+            let uploads = uploads.map(|(upload, reply)| Job::Upload(upload, reply));
+            let mut halves = [Group::default(), Group::default()];
+            for (index, job) in calls.chain(uploads).enumerate() {
+                halves[usize::from(index >= jobs / 2)].push(job);
+            }
+            for half in halves {
+                half.commit(connection);
+            }
+            return;
+        }
+        for call in self.calls {
+            call.finish(outcome.clone());
+        }
+        let mut acks = acks.into_iter();
+        for (_, reply) in self.uploads {
+            let ack = acks.next().unwrap_or(Err(HqError::Closed));
+            let _ = reply.send(outcome.clone().and(ack));
+        }
+    }
+
+    fn run(&mut self, tx: &Tx<'_>) -> Result<Vec<Result<HqAck, HqError>>, HqError> {
+        for call in &mut self.calls {
+            let own = Tx::new(tx.connection());
+            // A job that is refused before it writes anything keeps its error without disturbing the group.
+            if let Err(error) = call.run(&own)
+                && own.needs_rollback()
+            {
+                return Err(error);
+            }
+        }
+        let uploads = Vec::from_iter(self.uploads.iter().map(|(upload, _)| upload.as_ref()));
+        ingest::ingest_group(tx, &uploads)
+    }
+}
