@@ -1,30 +1,31 @@
-//! The HTTP client for head office. Messages are CBOR, and requests are authenticated with a bearer token.
-//!
-//! `https` URLs are verified against the system's certificates. The token is never logged.
+//! The HTTP client with which a lane talks to head office. Messages are CBOR, and every request is signed
+//! with the lane's key.
 
-use std::net::IpAddr;
+use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use bytes::Bytes;
 use futures::future::BoxFuture;
 use ledger::{Entry, LaneId, Seq, StoreId};
-use reqwest::header::CONTENT_TYPE;
-use reqwest::{Client, RequestBuilder, Response, StatusCode, Url};
+use reqwest::{Client, Method, Response, StatusCode};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use wire::{
-    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication,
-    HqReceipt, HqReceiptResponse, HqReservationRequest, HqReservationResponse, MESSAGE_BYTES_MAX,
-    PackedEntries,
+    ChunkHash, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqChunk, HqEnrollRequest,
+    HqEnrolled, HqLaneKeys, HqManifest, HqReceipt, HqReceiptResponse, HqReservationRequest,
+    HqReservationResponse, HqStoreProfile, MESSAGE_BYTES_MAX, PackedEntries,
 };
 
 use sync::{HqLink, HqLinkError};
+
+use crate::signature::{RequestLine, RequestSigner, SKEW_MS_MAX};
+use crate::{EnrollmentCode, HqAddress, HqAddressError};
 
 /// How long head office may take to start its response. The uploader sets its own timeout for batches.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a response may pause. Its total time is not limited, so that it can cross a slow line.
 const READ_TIMEOUT: Duration = Duration::from_secs(20);
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum number of characters to show when an error response is not in head office's JSON format.
 const SHOWN_CHARS_MAX: usize = 200;
@@ -32,8 +33,10 @@ const SHOWN_CHARS_MAX: usize = 200;
 /// An [`HqLink`] that talks to head office over HTTP.
 pub struct HttpHqLink {
     client: Client,
-    base: Url,
-    token: String,
+    address: HqAddress,
+    signer: RequestSigner,
+    /// Head office's clock minus this machine's, as of the last request that was refused for its time.
+    clock_offset_ms: AtomicI64,
 }
 
 /// The JSON body of an error response from head office.
@@ -43,83 +46,114 @@ struct ErrorBody {
 }
 
 impl HttpHqLink {
-    /// Creates a client that authenticates with `token`. This does not open a connection.
-    ///
-    /// `url` is head office's address, such as `https://hq.example.com/lanemesh` or `http://10.0.0.5:7800`.
-    ///
-    /// Fails with [`HqLinkError::Refused`] if the URL or the token is invalid.
-    pub fn new(url: &str, token: &str) -> Result<HttpHqLink, HqLinkError> {
-        let unusable = |reason: &str| {
-            HqLinkError::Refused(format!(
-                "{url} is not a valid head office address ({reason}): use the form \
-                 http://10.0.0.5:7800"
-            ))
-        };
-        let mut base = Url::parse(url).map_err(|error| unusable(&error.to_string()))?;
-        if !matches!(base.scheme(), "http" | "https") {
-            return Err(unusable("it must start with http: or https:"));
-        }
-        if token.is_empty() || !token.bytes().all(|b| b.is_ascii_graphic()) {
-            let reason = "the token is empty or contains invalid characters: copy it from hq-token";
-            return Err(HqLinkError::Refused(reason.to_owned()));
-        }
-        // Without a trailing slash, `join` would replace the last path segment.
-        if !base.path().ends_with('/') {
-            base.set_path(&format!("{}/", base.path()));
-        }
-        let mut client = Client::builder().connect_timeout(CONNECT_TIMEOUT);
-        if is_loopback(&base) {
-            client = client.no_proxy();
-        }
+    /// Creates a client that signs with a lane's Ed25519 secret key. This does not open a connection.
+    pub fn new(address: &HqAddress, secret_key: &[u8]) -> Result<HttpHqLink, HqLinkError> {
+        let client = address.client().map_err(unusable_address)?.build();
         Ok(HttpHqLink {
-            client: client
-                .build()
-                .map_err(|error| HqLinkError::Refused(error_chain(&error)))?,
-            base,
-            token: token.to_owned(),
+            client: client.map_err(|error| HqLinkError::Refused(error_chain(&error)))?,
+            address: address.clone(),
+            signer: RequestSigner::new(secret_key)?,
+            clock_offset_ms: AtomicI64::new(0),
         })
     }
-}
 
-impl HttpHqLink {
-    fn url(&self, path: &str) -> Result<Url, HqLinkError> {
-        let joined = self.base.join(path);
-        joined.map_err(|error| HqLinkError::Refused(error.to_string()))
+    /// Returns the peer id of the key that signs the requests.
+    pub fn peer(&self) -> &str {
+        self.signer.peer()
     }
 
-    async fn send<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, HqLinkError> {
-        let response = within(RESPONSE_TIMEOUT, request.bearer_auth(&self.token).send()).await?;
-        self.read(response).await
+    /// Enrolls a store. After an error the outcome is unknown, and it is safe to retry with the same code.
+    pub fn enroll(
+        &self,
+        code: &EnrollmentCode,
+        profile: HqStoreProfile,
+    ) -> BoxFuture<'_, Result<HqEnrolled, HqLinkError>> {
+        let hash = hex::encode(hq::hash_enrollment_secret(code.secret()));
+        let path = format!("v1/stores/{}/enrollment?code={hash}", profile.store);
+        let request = HqEnrollRequest {
+            secret: code.secret().to_vec(),
+            profile,
+        };
+        Box::pin(async move { self.post(&path, &request).await })
     }
 
-    async fn post<T: DeserializeOwned>(
+    /// Signs and sends any request, and returns the response's status and body.
+    pub async fn send_raw(
+        &self,
+        method: Method,
+        path: &str,
+        body: Vec<u8>,
+    ) -> Result<(u16, Vec<u8>), HqLinkError> {
+        let response = self.send(method, path, body.into()).await?;
+        Ok((response.status().as_u16(), read_bounded(response).await?))
+    }
+
+    pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, HqLinkError> {
+        self.call(Method::GET, path, Bytes::new()).await
+    }
+
+    pub(crate) async fn post<T: DeserializeOwned>(
         &self,
         path: &str,
         message: &impl Serialize,
     ) -> Result<T, HqLinkError> {
-        let body =
-            wire::encode(message).map_err(|error| HqLinkError::Refused(error.to_string()))?;
-        let request = self.client.post(self.url(path)?);
-        self.send(request.header(CONTENT_TYPE, "application/cbor").body(body))
-            .await
+        self.call(Method::POST, path, encode(message)?).await
     }
 
-    /// Fetches a store's next publication, which is the first one with a number greater than `after`. Does
-    /// not record the store's progress.
-    pub fn peek_publication(
+    async fn call<T: DeserializeOwned>(
         &self,
-        store: StoreId,
-        after: u64,
-    ) -> BoxFuture<'_, Result<Option<HqPublication>, HqLinkError>> {
-        Box::pin(async move {
-            let url = self.url(&format!("v1/stores/{store}/history?after={after}"))?;
-            let next: HqNextPublication = self.send(self.client.get(url)).await?;
-            Ok(next.publication)
-        })
+        method: Method,
+        path: &str,
+        body: Bytes,
+    ) -> Result<T, HqLinkError> {
+        let sent = tokio::time::timeout(RESPONSE_TIMEOUT, self.send(method, path, body)).await;
+        let response = sent.map_err(|_| HqLinkError::timed_out(RESPONSE_TIMEOUT))??;
+        self.read(response).await
+    }
+
+    /// Sends a signed request. If it is refused and head office's clock differs, sends it once more with head
+    /// office's time, and keeps using that time.
+    async fn send(&self, method: Method, path: &str, body: Bytes) -> Result<Response, HqLinkError> {
+        let offset_ms = self.clock_offset_ms.load(Ordering::Relaxed);
+        let response = self.send_once(&method, path, &body, offset_ms).await?;
+        if response.status() == StatusCode::UNAUTHORIZED
+            && let Some(head_office_ms) = date_ms(&response)
+        {
+            let corrected_ms = head_office_ms - local_ms();
+            if corrected_ms.abs_diff(offset_ms) > SKEW_MS_MAX / 2 {
+                self.clock_offset_ms.store(corrected_ms, Ordering::Relaxed);
+                return self.send_once(&method, path, &body, corrected_ms).await;
+            }
+        }
+        Ok(response)
+    }
+
+    async fn send_once(
+        &self,
+        method: &Method,
+        path: &str,
+        body: &Bytes,
+        offset_ms: i64,
+    ) -> Result<Response, HqLinkError> {
+        let url = self.address.join(path).map_err(unusable_address)?;
+        let line = RequestLine {
+            method,
+            path: self.address.own_path(&url),
+            query: url.query(),
+        };
+        let now_ms = u64::try_from(local_ms() + offset_ms).unwrap_or(0);
+        let nonce = getrandom::u64().map_err(|error| {
+            HqLinkError::Unreachable(format!("cannot get random numbers: {error}"))
+        })?;
+        let headers = self.signer.sign(line, body, now_ms, nonce);
+        let request = self.client.request(method.clone(), url).headers(headers);
+        let sent = request.body(body.clone()).send().await;
+        sent.map_err(|error| HqLinkError::Unreachable(error_chain(&error)))
     }
 
     fn invalid_response(&self, error: &wire::WireError) -> HqLinkError {
-        HqLinkError::Unreachable(format!("{} sent an invalid response: {error}", self.base))
+        let url = self.address.url();
+        HqLinkError::Unreachable(format!("{url} sent an invalid response: {error}"))
     }
 
     async fn read<T: DeserializeOwned>(&self, response: Response) -> Result<T, HqLinkError> {
@@ -137,38 +171,42 @@ impl HttpHqLink {
     }
 }
 
-fn is_loopback(url: &Url) -> bool {
-    let host = url.host_str().unwrap_or_default();
-    let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
-    host == "localhost" || address.is_ok_and(|address| address.is_loopback())
+fn encode(message: &impl Serialize) -> Result<Bytes, HqLinkError> {
+    let bytes = wire::encode(message).map_err(|error| HqLinkError::Refused(error.to_string()))?;
+    Ok(bytes.into())
+}
+
+fn unusable_address(error: HqAddressError) -> HqLinkError {
+    HqLinkError::Refused(error.to_string())
+}
+
+fn local_ms() -> i64 {
+    jiff::Timestamp::now().as_millisecond()
+}
+
+/// Reads the `Date` header, which every HTTP response has regardless of its status.
+fn date_ms(response: &Response) -> Option<i64> {
+    let date = response.headers().get(reqwest::header::DATE)?;
+    let time = jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(date);
+    Some(time.ok()?.as_millisecond())
 }
 
 #[async_trait]
 impl HqLink for HttpHqLink {
-    /// Reads the `Date` header, which every HTTP response has regardless of its status.
     async fn fetch_time_ms(&self) -> Option<u64> {
-        let request = self.client.head(self.base.clone());
+        let request = self.client.head(self.address.join("").ok()?);
         let response = within(RESPONSE_TIMEOUT, request.send()).await.ok()?;
-        let date = response.headers().get(reqwest::header::DATE)?;
-        let time = jiff::fmt::rfc2822::DateTimeParser::new()
-            .parse_timestamp(date)
-            .ok()?;
-        u64::try_from(time.as_millisecond()).ok()
+        u64::try_from(date_ms(&response)?).ok()
     }
 
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
-        let url = self.url(&format!("v1/stores/{}/batches", batch.store))?;
-        let body = wire::encode(&batch).map_err(|error| HqLinkError::Refused(error.to_string()))?;
-        let response = self
-            .client
-            .post(url)
-            .bearer_auth(&self.token)
-            .header(CONTENT_TYPE, "application/cbor")
-            .body(body)
-            .send()
-            .await
-            .map_err(|error| HqLinkError::Unreachable(error_chain(&error)))?;
+        let path = format!("v1/stores/{}/batches", batch.store);
+        let response = self.send(Method::POST, &path, encode(&batch)?).await?;
         self.read(response).await
+    }
+
+    async fn report_lanes(&self, store: StoreId, lanes: HqLaneKeys) -> Result<(), HqLinkError> {
+        self.post(&format!("v1/stores/{store}/keys"), &lanes).await
     }
 
     async fn fetch_entries(
@@ -177,8 +215,8 @@ impl HqLink for HttpHqLink {
         lane: LaneId,
         from: Seq,
     ) -> Result<Vec<Entry>, HqLinkError> {
-        let url = self.url(&format!("v1/stores/{store}/journals/{lane}/{from}"))?;
-        let page: PackedEntries = self.send(self.client.get(url)).await?;
+        let path = format!("v1/stores/{store}/journals/{lane}/{from}");
+        let page: PackedEntries = self.get(&path).await?;
         page.unpack(store)
             .map_err(|error| self.invalid_response(&error))
     }
@@ -187,10 +225,13 @@ impl HqLink for HttpHqLink {
         &self,
         store: StoreId,
         after: u64,
-    ) -> Result<Option<HqPublication>, HqLinkError> {
-        let url = self.url(&format!("v1/stores/{store}/publications?after={after}"))?;
-        let next: HqNextPublication = self.send(self.client.get(url)).await?;
-        Ok(next.publication)
+    ) -> Result<Option<HqManifest>, HqLinkError> {
+        self.get(&format!("v1/stores/{store}/publications?after={after}"))
+            .await
+    }
+
+    async fn fetch_chunk(&self, store: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError> {
+        self.get(&format!("v1/stores/{store}/chunks/{hash}")).await
     }
 
     async fn fetch_receipt(
@@ -198,8 +239,8 @@ impl HqLink for HttpHqLink {
         store: StoreId,
         code: &str,
     ) -> Result<Option<HqReceipt>, HqLinkError> {
-        let url = self.url(&format!("v1/stores/{store}/receipts/{code}"))?;
-        let found: HqReceiptResponse = self.send(self.client.get(url)).await?;
+        let path = format!("v1/stores/{store}/receipts/{code}");
+        let found: HqReceiptResponse = self.get(&path).await?;
         Ok(found.receipt.map(|receipt| *receipt))
     }
 

@@ -1,10 +1,9 @@
-//! Head office's access token. It is generated at the first start and stored in a file that only its owner
-//! can read.
+//! The admin token, with which the first accounts are created. It is generated at the first start, stored in a
+//! file that only its owner can read, and valid only at the process that uses that data directory.
 
-use hq::TOKEN_FILE;
 use providers::Disk;
 
-use crate::ServeError;
+use crate::{ADMIN_TOKEN_FILE, ServeError};
 
 const TOKEN_BYTES: usize = 32;
 
@@ -13,16 +12,16 @@ const TOKEN_CHARS_MIN: usize = 16;
 
 /// Reads the token, or generates one if none exists.
 pub fn load_or_create(disk: &dyn Disk) -> Result<String, ServeError> {
-    let Some(bytes) = disk.read(TOKEN_FILE)? else {
+    let Some(bytes) = disk.read(ADMIN_TOKEN_FILE)? else {
         let mut random = [0; TOKEN_BYTES];
         getrandom::fill(&mut random)
             .map_err(|error| ServeError::NoRandomness(error.to_string()))?;
         let token = hex::encode(random);
-        disk.write(TOKEN_FILE, token.as_bytes())?;
+        disk.write(ADMIN_TOKEN_FILE, token.as_bytes())?;
         return Ok(token);
     };
     let bad = |reason: &str| ServeError::BadToken {
-        file: TOKEN_FILE.to_owned(),
+        file: ADMIN_TOKEN_FILE.to_owned(),
         reason: reason.to_owned(),
     };
     let text = String::from_utf8(bytes).map_err(|_| bad("it is not text"))?;
@@ -66,7 +65,7 @@ mod tests {
         assert!(Token::new(&token).matches(&token));
         assert!(!Token::new(&token).matches(&token[1..]));
         for bad in [&b""[..], b"short", b"one with a space in it", b"\xff\xff"] {
-            disk.write(TOKEN_FILE, bad).unwrap();
+            disk.write(ADMIN_TOKEN_FILE, bad).unwrap();
             let message = load_or_create(&disk).unwrap_err().to_string();
             assert!(message.contains("remove the file"), "{message}");
         }

@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use hq::{EntryPage, ForkSummary};
-use hq_http::HttpHqLink;
 use ledger::{Entry, Head, LaneId, Seq};
 use providers::{Clock, Random};
 use sync::{
@@ -14,7 +13,7 @@ use sync::{
 use tokio::sync::watch;
 use wire::{Heads, HqJournals, HqRoster};
 
-use crate::office::Office;
+use crate::office::TestHq;
 use crate::test_store::{DAY, TestStore};
 
 struct Machine(Instant);
@@ -75,7 +74,7 @@ impl UploadSource for TestStore {
 }
 
 /// Flushes `store`'s journals from one of its lanes. Returns the outcome and the lane's status.
-async fn flush(office: &Office, store: &TestStore, lane: usize) -> (bool, UploadStatus) {
+async fn flush(office: &TestHq, store: &TestStore, lane: usize) -> (bool, UploadStatus) {
     let machine = Arc::new(Machine(Instant::now()));
     let (commits, peers) = (watch::Sender::new(0), watch::Sender::default());
     let (uploader, handle) = Uploader::new(UploaderDeps {
@@ -83,7 +82,7 @@ async fn flush(office: &Office, store: &TestStore, lane: usize) -> (bool, Upload
         lane: store.lane(lane),
         source: Arc::new(store.clone()),
         saved: HqJournals::new(),
-        link: Arc::new(HttpHqLink::new(&office.url(""), office.running.token()).unwrap()),
+        link: Arc::new(office.lane_link(store.store, store.lane(lane)).await),
         clock: machine.clone(),
         random: machine,
         commits: commits.subscribe(),
@@ -95,7 +94,7 @@ async fn flush(office: &Office, store: &TestStore, lane: usize) -> (bool, Upload
 }
 
 /// Returns the amount that head office counts for each lane, and the forks of the first lane.
-async fn summary(office: &Office) -> (Vec<i64>, Vec<ForkSummary>) {
+async fn summary(office: &TestHq) -> (Vec<i64>, Vec<ForkSummary>) {
     let totals = office
         .totals("")
         .await
@@ -111,7 +110,7 @@ async fn summary(office: &Office) -> (Vec<i64>, Vec<ForkSummary>) {
 async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
     // The real branch is shorter than the clone's, equally long, or longer.
     for real_sales in [2, 5, 9] {
-        let office = Office::open().await;
+        let office = TestHq::open().await;
         let mut real = TestStore::new(1, 2);
         (0..20).for_each(|_| real.sell(0, DAY, 1));
         let mut clone = real.clone();
@@ -177,7 +176,7 @@ async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
 
 #[tokio::test]
 async fn a_replica_that_is_only_behind_is_not_a_fork() {
-    let office = Office::open().await;
+    let office = TestHq::open().await;
     let mut store = TestStore::new(1, 2);
     store.sell_some(10);
     let behind = store.clone();
@@ -188,4 +187,22 @@ async fn a_replica_that_is_only_behind_is_not_a_fork() {
         (is_complete, status.sales, status.forked_lanes),
         (true, 0, Vec::new())
     );
+}
+
+#[tokio::test]
+async fn a_lane_cannot_confirm_a_branch_of_its_own_journal() {
+    let office = TestHq::open().await;
+    let mut real = TestStore::new(1, 2);
+    real.sell(0, DAY, 1);
+    let mut thief = real.clone();
+    real.sell(0, "2026-11-28", 1_000);
+    thief.sell(0, DAY, 5);
+    office.deliver(&real.full_batch()).await;
+    let mut batch = thief.full_batch();
+    batch.committed = thief.heads();
+    for (lane, totals) in [(0, vec![1, 1_000]), (1, vec![6])] {
+        let link = office.lane_link(real.store, real.lane(lane)).await;
+        sync::HqLink::deliver(&link, batch.clone()).await.unwrap();
+        assert_eq!(summary(&office).await.0, totals, "confirmed by lane {lane}");
+    }
 }

@@ -8,12 +8,12 @@ use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use hq_http::HttpHqLink;
+use hq_http::{HqAddress, HttpHqLink};
 use ledger::{CartId, LaneId, StoreId};
 use sync::{HqLink, HqLinkError};
 use wire::{
-    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication,
-    HqReceiptResponse, ReturnedQuantity,
+    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqManifest, HqReceiptResponse,
+    ReturnedQuantity,
 };
 
 fn empty_batch() -> HqBatch {
@@ -22,20 +22,24 @@ fn empty_batch() -> HqBatch {
 
 fn ack() -> HqAck {
     HqAck {
-        published: 42,
+        found: [(LaneId([1; 16]), ledger::Head::default())].into(),
         ..HqAck::default()
     }
 }
 
-async fn serve(router: Router) -> String {
+pub async fn serve(router: Router) -> String {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move { axum::serve(listener, router).await.unwrap() });
     format!("http://{address}")
 }
 
+pub fn link_to(url: &str) -> HttpHqLink {
+    HttpHqLink::new(&url.parse().unwrap(), &[1; 32]).unwrap()
+}
+
 async fn deliver_to(url: &str) -> Result<HqAck, HqLinkError> {
-    let link = HttpHqLink::new(url, "secret").unwrap();
+    let link = link_to(url);
     link.deliver(empty_batch()).await
 }
 
@@ -43,8 +47,7 @@ async fn deliver_to(url: &str) -> Result<HqAck, HqLinkError> {
 async fn delivers_a_batch_and_returns_the_response() {
     async fn take(Path(store): Path<String>, headers: HeaderMap, body: Bytes) -> Response {
         assert_eq!(store, "ab".repeat(16));
-        assert_eq!(headers["authorization"], "Bearer secret");
-        assert_eq!(headers["content-type"], "application/cbor");
+        assert!(headers.contains_key("signature"));
         assert_eq!(wire::decode::<HqBatch>(&body).unwrap(), empty_batch());
         wire::encode(&ack()).unwrap().into_response()
     }
@@ -71,8 +74,8 @@ async fn error_responses_become_readable_messages() {
     let unreachable = "head office cannot be reached:";
     check(
         401,
-        r#"{"error": "The token is wrong."}"#,
-        &format!("{refused} The token is wrong."),
+        r#"{"error": "The key is unknown."}"#,
+        &format!("{refused} The key is unknown."),
     )
     .await;
     check(
@@ -90,7 +93,7 @@ async fn error_responses_become_readable_messages() {
     check(
         200,
         "<html>log in to the hotel's network</html>",
-        &format!("{unreachable} URL/ sent an invalid response:"),
+        &format!("{unreachable} URL sent an invalid response:"),
     )
     .await;
     check(
@@ -114,18 +117,30 @@ async fn a_connection_error_includes_its_cause() {
     );
 }
 
-#[tokio::test]
-async fn rejects_an_invalid_url_or_token_immediately() {
-    let check = |url: &str, token: &str, expected: &str| {
-        let message = HttpHqLink::new(url, token).err().unwrap().to_string();
+#[test]
+fn an_address_needs_tls_unless_it_is_loopback() {
+    let check = |url: &str, expected: &str| {
+        let message = url.parse::<HqAddress>().unwrap_err().to_string();
         assert!(message.contains(expected), "{message}");
     };
-    check("hq.example.com:7800", "t", "use the form http://");
-    check("ftp://hq.example.com", "t", "use the form http://");
-    check("", "t", "use the form http://");
-    check("http://hq.example.com", "", "copy it from hq-token");
-    check("http://hq.example.com", "a b", "copy it from hq-token");
-    HttpHqLink::new("https://hq.example.com/stores", "t").unwrap();
+    check("hq.example.com:7800", "use the form https://");
+    check("ftp://hq.example.com", "use the form https://");
+    check("", "use the form https://");
+    check("http://10.0.0.5:7800", "only on a loopback address");
+    check("http://localhost.example.com", "only on a loopback address");
+    check("https://hq.example.com#abc", "64 hexadecimal digits");
+    for url in ["https://hq.example.com/stores", "http://[::1]:7800"] {
+        assert_eq!(url.parse::<HqAddress>().unwrap().to_string(), url);
+    }
+}
+
+/// The expected peer id is the one that `mesh` derives from the same secret.
+#[test]
+fn the_key_id_is_the_peer_id() {
+    assert_eq!(
+        link_to("http://localhost").peer(),
+        "12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5"
+    );
 }
 
 #[tokio::test]
@@ -140,20 +155,17 @@ async fn uses_tls_for_https_urls() {
 async fn requests_the_next_publication() {
     let after = |uri: Uri| async move {
         assert_eq!(uri.query(), Some("after=4"));
-        let publication = HqPublication {
+        let publication = HqManifest {
             number: 7,
             at_ms: 0,
             author: "Ada".to_owned(),
-            records: Vec::new(),
+            chunks: Vec::new(),
         };
-        let next = HqNextPublication {
-            publication: Some(publication),
-        };
-        wire::encode(&next).unwrap().into_response()
+        wire::encode(&Some(publication)).unwrap().into_response()
     };
     let publishes = Router::new().route("/v1/stores/{store}/publications", get(after));
     let fetch_next = async |routes| {
-        let link = HttpHqLink::new(&serve(routes).await, "secret").unwrap();
+        let link = link_to(&serve(routes).await);
         let next = link.next_publication(StoreId([0xab; 16]), 4).await;
         next.map(|next| next.map(|publication| publication.number))
     };
@@ -187,7 +199,7 @@ async fn looks_up_receipts_and_holds_returns() {
         wire::encode(&none).unwrap().into_response()
     }
     async fn hold_items(headers: HeaderMap, body: Bytes) -> Response {
-        assert_eq!(headers["authorization"], "Bearer secret");
+        assert!(headers.contains_key("signature"));
         let request: HoldReturnRequest = wire::decode(&body).unwrap();
         let kept = HoldReturnResponse {
             items: request.items,
@@ -198,7 +210,7 @@ async fn looks_up_receipts_and_holds_returns() {
     let routes = Router::new()
         .route("/v1/stores/{store}/receipts/{code}", get(receipt))
         .route("/v1/stores/{store}/returns", post(hold_items));
-    let link = HttpHqLink::new(&serve(routes).await, "secret").unwrap();
+    let link = link_to(&serve(routes).await);
     assert_eq!(link.fetch_receipt(store, "1-000042-K7QF").await, Ok(None));
     let items = hold_request().items;
     assert_eq!(
@@ -207,7 +219,7 @@ async fn looks_up_receipts_and_holds_returns() {
     );
 
     let elsewhere = Router::new().fallback(async || StatusCode::NOT_FOUND);
-    let link = HttpHqLink::new(&serve(elsewhere).await, "secret").unwrap();
+    let link = link_to(&serve(elsewhere).await);
     let result = link.fetch_receipt(store, "1-000042-K7QF").await;
     assert!(matches!(result, Err(HqLinkError::Refused(_))), "{result:?}");
     let kept = link.hold_return(store, hold_request()).await;
@@ -219,6 +231,6 @@ async fn reads_the_time_from_any_response() {
     let date = [("date", "Fri, 27 Nov 2026 10:00:00 GMT")];
     let url =
         serve(Router::new().fallback(move || async move { (StatusCode::NOT_FOUND, date) })).await;
-    let link = HttpHqLink::new(&url, "secret").unwrap();
+    let link = link_to(&url);
     assert_eq!(link.fetch_time_ms().await, Some(1_795_773_600_000));
 }

@@ -3,16 +3,17 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
-use hq::{EntryPage, QuarantinedEntry, StoreSummary, TotalRow};
-use hq_http::{HqConfig, RunningHq, serve};
+use hq::{EntryPage, HqError, QuarantinedEntry, StoreSummary, TotalRow};
+use hq_http::{HqConfig, HttpHqLink, OperatorClient, RequestLine, RequestSigner, RunningHq, serve};
 use ledger::{LaneId, StoreId};
-use reqwest::{Client, RequestBuilder, StatusCode};
+use reqwest::{Client, Method, RequestBuilder, StatusCode};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use sync::HqLink;
 use tempfile::TempDir;
-use wire::{HqAck, HqBatch};
+use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile};
 
-pub struct Office {
+pub struct TestHq {
     pub dir: TempDir,
     pub running: RunningHq,
     client: Client,
@@ -20,24 +21,53 @@ pub struct Office {
 
 pub fn config(dir: &Path) -> HqConfig {
     HqConfig {
-        dir: dir.to_owned(),
-        listen: SocketAddr::from(([127, 0, 0, 1], 0)),
+        database: testkit::postgres::database_for(dir),
+        ..HqConfig::new(dir, SocketAddr::from(([127, 0, 0, 1], 0)))
     }
 }
 
-impl Office {
-    pub async fn open() -> Office {
-        Office::open_in(tempfile::tempdir().unwrap()).await
+/// The lane that signs the requests of [`TestHq::link`]. It is the first lane of every test store.
+pub const SIGNING_LANE: LaneId = LaneId([1; 16]);
+
+pub fn secret_key(store: StoreId, lane: LaneId) -> Vec<u8> {
+    [store.0, lane.0].concat()
+}
+
+pub fn lane_key(store: StoreId, lane: LaneId) -> HqLaneKey {
+    let signer = RequestSigner::new(&secret_key(store, lane)).unwrap();
+    let peer = signer.peer().to_owned();
+    HqLaneKey { lane, peer }
+}
+
+pub fn now_ms() -> u64 {
+    u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap()
+}
+
+impl TestHq {
+    pub async fn open() -> TestHq {
+        TestHq::open_in(tempfile::tempdir().unwrap()).await
     }
 
-    pub async fn open_in(dir: TempDir) -> Office {
-        let running = serve(config(dir.path())).await.unwrap();
-        let client = Client::builder().no_proxy().build().unwrap();
-        Office {
+    pub async fn open_in(dir: TempDir) -> TestHq {
+        TestHq::open_with(dir, |_| {}).await
+    }
+
+    /// Starts head office with a changed configuration.
+    pub async fn open_with(dir: TempDir, change: impl FnOnce(&mut HqConfig)) -> TestHq {
+        let mut config = config(dir.path());
+        change(&mut config);
+        let running = serve(config).await.unwrap();
+        let client = running.address().client().unwrap().build().unwrap();
+        TestHq {
             dir,
             running,
             client,
         }
+    }
+
+    /// Returns a client that uses the admin token.
+    pub fn operator(&self) -> OperatorClient {
+        self.running.operator()
     }
 
     /// Stops the server and returns its data directory.
@@ -47,23 +77,70 @@ impl Office {
     }
 
     pub fn url(&self, path: &str) -> String {
-        format!("http://{}{path}", self.running.local_addr())
+        format!("{}{path}", self.running.url())
     }
 
-    pub fn post(&self, store: StoreId, body: Vec<u8>) -> RequestBuilder {
-        let url = self.url(&format!("/v1/stores/{store}/batches"));
-        self.client.post(url).body(body)
+    /// Returns the link of a store's first lane. The store is enrolled on first use.
+    pub async fn link(&self, store: StoreId) -> HttpHqLink {
+        let hq = self.running.hq();
+        let lanes = HqLaneKeys {
+            active: vec![lane_key(store, SIGNING_LANE)],
+            retired: Vec::new(),
+        };
+        let profile = HqStoreProfile {
+            store,
+            currency: "USD".to_owned(),
+            time_zone: "UTC".to_owned(),
+            lanes,
+        };
+        let name = format!("Shop {}", store.short());
+        match hq.enroll_directly(&name, "", profile, 1).await {
+            Ok(()) | Err(HqError::Conflict(_)) => self.unenrolled_link(store, SIGNING_LANE),
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    /// Returns the link of any lane, after the store's first lane has endorsed it.
+    pub async fn lane_link(&self, store: StoreId, lane: LaneId) -> HttpHqLink {
+        let lanes = HqLaneKeys {
+            active: vec![lane_key(store, lane)],
+            retired: Vec::new(),
+        };
+        let first = self.link(store).await;
+        first.report_lanes(store, lanes).await.unwrap();
+        self.unenrolled_link(store, lane)
+    }
+
+    /// Returns a link with a lane's key, without telling head office about it.
+    pub fn unenrolled_link(&self, store: StoreId, lane: LaneId) -> HttpHqLink {
+        HttpHqLink::new(self.running.address(), &secret_key(store, lane)).unwrap()
+    }
+
+    /// Starts a request without credentials.
+    pub fn anonymous(&self, method: Method, path: &str) -> RequestBuilder {
+        self.client.request(method, self.url(path))
+    }
+
+    /// Returns an upload of any body, signed by the store's first lane.
+    pub async fn post(&self, store: StoreId, body: Vec<u8>) -> RequestBuilder {
+        self.link(store).await;
+        let path = format!("/v1/stores/{store}/batches");
+        let line = RequestLine {
+            method: &Method::POST,
+            path: &path,
+            query: None,
+        };
+        let signer = RequestSigner::new(&secret_key(store, SIGNING_LANE)).unwrap();
+        let headers = signer.sign(line, &body, now_ms(), 0);
+        self.anonymous(Method::POST, &path)
+            .headers(headers)
+            .body(body)
     }
 
     /// Delivers a batch and returns the number of entries up to the acknowledged heads.
     pub async fn deliver(&self, batch: &HqBatch) -> u64 {
-        let body = wire::encode(batch).unwrap();
-        let request = self.post(batch.store, body);
-        let response = request.bearer_auth(self.running.token()).send().await;
-        let response = response.unwrap();
-        assert_eq!(response.status(), StatusCode::OK);
-        let bytes = response.bytes().await.unwrap();
-        let ack: HqAck = wire::decode_compressed(&bytes).unwrap();
+        let link = self.link(batch.store).await;
+        let ack = link.deliver(batch.clone()).await.unwrap();
         let journals = ack.journals.unwrap();
         journals
             .values()
@@ -76,23 +153,21 @@ impl Office {
         request.bearer_auth(self.running.token())
     }
 
-    async fn json<T: DeserializeOwned>(&self, path: &str, field: &str) -> T {
-        let response = self.get(path).send().await.unwrap();
-        assert_eq!(response.status(), StatusCode::OK, "{path}");
-        let mut value: Value = response.json().await.unwrap();
-        serde_json::from_value(value[field].take()).unwrap()
+    /// Fetches every page of a list.
+    pub async fn list<T: DeserializeOwned>(&self, path: &str) -> Vec<T> {
+        self.operator().list(path).await.unwrap()
     }
 
     pub async fn stores(&self) -> Vec<StoreSummary> {
-        self.json("/v1/stores", "stores").await
+        self.list("/v1/stores").await
     }
 
     pub async fn totals(&self, query: &str) -> Vec<TotalRow> {
-        self.json(&format!("/v1/totals{query}"), "totals").await
+        self.list(&format!("/v1/totals{query}")).await
     }
 
     pub async fn quarantined(&self) -> Vec<QuarantinedEntry> {
-        self.json("/v1/quarantine", "quarantined").await
+        self.list("/v1/quarantine").await
     }
 
     /// Fetches a lane's whole journal, page by page.

@@ -1,20 +1,16 @@
 //! Tests of head office as the witness that keeps a store's vote.
 
-use hq_http::HttpHqLink;
 use ledger::{ClosingRecord, Epoch, StoreId, WitnessRecord, WitnessRequest};
 use sync::HqLink;
 
-use crate::office::Office;
+use crate::office::TestHq;
 
 const STORE: StoreId = StoreId([1; 16]);
-
-fn link(office: &Office) -> HttpHqLink {
-    HttpHqLink::new(&office.url(""), office.running.token()).unwrap()
-}
+const OTHER: StoreId = StoreId([2; 16]);
 
 #[tokio::test]
 async fn a_deposited_vote_survives_a_restart_and_goes_to_one_lane() {
-    let office = Office::open().await;
+    let office = TestHq::open().await;
     let closing = ClosingRecord {
         index: 70,
         ..ClosingRecord::default()
@@ -23,19 +19,20 @@ async fn a_deposited_vote_survives_a_restart_and_goes_to_one_lane() {
         record: closing.clone(),
         voter: 1,
     };
-    let stranger = HttpHqLink::new(&office.url(""), "wrong-token").unwrap();
+    let stranger = office.link(OTHER).await;
+    let link = office.link(STORE).await;
     stranger.witness(STORE, deposit()).await.unwrap_err();
     let read = || WitnessRequest::Report {
         index: 0,
         voters: Vec::new(),
     };
     let nothing = Ok(WitnessRecord::default());
-    assert_eq!(link(&office).witness(STORE, read()).await, nothing);
-    link(&office).witness(STORE, deposit()).await.unwrap();
+    assert_eq!(link.witness(STORE, read()).await, nothing);
+    link.witness(STORE, deposit()).await.unwrap();
 
-    let office = Office::open_in(office.close().await).await;
-    let link = link(&office);
-    assert_eq!(link.witness(StoreId([2; 16]), read()).await, nothing);
+    let office = TestHq::open_in(office.close().await).await;
+    let (link, other) = (office.link(STORE).await, office.link(OTHER).await);
+    assert_eq!(other.witness(OTHER, read()).await, nothing);
     let record = link.witness(STORE, read()).await.unwrap();
     assert_eq!(record.unclaimed(), Some(&closing));
     let claim = async |founder| {
@@ -50,4 +47,29 @@ async fn a_deposited_vote_survives_a_restart_and_goes_to_one_lane() {
     // Neither a repeated deposit nor a repeated claim changes the winner.
     link.witness(STORE, deposit()).await.unwrap();
     assert_eq!(tokio::join!(claim(2), claim(3)), won);
+}
+
+#[tokio::test]
+async fn an_index_that_the_store_cannot_have_reached_is_refused() {
+    let office = TestHq::open().await;
+    let link = office.link(STORE).await;
+    let deposit = |index| WitnessRequest::Deposit {
+        record: ClosingRecord {
+            index,
+            ..ClosingRecord::default()
+        },
+        voter: 1,
+    };
+    link.witness(STORE, deposit(70)).await.unwrap();
+    let last = Epoch::of(u64::MAX);
+    for index in [u64::MAX, last.base(), Epoch::FIRST.last_index()] {
+        let voters = vec![1];
+        let report = WitnessRequest::Report { index, voters };
+        link.witness(STORE, report).await.unwrap_err();
+        link.witness(STORE, deposit(index)).await.unwrap_err();
+    }
+    let claim = |epoch| link.witness(STORE, WitnessRequest::Claim { index: 70, epoch });
+    claim(last).await.unwrap_err();
+    let next = Epoch::FIRST.next(2);
+    assert!(claim(next).await.unwrap().claimed_for(next).is_some());
 }

@@ -1,0 +1,236 @@
+//! Routes for operator accounts, sessions, program tokens and the audit log.
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::extract::{Path, Query, State};
+use axum::http::StatusCode;
+use axum::response::NoContent;
+use hq::{
+    AccessScope, AuditRecord, HqToken, HqTokenRequest, IssuedHqToken, OperatorAccount,
+    OperatorCredentials, OperatorPassword, Paged, page_limit,
+};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use super::{AppState, Caller, PageQuery, Problem, Routes, now_ms, random_bytes};
+use crate::totp;
+
+/// The maximum number of requests that are hashing a password or waiting to.
+const HASHING_QUEUE_MAX: usize = 8;
+
+/// Lets one request at a time hash a password. Anyone can try to sign in, so this must take neither more than
+/// one core nor more than a few connections.
+pub(super) struct HashingQueue {
+    places: Arc<Semaphore>,
+    turn: Arc<Semaphore>,
+}
+
+type Turn = [OwnedSemaphorePermit; 2];
+
+impl HashingQueue {
+    pub(super) fn new() -> HashingQueue {
+        HashingQueue {
+            places: Arc::new(Semaphore::new(HASHING_QUEUE_MAX)),
+            turn: Arc::new(Semaphore::new(1)),
+        }
+    }
+
+    async fn wait_for_turn(&self) -> Result<Turn, Problem> {
+        let place = self.places.clone().try_acquire_owned();
+        let place = place.map_err(|_| Problem::busy())?;
+        let turn = self.turn.clone().acquire_owned().await;
+        Ok([place, turn.map_err(Problem::internal)?])
+    }
+}
+
+pub(crate) fn routes(routes: &mut Routes) {
+    use AccessScope::{Admin, Read};
+    routes.post("/v1/users", Admin, "Adds an operator account.", add_user);
+    routes.get("/v1/users", Admin, "Lists operator accounts.", users);
+    let summary = "Removes an operator account and ends its sessions.";
+    routes.delete("/v1/users/{name}", Admin, summary, remove_user);
+    routes.post_without_token(
+        "/v1/sessions",
+        "Signs an operator in for 12 hours.",
+        sign_in,
+    );
+    let summary = "Revokes the token that this request carries.";
+    routes.delete("/v1/sessions/current", Read, summary, sign_out);
+    routes.post(
+        "/v1/tokens",
+        Admin,
+        "Creates a program token.",
+        create_token,
+    );
+    routes.get("/v1/tokens", Admin, "Lists tokens and sessions.", tokens);
+    let summary = "Revokes a token or ends a session.";
+    routes.delete("/v1/tokens/{id}", Admin, summary, revoke_token);
+    routes.get(
+        "/v1/audit",
+        Admin,
+        "Lists changes, oldest first.",
+        audit_log,
+    );
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct NewUser {
+    account: OperatorAccount,
+    /// From 12 to 256 characters.
+    password: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct AddedUser {
+    /// The Base32 secret for the operator's authenticator app. Head office does not show it again.
+    totp_secret: String,
+    /// The same secret as an `otpauth:` URI.
+    totp_uri: String,
+}
+
+async fn add_user(
+    State(state): State<AppState>,
+    caller: Caller,
+    Json(NewUser { account, password }): Json<NewUser>,
+) -> Result<Json<AddedUser>, Problem> {
+    caller.require_chain()?;
+    let (salt, secret) = (random_bytes()?, random_bytes()?);
+    let turn = state.hashing.wait_for_turn().await?;
+    let credentials = OperatorCredentials {
+        password: hash(turn, move || OperatorPassword::new(&password, salt)).await??,
+        totp_secret: secret,
+    };
+    let totp_secret = totp::base32(&secret);
+    let name = &account.name;
+    let totp_uri = format!("otpauth://totp/Lanemesh:{name}?secret={totp_secret}&issuer=Lanemesh");
+    let hq = &state.hq;
+    hq.add_operator(caller.actor(), account, credentials, now_ms())
+        .await?;
+    Ok(Json(AddedUser {
+        totp_secret,
+        totp_uri,
+    }))
+}
+
+async fn users(
+    State(state): State<AppState>,
+    Query(page): Query<PageQuery>,
+) -> Result<Json<Paged<OperatorAccount>>, Problem> {
+    let (after, limit) = (page.after.unwrap_or_default(), page_limit(page.limit));
+    Ok(Json(state.hq.operators(after, limit).await?))
+}
+
+async fn remove_user(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path(name): Path<String>,
+) -> Result<NoContent, Problem> {
+    caller.require_chain()?;
+    state
+        .hq
+        .remove_operator(caller.actor(), name, now_ms())
+        .await?;
+    Ok(NoContent)
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SignIn {
+    name: String,
+    password: String,
+    /// The six digits that the operator's authenticator app shows.
+    code: String,
+}
+
+async fn sign_in(
+    State(state): State<AppState>,
+    Json(SignIn {
+        name,
+        password,
+        code,
+    }): Json<SignIn>,
+) -> Result<Json<IssuedHqToken>, Problem> {
+    // One message for every cause reveals neither which accounts exist nor which factor was right.
+    let refused = || {
+        let message = "The name, password or code is wrong, or there were too many attempts. Try \
+                       again with a new code. After five failures, wait for up to 15 minutes.";
+        Problem::new(StatusCode::UNAUTHORIZED, message)
+    };
+    // Taking the turn first also limits the rate at which strangers can cause writes.
+    let turn = state.hashing.wait_for_turn().await?;
+    let credentials = state.hq.begin_sign_in(name.clone(), now_ms()).await?;
+    let stored = credentials.as_ref().map(|known| known.password.clone());
+    let matches = hash(turn, move || {
+        OperatorPassword::matches(stored.as_ref(), &password)
+    })
+    .await?;
+    let credentials = credentials.filter(|_| matches).ok_or_else(refused)?;
+    let step = totp::verify(&credentials.totp_secret, &code, now_ms()).ok_or_else(refused)?;
+    let hq = &state.hq;
+    let session = hq.finish_sign_in(name, credentials, step, random_bytes()?, now_ms());
+    session.await?.map(Json).ok_or_else(refused)
+}
+
+/// Runs `work` on a blocking thread, which keeps the turn even if the client disconnects.
+async fn hash<T: Send + 'static>(
+    turn: Turn,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let task = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        work()
+    });
+    task.await.map_err(Problem::internal)
+}
+
+async fn sign_out(State(state): State<AppState>, caller: Caller) -> Result<NoContent, Problem> {
+    let id = caller.token.clone().ok_or_else(|| {
+        Problem::bad_request("To replace the admin token, delete its file and restart head office.")
+    })?;
+    state.hq.revoke_token(caller.actor(), id, now_ms()).await?;
+    Ok(NoContent)
+}
+
+async fn create_token(
+    State(state): State<AppState>,
+    caller: Caller,
+    Json(request): Json<HqTokenRequest>,
+) -> Result<Json<IssuedHqToken>, Problem> {
+    caller.require_chain()?;
+    let issued = state
+        .hq
+        .create_token(caller.actor(), request, random_bytes()?, now_ms());
+    Ok(Json(issued.await?))
+}
+
+async fn tokens(
+    State(state): State<AppState>,
+    Query(page): Query<PageQuery>,
+) -> Result<Json<Paged<HqToken>>, Problem> {
+    let (after, limit) = (page.after.unwrap_or_default(), page_limit(page.limit));
+    Ok(Json(state.hq.tokens(after, limit).await?))
+}
+
+async fn revoke_token(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path(id): Path<String>,
+) -> Result<NoContent, Problem> {
+    caller.require_chain()?;
+    state.hq.revoke_token(caller.actor(), id, now_ms()).await?;
+    Ok(NoContent)
+}
+
+async fn audit_log(
+    State(state): State<AppState>,
+    Query(page): Query<PageQuery>,
+) -> Result<Json<Paged<AuditRecord>>, Problem> {
+    let after = page.after.as_deref().map_or(Ok(0), str::parse);
+    let after = after.map_err(|_| Problem::bad_request("`after` must be a record's number."))?;
+    Ok(Json(
+        state.hq.audit_log(after, page_limit(page.limit)).await?,
+    ))
+}

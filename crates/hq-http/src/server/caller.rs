@@ -1,0 +1,142 @@
+//! Authenticates operators and programs, and checks their scopes and regions.
+
+use std::collections::BTreeSet;
+
+use axum::extract::{FromRequestParts, Request, State};
+use axum::http::header::AUTHORIZATION;
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, StatusCode};
+use axum::middleware::Next;
+use axum::response::Response;
+use hq::AccessScope;
+use ledger::StoreId;
+
+use super::{AppState, Problem, now_ms};
+use crate::ADMIN_TOKEN_FILE;
+
+/// The operator or program that sent a request.
+///
+/// A handler that takes a `Caller` must check its region. Any other handler is available only to callers with
+/// access to the whole chain.
+#[derive(Clone, Debug)]
+pub(crate) struct Caller {
+    actor: String,
+    scopes: BTreeSet<AccessScope>,
+    region: Option<String>,
+    /// The id of the token, or `None` for the admin token.
+    pub(super) token: Option<String>,
+}
+
+impl Caller {
+    /// Returns the name to record in the audit log.
+    pub(crate) fn actor(&self) -> &str {
+        &self.actor
+    }
+
+    /// Returns the region that the caller is limited to, or `None` for the whole chain.
+    pub(crate) fn region(&self) -> Option<&str> {
+        self.region.as_deref()
+    }
+
+    pub(crate) fn require(&self, scope: AccessScope) -> Result<(), Problem> {
+        if self.scopes.contains(&scope) {
+            return Ok(());
+        }
+        let message = format!("This request needs the {scope} scope: ask an admin for access.");
+        Err(Problem::new(StatusCode::FORBIDDEN, message))
+    }
+
+    pub(crate) fn require_chain(&self) -> Result<(), Problem> {
+        // No caller is limited to the empty region.
+        self.require_region("")
+    }
+
+    pub(crate) fn require_region(&self, region: &str) -> Result<(), Problem> {
+        match self.region() {
+            Some(own) if own != region => Err(Problem::new(
+                StatusCode::FORBIDDEN,
+                format!("Your access is limited to the region {own}: ask an admin for more."),
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks access to a store. A regional caller cannot tell an unknown store from one in another region.
+    pub(crate) async fn require_store(
+        &self,
+        state: &AppState,
+        store: StoreId,
+    ) -> Result<(), Problem> {
+        if self.region.is_none() {
+            return Ok(());
+        }
+        let region = state.hq.region_of_store(store).await?;
+        self.require_region(&region.unwrap_or_default())
+    }
+}
+
+impl FromRequestParts<AppState> for Caller {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &AppState) -> Result<Caller, Problem> {
+        let caller = parts.extensions.get::<Caller>().cloned();
+        caller.ok_or_else(|| Problem::internal("a route without a scope asked for its caller"))
+    }
+}
+
+/// The access that a route requires.
+#[derive(Clone)]
+pub(super) struct Guard {
+    pub(super) state: AppState,
+    pub(super) scope: AccessScope,
+    pub(super) handler_checks_region: bool,
+}
+
+/// Checks the bearer token before the request's body is read.
+pub(super) async fn authorize(
+    State(guard): State<Guard>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
+    let caller = authenticate(&guard.state, request.headers()).await?;
+    caller.require(guard.scope)?;
+    if !guard.handler_checks_region {
+        caller.require_chain()?;
+    }
+    request.extensions_mut().insert(caller);
+    Ok(next.run(request).await)
+}
+
+async fn authenticate(state: &AppState, headers: &HeaderMap) -> Result<Caller, Problem> {
+    let refused = || {
+        let message = "The token is missing, wrong, expired or revoked: sign in with `lanemesh hq \
+                       login`, or send a token from `lanemesh hq token create` as 'Authorization: \
+                       Bearer …'.";
+        Problem::new(StatusCode::UNAUTHORIZED, message)
+    };
+    let offered = offered_token(headers).ok_or_else(refused)?;
+    if state.admin_token.matches(offered) {
+        return Ok(Caller {
+            actor: ADMIN_TOKEN_FILE.to_owned(),
+            scopes: AccessScope::ALL.into(),
+            region: None,
+            token: None,
+        });
+    }
+    let token = state.hq.find_token(offered, now_ms()).await?;
+    let token = token.ok_or_else(refused)?;
+    Ok(Caller {
+        actor: token.actor(),
+        scopes: token.scopes,
+        region: token.region,
+        token: Some(token.id),
+    })
+}
+
+fn offered_token(headers: &HeaderMap) -> Option<&str> {
+    let value = headers.get(AUTHORIZATION)?.to_str().ok()?;
+    let (scheme, token) = value.split_once(' ')?;
+    scheme
+        .eq_ignore_ascii_case("bearer")
+        .then_some(token.trim())
+}

@@ -1,0 +1,293 @@
+//! Accepts connections, and keeps their number below the open-file limit.
+//!
+//! A connection is either *working*, while head office handles its request, or *waiting* for its client: for
+//! a handshake, headers, a body, or the next request. When all slots are taken, a new connection evicts one that
+//! has been waiting for a long time, so clients that send slowly or not at all cannot lock others out. Some slots
+//! are never given to working connections, so that there is one to evict.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use axum::Router;
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::service::{Service, service_fn};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::service::TowerToHyperService;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{Notify, Semaphore};
+use tokio::task::JoinSet;
+use tokio_rustls::TlsAcceptor;
+
+use super::AppState;
+
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The size of a connection's buffer, which also limits the size of a request's headers.
+const BUFFER_BYTES_MAX: usize = 32 * 1024;
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
+/// The file descriptors left for the database, logs and outgoing connections.
+#[cfg(unix)]
+const RESERVED_FILES: u64 = 256;
+
+/// Raises the open-file limit as far as needed and allowed, and returns how many connections fit in it.
+#[cfg(unix)]
+pub(super) fn fit_open_file_limit(wanted: usize) -> usize {
+    use rustix::process::{Resource, getrlimit, setrlimit};
+    let needed = (wanted as u64).saturating_add(RESERVED_FILES);
+    let mut limit = getrlimit(Resource::Nofile);
+    if limit.current.is_some_and(|current| current < needed) {
+        limit.current = Some(limit.maximum.map_or(needed, |maximum| maximum.min(needed)));
+        // The limit is read again below, so a failure only means fewer connections.
+        let _ = setrlimit(Resource::Nofile, limit);
+    }
+    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+    let available = files.saturating_sub(RESERVED_FILES).max(files / 2);
+    usize::try_from(available).map_or(wanted, |available| available.min(wanted))
+}
+
+#[cfg(not(unix))]
+pub(super) fn fit_open_file_limit(wanted: usize) -> usize {
+    wanted
+}
+
+struct Slot {
+    /// The position in the queue for eviction, or `None` while the connection is working.
+    waiting_since: Option<u64>,
+    /// Whether an authenticated request has succeeded on this connection.
+    is_known: bool,
+    evicted: Arc<Notify>,
+}
+
+/// The state of all open connections.
+#[derive(Default)]
+struct Table {
+    capacity: usize,
+    /// The source of ids and queue positions.
+    counter: u64,
+    slots: BTreeMap<u64, Slot>,
+    /// The ids of the waiting connections by queue position.
+    strangers: BTreeMap<u64, u64>,
+    known: BTreeMap<u64, u64>,
+}
+
+impl Table {
+    /// Returns the number of slots that are left for new connections.
+    fn reserve(&self) -> usize {
+        self.capacity.div_ceil(8)
+    }
+
+    fn working(&self) -> usize {
+        self.slots.len() - self.strangers.len() - self.known.len()
+    }
+
+    fn dequeue(&mut self, id: u64) {
+        let slot = self.slots.get_mut(&id);
+        if let Some(position) = slot.and_then(|slot| slot.waiting_since.take()) {
+            self.strangers.remove(&position);
+            self.known.remove(&position);
+        }
+    }
+
+    fn enqueue(&mut self, id: u64) {
+        self.dequeue(id);
+        let Some(slot) = self.slots.get_mut(&id) else {
+            return;
+        };
+        self.counter += 1;
+        slot.waiting_since = Some(self.counter);
+        let queue = if slot.is_known {
+            &mut self.known
+        } else {
+            &mut self.strangers
+        };
+        queue.insert(self.counter, id);
+    }
+
+    fn remove(&mut self, id: u64) -> Option<Slot> {
+        self.dequeue(id);
+        self.slots.remove(&id)
+    }
+
+    /// Closes a waiting connection, and returns whether there was one. Strangers go first, unless they are so
+    /// few that a new client would be evicted before it could send its request.
+    fn evict(&mut self) -> bool {
+        let queue = if self.strangers.len() >= self.reserve() || self.known.is_empty() {
+            &self.strangers
+        } else {
+            &self.known
+        };
+        let oldest = queue.values().next().copied();
+        let slot = oldest.and_then(|id| self.remove(id));
+        slot.inspect(|slot| slot.evicted.notify_one()).is_some()
+    }
+}
+
+/// A connection's entry in the table. Every request carries it as an extension.
+#[derive(Clone)]
+pub(super) struct Connection {
+    id: u64,
+    table: Arc<Mutex<Table>>,
+}
+
+fn lock(table: &Mutex<Table>) -> MutexGuard<'_, Table> {
+    table.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Connection {
+    fn open(table: &Arc<Mutex<Table>>, evicted: Arc<Notify>) -> Connection {
+        let mut locked = lock(table);
+        locked.counter += 1;
+        let id = locked.counter;
+        let slot = Slot {
+            waiting_since: None,
+            is_known: false,
+            evicted,
+        };
+        locked.slots.insert(id, slot);
+        locked.enqueue(id);
+        let table = table.clone();
+        Connection { id, table }
+    }
+
+    /// Protects the connection from eviction. Returns false if too many connections are working already.
+    pub(super) fn try_work(&self) -> bool {
+        let mut table = lock(&self.table);
+        let has_room = table.working() + table.reserve() < table.capacity;
+        if has_room {
+            table.dequeue(self.id);
+        }
+        has_room
+    }
+
+    /// Makes the connection the last in the queue for eviction.
+    pub(super) fn wait(&self) {
+        lock(&self.table).enqueue(self.id);
+    }
+
+    pub(super) fn mark_known(&self) {
+        if let Some(slot) = lock(&self.table).slots.get_mut(&self.id) {
+            slot.is_known = true;
+        }
+    }
+}
+
+/// Removes a connection from the table when its task ends, even by a panic.
+struct OpenConnection(Connection, AppState);
+
+impl Drop for OpenConnection {
+    fn drop(&mut self) {
+        lock(&self.0.table).remove(self.0.id);
+        self.1.metrics.connections.dec();
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Acceptor {
+    pub(super) state: AppState,
+    pub(super) router: Router,
+    pub(super) tls: Option<TlsAcceptor>,
+    pub(super) header_timeout: Duration,
+    pub(super) connections_max: usize,
+}
+
+impl Acceptor {
+    /// Serves connections until head office stops, and then waits for the requests in flight.
+    pub(super) async fn run(self, listener: TcpListener) {
+        let mut tasks = JoinSet::new();
+        tokio::select! {
+            () = self.state.stopping() => {}
+            () = self.accept(listener, &mut tasks) => {}
+        }
+        while tasks.join_next().await.is_some() {}
+    }
+
+    async fn accept(&self, listener: TcpListener, tasks: &mut JoinSet<()>) {
+        let table = Arc::new(Mutex::new(Table {
+            capacity: self.connections_max,
+            ..Table::default()
+        }));
+        let sockets = Arc::new(Semaphore::new(self.connections_max));
+        loop {
+            let stream = match listener.accept().await {
+                Ok((stream, _)) => stream,
+                Err(error) => {
+                    tracing::warn!("cannot accept a connection: {error}");
+                    tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
+                    continue;
+                }
+            };
+            while tasks.try_join_next().is_some() {}
+            if sockets.available_permits() == 0 && lock(&table).evict() {
+                self.state.metrics.evictions.inc();
+            }
+            // The permit is released only after the evicted socket has been closed.
+            let Ok(permit) = sockets.clone().acquire_owned().await else {
+                return;
+            };
+            let (acceptor, evicted) = (self.clone(), Arc::new(Notify::new()));
+            self.state.metrics.connections.inc();
+            let open = OpenConnection(
+                Connection::open(&table, evicted.clone()),
+                self.state.clone(),
+            );
+            tasks.spawn(async move {
+                tokio::select! {
+                    () = evicted.notified() => {}
+                    () = acceptor.serve(stream, &open.0) => {}
+                }
+                drop((permit, open));
+            });
+        }
+    }
+
+    async fn serve(&self, stream: TcpStream, connection: &Connection) {
+        // This only reduces latency, so a failure does not matter.
+        let _ = stream.set_nodelay(true);
+        let Some(tls) = &self.tls else {
+            return self.serve_http(Box::new(stream), connection).await;
+        };
+        let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, Box::pin(tls.accept(stream)));
+        let result = tokio::select! {
+            () = self.state.stopping() => return,
+            result = handshake => result,
+        };
+        match result {
+            Ok(Ok(stream)) => self.serve_http(Box::new(stream), connection).await,
+            Ok(Err(error)) => tracing::debug!("a TLS handshake failed: {error}"),
+            Err(_) => tracing::debug!("a TLS handshake timed out"),
+        }
+    }
+
+    async fn serve_http(&self, stream: Box<dyn Stream>, connection: &Connection) {
+        let router = TowerToHyperService::new(self.router.clone());
+        let connection = connection.clone();
+        let service = service_fn(move |mut request: hyper::Request<Incoming>| {
+            request.extensions_mut().insert(connection.clone());
+            router.call(request)
+        });
+        let mut served = Box::pin(
+            http1::Builder::new()
+                .timer(TokioTimer::new())
+                .header_read_timeout(self.header_timeout)
+                .max_buf_size(BUFFER_BYTES_MAX)
+                .serve_connection(TokioIo::new(stream), service),
+        );
+        let result = tokio::select! {
+            result = served.as_mut() => result,
+            () = self.state.stopping() => {
+                served.as_mut().graceful_shutdown();
+                served.await
+            }
+        };
+        if let Err(error) = result {
+            tracing::debug!("a connection failed: {error}");
+        }
+    }
+}
+
+/// A plain or encrypted stream. As a trait object, it lets hyper be compiled once for both.
+trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}

@@ -1,0 +1,181 @@
+//! Routes for enrolling stores, and for listing and revoking their keys.
+
+use axum::Json;
+use axum::extract::{Path, Query, Request, State};
+use axum::response::NoContent;
+use axum::routing::post;
+use hq::{AccessScope, EnrollmentOffer, LaneKeySummary, Paged};
+use ledger::{LaneId, StoreId};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use wire::{HqEnrollRequest, HqEnrolled};
+
+use super::signed::{read_body, verify_headers};
+use super::{
+    AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms, random_bytes,
+};
+use crate::{EnrollmentCode, HqAddress};
+
+/// A request for an enrollment code.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EnrollmentCodeRequest {
+    /// The store's name. It is required for a new store.
+    pub name: Option<String>,
+    /// The region of a new store. It defaults to the caller's region.
+    pub region: Option<String>,
+    /// An enrolled store that needs to enroll again.
+    pub store: Option<StoreId>,
+    /// The address at which the store reaches head office. It defaults to head office's own.
+    pub url: Option<String>,
+    /// Makes the store verify the certificate against its certificate authorities, as a TLS proxy requires.
+    #[serde(default)]
+    pub no_pin: bool,
+}
+
+/// A new enrollment code. Head office cannot show it again.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct IssuedEnrollmentCode {
+    pub code: String,
+    pub expires_ms: u64,
+}
+
+/// A request to revoke keys permanently. It must have either `lane` or `all_lanes`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RevocationRequest {
+    pub store: StoreId,
+    pub lane: Option<LaneId>,
+    /// Revokes the store and all of its keys.
+    #[serde(default)]
+    pub all_lanes: bool,
+}
+
+pub(crate) fn routes(routes: &mut Routes) {
+    routes.lane("/v1/stores/{store}/enrollment", post(enroll));
+    routes.lane("/v1/stores/{store}/keys", post(report_lanes));
+    let summary = "Issues a one-time code with which a store enrolls.";
+    routes.post("/v1/enrollment-codes", AccessScope::Stores, summary, issue);
+    let summary = "Permanently revokes a lane's key, or a store and all of its keys.";
+    routes.post("/v1/revocations", AccessScope::Stores, summary, revoke);
+    let summary = "Lists the keys of a store's lanes.";
+    routes.get("/v1/keys", AccessScope::Read, summary, keys);
+}
+
+#[derive(Deserialize)]
+struct CodeQuery {
+    /// The hash of the code's secret. It lets head office refuse a stranger before reading the body.
+    code: String,
+}
+
+/// Redeems a code. Repeating the request changes nothing, so it needs no protection against replay.
+async fn enroll(
+    State(state): State<AppState>,
+    Path(store): Path<StoreId>,
+    Query(query): Query<CodeQuery>,
+    request: Request,
+) -> Result<Cbor<HqEnrolled>, Problem> {
+    let signature = verify_headers(&request)?;
+    let mut hash = [0; 32];
+    hex::decode_to_slice(&query.code, &mut hash)
+        .map_err(|_| Problem::bad_request("The code's hash must have 64 hexadecimal digits."))?;
+    state.hq.check_enrollment_code(hash).await?;
+    let request: HqEnrollRequest = decode_cbor(&read_body(request, &signature).await?)?;
+    if request.profile.store != store {
+        return Err(Problem::bad_request("The path names another store."));
+    }
+    let enrolled = state.hq.enroll(&signature.peer, request, now_ms()).await?;
+    Ok(Cbor(enrolled))
+}
+
+async fn report_lanes(
+    State(state): State<AppState>,
+    request: SignedRequest,
+) -> Result<Cbor<()>, Problem> {
+    let lanes = decode_cbor(&request.body)?;
+    let report = state
+        .hq
+        .report_lanes(request.store, &request.peer, lanes, now_ms());
+    report.await?;
+    Ok(Cbor(()))
+}
+
+async fn issue(
+    State(state): State<AppState>,
+    caller: Caller,
+    Json(request): Json<EnrollmentCodeRequest>,
+) -> Result<Json<IssuedEnrollmentCode>, Problem> {
+    let defaults = match request.store {
+        Some(_) if request.region.is_some() => {
+            let text = "An enrolled store keeps its region: move it with `lanemesh hq region`.";
+            return Err(Problem::bad_request(text));
+        }
+        Some(store) => {
+            caller.require_store(&state, store).await?;
+            state.hq.enrollment(store).await?
+        }
+        None => HqEnrolled {
+            name: String::new(),
+            region: caller.region().unwrap_or_default().to_owned(),
+        },
+    };
+    let offer = EnrollmentOffer {
+        name: request.name.unwrap_or(defaults.name),
+        region: request.region.unwrap_or(defaults.region),
+        store: request.store,
+    };
+    caller.require_region(&offer.region)?;
+    let url = request.url.as_deref().unwrap_or(state.address.url());
+    let fingerprint = state.address.fingerprint().filter(|_| !request.no_pin);
+    let address = HqAddress::new(url, fingerprint);
+    let address = address.map_err(|error| Problem::bad_request(error.to_string()))?;
+    let secret = random_bytes()?;
+    let issued = state
+        .hq
+        .issue_enrollment_code(caller.actor(), offer, &secret, now_ms());
+    Ok(Json(IssuedEnrollmentCode {
+        expires_ms: issued.await?,
+        code: EnrollmentCode::new(address, secret).to_string(),
+    }))
+}
+
+async fn revoke(
+    State(state): State<AppState>,
+    caller: Caller,
+    Json(request): Json<RevocationRequest>,
+) -> Result<NoContent, Problem> {
+    caller.require_store(&state, request.store).await?;
+    if request.lane.is_some() == request.all_lanes {
+        let text = "Nothing was revoked: send either 'lane' or 'all_lanes'.";
+        return Err(Problem::bad_request(text));
+    }
+    let revoked = state
+        .hq
+        .revoke(caller.actor(), request.store, request.lane, now_ms());
+    revoked.await?;
+    Ok(NoContent)
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct KeysQuery {
+    store: StoreId,
+    /// The `next` value of the previous page.
+    after: Option<u64>,
+    limit: Option<usize>,
+}
+
+async fn keys(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<KeysQuery>,
+) -> Result<Json<Paged<LaneKeySummary>>, Problem> {
+    caller.require_store(&state, query.store).await?;
+    state.hq.enrollment(query.store).await?;
+    let mut keys = state.hq.lane_keys(query.store).await?;
+    keys.retain(|key| Some(key.number) > query.after);
+    let limit = hq::page_limit(query.limit);
+    keys.truncate(limit + 1);
+    let page = Paged::from_rows(keys, limit, |last| last.number.to_string());
+    Ok(Json(page))
+}

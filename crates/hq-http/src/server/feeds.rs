@@ -1,0 +1,46 @@
+//! The route of the cursor feeds.
+
+use axum::extract::{Path, Query, State};
+use axum::response::{IntoResponse, Response};
+use hq::{AccessScope, FeedCursor};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::{AppState, Caller, Problem, Routes};
+
+pub(crate) fn routes(routes: &mut Routes) {
+    routes.get(
+        "/v1/feed/{feed}",
+        AccessScope::Journals,
+        "Read the receipts, stock, customers or exceptions feed as JSON lines. The Lanemesh-Cursor \
+         header is the next value of `after`, and Lanemesh-More says whether more is available now.",
+        read_feed,
+    );
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct FeedQuery {
+    /// The cursor from the previous response. Omit it to read from the start.
+    after: Option<String>,
+    /// The number of lines at which the page ends. A page can be up to 49 lines longer.
+    limit: Option<usize>,
+}
+
+async fn read_feed(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path(feed): Path<String>,
+    Query(query): Query<FeedQuery>,
+) -> Result<Response, Problem> {
+    let cursor = FeedCursor::parse(feed.parse()?, query.after.as_deref())?;
+    let limit = hq::page_limit(query.limit);
+    let page = state.hq.read_feed(cursor, caller.region(), limit).await?;
+    let headers = [
+        ("content-type", "application/x-ndjson".to_owned()),
+        ("lanemesh-cursor", page.next.to_string()),
+        ("lanemesh-more", page.has_more.to_string()),
+    ];
+    let body = String::from_iter(page.lines.iter().map(|line| format!("{line}\n")));
+    Ok((headers, body).into_response())
+}

@@ -1,0 +1,205 @@
+//! Routes for uploading and downloading journals, and for the lists that are derived from them.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::{Path, Query, State};
+use axum::routing::{get, post};
+use hq::{
+    AccessScope, EntryPage, HqError, PAGE_ENTRIES_MAX, Paged, PreparedBatch, QuarantinedEntry,
+    StoreListing, StoreSummary, TotalRow,
+};
+use ledger::{LaneId, Seq, StoreId};
+use model::BusinessDay;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use tokio::sync::Semaphore;
+use wire::{HqAck, HqBatch, PackedEntries};
+
+use super::{
+    AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms, parse_id,
+};
+
+/// How often small segments are merged.
+const COMPACTION_INTERVAL: Duration = Duration::from_secs(60);
+/// The memory for batches that have been unpacked but not yet committed, in bytes before compression. The
+/// limit on request bodies does not cover this, because a batch can expand a thousandfold.
+const UNPACKED_BYTES_MAX: usize = 24 * 1024 * 1024;
+/// The largest batch that is prepared without leaving the connection's thread, in bytes before compression.
+const INLINE_BYTES_MAX: usize = 32 * 1024;
+/// The memory that is reserved for a batch in addition to its entries.
+const BATCH_OVERHEAD_BYTES: usize = 64 * 1024;
+
+static UNPACKED_BYTES: Semaphore = Semaphore::const_new(UNPACKED_BYTES_MAX);
+
+pub(crate) fn routes(routes: &mut Routes) {
+    routes.lane("/v1/stores/{store}/batches", post(upload));
+    routes.lane("/v1/stores/{store}/journals/{lane}/{from}", get(download));
+    let summary = "Lists the stores, with the head of each lane's journal.";
+    routes.get("/v1/stores", AccessScope::Read, summary, stores);
+    let summary = "Lists sales totals by store, business day and lane.";
+    routes.get("/v1/totals", AccessScope::Read, summary, totals);
+    let summary = "Lists the entries that need review.";
+    routes.get("/v1/quarantine", AccessScope::Read, summary, quarantine);
+    let summary = "Returns a page of a lane's journal, exactly as the store uploaded it.";
+    routes.get(
+        "/v1/lanes/{lane}/entries",
+        AccessScope::Journals,
+        summary,
+        entries,
+    );
+    routes.every(
+        "compaction",
+        COMPACTION_INTERVAL,
+        |state: AppState| async move { state.hq.compact().await.map(|_| ()) },
+    );
+}
+
+async fn upload(
+    State(state): State<AppState>,
+    request: SignedRequest,
+) -> Result<Cbor<HqAck>, Problem> {
+    let mut batch: HqBatch = decode_cbor(&request.body)?;
+    if batch.store != request.store {
+        return Err(Problem::bad_request(format!(
+            "The batch belongs to store {}, not to store {}.",
+            batch.store, request.store
+        )));
+    }
+    // A lane cannot confirm a branch of its own journal, because it could be the clone.
+    batch.committed.remove(&request.lane);
+    let bytes = batch.entries.decompressed_len();
+    let memory = UNPACKED_BYTES
+        .acquire_many((bytes + BATCH_OVERHEAD_BYTES) as u32)
+        .await;
+    let memory = memory.map_err(|_| HqError::Closed)?;
+    let ingest = async move {
+        let _memory = memory;
+        let batch = if bytes <= INLINE_BYTES_MAX {
+            PreparedBatch::new(batch)?
+        } else {
+            let prepared = tokio::task::spawn_blocking(|| PreparedBatch::new(batch));
+            prepared.await.map_err(|_| HqError::Closed)??
+        };
+        let count = batch.entry_count();
+        let ack = state.hq.ingest_prepared(batch, now_ms()).await?;
+        state.metrics.entries.inc_by(count as u64);
+        Ok::<_, HqError>(ack)
+    };
+    // The task keeps the memory reserved even if the lane disconnects.
+    let ack = tokio::spawn(ingest).await.map_err(|_| HqError::Closed)??;
+    Ok(Cbor(ack))
+}
+
+async fn download(
+    State(state): State<AppState>,
+    Path((_, lane, from)): Path<(String, String, Seq)>,
+    request: SignedRequest,
+) -> Result<Cbor<PackedEntries>, Problem> {
+    let page = state
+        .hq
+        .packed_entries(request.store, parse_id(&lane)?, from);
+    Ok(Cbor(page.await?))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ListQuery {
+    /// Selects one store.
+    store: Option<StoreId>,
+    /// The `next` value of the previous page.
+    after: Option<String>,
+    limit: Option<usize>,
+}
+
+impl ListQuery {
+    /// Restricts the query to the stores that the caller may see.
+    async fn listing(self, state: &AppState, caller: &Caller) -> Result<StoreListing, Problem> {
+        if let Some(store) = self.store {
+            caller.require_store(state, store).await?;
+        }
+        Ok(StoreListing {
+            store: self.store,
+            region: caller.region().map(str::to_owned),
+            after: self.after,
+            limit: self.limit,
+        })
+    }
+}
+
+async fn stores(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<ListQuery>,
+) -> Result<Json<Paged<StoreSummary>>, Problem> {
+    let listing = query.listing(&state, &caller).await?;
+    Ok(Json(state.hq.stores_page(listing).await?))
+}
+
+async fn quarantine(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<ListQuery>,
+) -> Result<Json<Paged<QuarantinedEntry>>, Problem> {
+    let listing = query.listing(&state, &caller).await?;
+    Ok(Json(state.hq.quarantine_page(listing).await?))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct TotalsQuery {
+    /// Selects one store.
+    store: Option<StoreId>,
+    /// Selects one business day. It cannot be combined with `from` or `to`.
+    day: Option<BusinessDay>,
+    /// The first business day to include.
+    from: Option<BusinessDay>,
+    /// The last business day to include.
+    to: Option<BusinessDay>,
+    /// The `next` value of the previous page.
+    after: Option<String>,
+    limit: Option<usize>,
+}
+
+async fn totals(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<TotalsQuery>,
+) -> Result<Json<Paged<TotalRow>>, Problem> {
+    if query.day.is_some() && query.from.or(query.to).is_some() {
+        let text = "Pass either `day` or a range with `from` and `to`, not both.";
+        return Err(Problem::bad_request(text.to_owned()));
+    }
+    let list = ListQuery {
+        store: query.store,
+        after: query.after,
+        limit: query.limit,
+    };
+    let listing = list.listing(&state, &caller).await?;
+    let (from, to) = (query.day.or(query.from), query.day.or(query.to));
+    Ok(Json(state.hq.totals_page(listing, from, to).await?))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct EntriesQuery {
+    store: StoreId,
+    /// The first sequence number to return.
+    from: Option<Seq>,
+    limit: Option<usize>,
+    /// Selects a fork instead of the main branch.
+    fork: Option<i64>,
+}
+
+async fn entries(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path(lane): Path<LaneId>,
+    Query(query): Query<EntriesQuery>,
+) -> Result<Json<EntryPage>, Problem> {
+    caller.require_store(&state, query.store).await?;
+    let (fork, from) = (query.fork.unwrap_or(0), query.from.unwrap_or(1));
+    let limit = query.limit.unwrap_or(PAGE_ENTRIES_MAX);
+    let page = state.hq.fork_entries(query.store, lane, fork, from, limit);
+    Ok(Json(page.await?))
+}

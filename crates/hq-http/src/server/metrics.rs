@@ -1,0 +1,115 @@
+//! `/metrics`, `/healthz` and `/readyz`. Each describes one process.
+
+use std::time::{Duration, Instant};
+
+use axum::Json;
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::http::header::CONTENT_TYPE;
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use hq::AccessScope;
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
+use prometheus_client::registry::Registry;
+use serde_json::{Value, json};
+
+use super::{AppState, Problem, Routes};
+
+const READY_TIMEOUT: Duration = Duration::from_secs(2);
+
+type Labels<const N: usize> = [(&'static str, String); N];
+
+/// A response extension that names the route which produced it.
+#[derive(Clone, Copy)]
+pub(super) struct RoutePattern(pub(super) &'static str);
+
+pub(crate) struct Metrics {
+    pub(crate) entries: Counter,
+    pub(super) connections: Gauge,
+    pub(super) evictions: Counter,
+    pub(super) body_bytes: Gauge,
+    requests: Family<Labels<2>, Counter>,
+    durations: Family<Labels<1>, Histogram>,
+    registry: Registry,
+}
+
+impl Metrics {
+    pub(super) fn new() -> Metrics {
+        let mut metrics = Metrics {
+            entries: Counter::default(),
+            connections: Gauge::default(),
+            evictions: Counter::default(),
+            body_bytes: Gauge::default(),
+            requests: Family::default(),
+            durations: Family::new_with_constructor(|| {
+                Histogram::new(exponential_buckets(0.001, 4.0, 9))
+            }),
+            registry: Registry::with_prefix("lanemesh_hq"),
+        };
+        let registry = &mut metrics.registry;
+        let help = "Journal entries received from stores";
+        registry.register("entries", help, metrics.entries.clone());
+        registry.register(
+            "connections",
+            "Open connections",
+            metrics.connections.clone(),
+        );
+        let help = "Connections closed to make room for new ones";
+        registry.register("evictions", help, metrics.evictions.clone());
+        let help = "Memory reserved for request bodies";
+        registry.register("body_bytes", help, metrics.body_bytes.clone());
+        registry.register("requests", "Requests answered", metrics.requests.clone());
+        let help = "Time to answer a request, including the wait of a long poll";
+        registry.register("request_duration_seconds", help, metrics.durations.clone());
+        metrics
+    }
+}
+
+pub(crate) fn routes(routes: &mut Routes) {
+    let summary = "Returns this process's metrics in the OpenMetrics text format.";
+    routes.get("/metrics", AccessScope::Metrics, summary, metrics);
+    routes.unguarded("/healthz", get(async || Json(json!({ "ok": true }))));
+    routes.unguarded("/readyz", get(ready));
+}
+
+/// Counts and times a request. The label is the route's pattern, so clients cannot create new series.
+pub(super) async fn observe(
+    State(state): State<AppState>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let started = Instant::now();
+    let response = next.run(request).await;
+    let route = response.extensions().get::<RoutePattern>();
+    let route = ("route", route.map_or("other", |route| route.0).to_owned());
+    let status = ("status", response.status().as_str().to_owned());
+    let (metrics, seconds) = (&state.metrics, started.elapsed().as_secs_f64());
+    metrics
+        .requests
+        .get_or_create(&[route.clone(), status])
+        .inc();
+    metrics.durations.get_or_create(&[route]).observe(seconds);
+    response
+}
+
+async fn metrics(State(state): State<AppState>) -> Result<Response, Problem> {
+    let mut text = String::new();
+    prometheus_client::encoding::text::encode(&mut text, &state.metrics.registry)
+        .map_err(Problem::internal)?;
+    let content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+    Ok(([(CONTENT_TYPE, content_type)], text).into_response())
+}
+
+async fn ready(State(state): State<AppState>) -> Result<Json<Value>, Problem> {
+    match tokio::time::timeout(READY_TIMEOUT, state.hq.check_database()).await {
+        Ok(Ok(())) => Ok(Json(json!({ "ok": true }))),
+        _ => Err(Problem::new(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "Head office cannot reach its database: see its log for the reason.",
+        )),
+    }
+}

@@ -1,0 +1,118 @@
+//! Error responses. Each is JSON of the form `{"error": …}`, with a message that says what to do.
+
+use axum::Json;
+use axum::http::header::{CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
+use axum::http::{HeaderValue, StatusCode};
+use axum::response::{IntoResponse, Response};
+use hq::HqError;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use storage::StorageError;
+use wire::MESSAGE_BYTES_MAX;
+
+const RETRY_AFTER_SECONDS: u32 = 2;
+const REJECTION_BYTES_MAX: usize = 4096;
+
+/// The body of an error response.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub(crate) struct ProblemBody {
+    /// What happened and what to do next.
+    pub(crate) error: String,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Problem {
+    status: StatusCode,
+    message: String,
+}
+
+impl Problem {
+    pub(crate) fn new(status: StatusCode, message: impl Into<String>) -> Problem {
+        let message = message.into();
+        Problem { status, message }
+    }
+
+    pub(crate) fn bad_request(message: impl Into<String>) -> Problem {
+        Problem::new(StatusCode::BAD_REQUEST, message)
+    }
+
+    pub(crate) fn too_large() -> Problem {
+        let message = format!(
+            "The request is too large. A message can have at most {MESSAGE_BYTES_MAX} bytes: send \
+             fewer entries or records."
+        );
+        Problem::new(StatusCode::PAYLOAD_TOO_LARGE, message)
+    }
+
+    /// Reports that one of head office's limits has been reached.
+    pub(crate) fn busy() -> Problem {
+        let message =
+            "Head office is busy and changed nothing: send the request again in a moment.";
+        Problem::new(StatusCode::SERVICE_UNAVAILABLE, message)
+    }
+
+    /// Logs a failure of head office itself. The client does not get the details.
+    pub(crate) fn internal(error: impl std::fmt::Display) -> Problem {
+        tracing::error!("a request failed: {error}");
+        let message = "The request failed at head office: see its log for the reason.";
+        Problem::new(StatusCode::INTERNAL_SERVER_ERROR, message)
+    }
+}
+
+impl From<HqError> for Problem {
+    fn from(error: HqError) -> Problem {
+        let status = match &error {
+            HqError::Invalid(_) | HqError::BadBatch(_) | HqError::BadPublication(_) => {
+                StatusCode::BAD_REQUEST
+            }
+            HqError::Unauthenticated(_) => StatusCode::UNAUTHORIZED,
+            HqError::Forbidden(_) => StatusCode::FORBIDDEN,
+            HqError::NotFound(_) | HqError::UnknownStore(_) | HqError::UnknownLane { .. } => {
+                StatusCode::NOT_FOUND
+            }
+            HqError::Conflict(_) => StatusCode::CONFLICT,
+            HqError::Unavailable(_)
+            | HqError::Closed
+            | HqError::Storage(StorageError::NotDurable { .. }) => {
+                tracing::warn!("a request failed: {error}");
+                StatusCode::SERVICE_UNAVAILABLE
+            }
+            _ => return Problem::internal(error),
+        };
+        Problem::new(status, error.to_string())
+    }
+}
+
+impl IntoResponse for Problem {
+    fn into_response(self) -> Response {
+        let body = ProblemBody {
+            error: self.message,
+        };
+        let mut response = (self.status, Json(body)).into_response();
+        let headers = response.headers_mut();
+        if self.status == StatusCode::SERVICE_UNAVAILABLE {
+            headers.insert(RETRY_AFTER, RETRY_AFTER_SECONDS.into());
+        } else if self.status == StatusCode::UNAUTHORIZED {
+            headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
+        response
+    }
+}
+
+/// Converts the plain-text rejections of axum's extractors to head office's format.
+pub(super) async fn convert_rejection(response: Response) -> Response {
+    let status = response.status();
+    let content_type = response.headers().get(CONTENT_TYPE);
+    let is_text = content_type.is_some_and(|value| value.as_bytes().starts_with(b"text/plain"));
+    if !status.is_client_error() || !is_text {
+        return response;
+    }
+    if status == StatusCode::PAYLOAD_TOO_LARGE {
+        return Problem::too_large().into_response();
+    }
+    let message = match axum::body::to_bytes(response.into_body(), REJECTION_BYTES_MAX).await {
+        Ok(text) => String::from_utf8_lossy(&text).into_owned(),
+        Err(_) => "The request is invalid: compare it with the OpenAPI description.".to_owned(),
+    };
+    Problem::new(status, message).into_response()
+}

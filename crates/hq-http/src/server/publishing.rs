@@ -1,0 +1,436 @@
+//! The routes for publishing reference data, and those from which stores download it.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::body::Bytes;
+use axum::extract::{FromRequest, Path, Query, Request, State};
+use axum::http::StatusCode;
+use axum::http::header::CONTENT_TYPE;
+use axum::routing::get;
+use catalog::Record;
+use hq::{
+    AccessScope, HqError, PUBLICATION_RECORDS_MAX, Paged, PublicationPreview, PublicationProgress,
+    PublicationSummary, PublishRequest, PublishScope, RowResult, SubmittedKind, SubmittedRows,
+    WithdrawalOutcome,
+};
+use ledger::StoreId;
+use money::Currency;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+use tokio::time::{Instant, sleep_until};
+use wire::{ChunkHash, HQ_LONG_POLL_TIMEOUT, HqChunk, HqManifest, WireError};
+
+use super::description::{DescribeRequest, Operation};
+use super::unpacked_size::UnpackedSize;
+use super::{
+    AppState, Caller, Cbor, PageQuery, Problem, Routes, SignedRequest, decode_cbor, now_ms,
+    parse_id,
+};
+
+/// How often each process looks for scheduled publications that are due.
+const SCHEDULE_INTERVAL: Duration = Duration::from_millis(250);
+/// The number of records in each chunk of a [`PublicationUpload`].
+const UPLOAD_CHUNK_RECORDS: usize = 4096;
+/// The memory that the records of one upload may need. This allows for about a million cells.
+const UPLOAD_UNPACKED_BYTES_MAX: usize = 128 * 1024 * 1024;
+const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
+
+pub(crate) fn routes(routes: &mut Routes) {
+    use AccessScope::{Publish, Read, Stores};
+
+    routes.lane("/v1/stores/{store}/publications", get(next_publication));
+    routes.lane("/v1/stores/{store}/chunks/{hash}", get(chunk));
+    routes.get(
+        "/v1/publications",
+        Read,
+        "List publications, oldest first.",
+        list,
+    );
+    let summary = "List how far each store has applied its publications.";
+    routes.get("/v1/publication-progress", Read, summary, progress);
+    let summary = "Publish the records that `lanemesh hq publish` has read.";
+    routes.post("/v1/publications", Publish, summary, publish);
+    let summary = "Withdraw a publication, and restore the previous values.";
+    routes.post(
+        "/v1/publications/{number}/withdrawal",
+        Publish,
+        summary,
+        withdraw,
+    );
+    let summary = "Move a store to a region.";
+    routes.put("/v1/stores/{store}/region", Stores, summary, set_region);
+    routes.put("/v1/items", Publish, "Create or change items.", put_items);
+    routes.put("/v1/prices", Publish, "Change prices.", put_prices);
+    routes.put(
+        "/v1/customers",
+        Publish,
+        "Create or change customers.",
+        put_customers,
+    );
+    let summary = "Replace all promotions with those in a TOML file.";
+    routes.put("/v1/promotions", Publish, summary, put_promotions);
+    routes.every(
+        "scheduled publications",
+        SCHEDULE_INTERVAL,
+        |state: AppState| async move { state.hq.start_due_publications(now_ms()).await },
+    );
+}
+
+/// The CBOR body of `POST /v1/publications`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PublicationUpload {
+    /// The name that stores show, or `None` for the caller's name.
+    pub author: Option<String>,
+    pub scopes: Vec<PublishScope>,
+    pub starts_at: Option<String>,
+    pub dry_run: bool,
+    chunks: Vec<HqChunk>,
+}
+
+impl PublicationUpload {
+    /// Creates a request that publishes to the whole chain immediately.
+    pub fn new(records: &[Record]) -> Result<PublicationUpload, WireError> {
+        let chunks = records.chunks(UPLOAD_CHUNK_RECORDS).map(HqChunk::pack);
+        Ok(PublicationUpload {
+            author: None,
+            scopes: vec![PublishScope::Chain],
+            starts_at: None,
+            dry_run: false,
+            chunks: chunks.collect::<Result<_, _>>()?,
+        })
+    }
+}
+
+/// The response to a request that publishes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PublishResponse {
+    /// The publication's number. It is null for a dry run, or if nothing has changed.
+    pub number: Option<u64>,
+    /// When a scheduled publication starts.
+    pub starts_ms: Option<u64>,
+    pub preview: PublicationPreview,
+    /// The result of each row of a `PUT` request.
+    pub rows: Vec<RowResult>,
+}
+
+/// The body of `PUT /v1/stores/{store}/region`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RegionRequest {
+    /// The region's name, or an empty string for none.
+    pub region: String,
+}
+
+/// The response to a [`RegionRequest`].
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RegionResponse {
+    /// The publication that sends the new region's values to the store, if one is needed.
+    pub number: Option<u64>,
+}
+
+#[derive(Deserialize)]
+struct PositionQuery {
+    after: u64,
+}
+
+async fn next_publication(
+    State(state): State<AppState>,
+    Query(PositionQuery { after }): Query<PositionQuery>,
+    request: SignedRequest,
+) -> Result<Cbor<Option<HqManifest>>, Problem> {
+    let (store, until) = (request.store, Instant::now() + HQ_LONG_POLL_TIMEOUT);
+    let mut signal = state.signals.subscribe(store);
+    loop {
+        if let Some(next) = state.hq.next_publication(store, after, now_ms()).await? {
+            return Ok(Cbor(Some(next)));
+        }
+        let has_changed = tokio::select! {
+            changed = signal.changed() => changed.is_ok(),
+            () = sleep_until(until) => false,
+            () = state.stopping() => false,
+        };
+        if !has_changed {
+            return Ok(Cbor(None));
+        }
+    }
+}
+
+async fn chunk(
+    State(state): State<AppState>,
+    Path((_, hash)): Path<(String, String)>,
+    _: SignedRequest,
+) -> Result<Cbor<HqChunk>, Problem> {
+    let hash = ChunkHash::parse(&hash)
+        .ok_or_else(|| Problem::bad_request("A chunk's hash has 64 hexadecimal digits."))?;
+    Ok(Cbor(state.hq.publication_chunk(hash).await?))
+}
+
+async fn list(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<PageQuery>,
+) -> Result<Json<Paged<PublicationSummary>>, Problem> {
+    let after = query.after.as_deref().map_or(Ok(0), str::parse);
+    let after =
+        after.map_err(|_| Problem::bad_request("`after` must be a publication's number."))?;
+    let (region, limit) = (
+        caller.region().map(str::to_owned),
+        hq::page_limit(query.limit),
+    );
+    Ok(Json(state.hq.publications(region, after, limit).await?))
+}
+
+async fn progress(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<PageQuery>,
+) -> Result<Json<Paged<PublicationProgress>>, Problem> {
+    let after = query.after.as_deref().map(parse_id).transpose()?;
+    let (region, limit) = (
+        caller.region().map(str::to_owned),
+        hq::page_limit(query.limit),
+    );
+    Ok(Json(
+        state.hq.publication_progress(region, after, limit).await?,
+    ))
+}
+
+async fn require_scopes(
+    state: &AppState,
+    caller: &Caller,
+    scopes: &[PublishScope],
+) -> Result<(), Problem> {
+    for scope in scopes {
+        match scope {
+            PublishScope::Chain => caller.require_chain()?,
+            PublishScope::Region(region) => caller.require_region(region)?,
+            PublishScope::Store(store) => caller.require_store(state, *store).await?,
+        }
+    }
+    Ok(())
+}
+
+/// Runs work that takes too long for the threads that serve connections.
+async fn in_background<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, HqError> + Send + 'static,
+) -> Result<T, HqError> {
+    let result = tokio::task::spawn_blocking(work).await;
+    result.map_err(|_| HqError::Closed)?
+}
+
+fn unpack(chunks: &[HqChunk]) -> Result<Vec<Record>, HqError> {
+    if chunks.len() > PUBLICATION_RECORDS_MAX.div_ceil(UPLOAD_CHUNK_RECORDS) {
+        let reason = format!("there are more than {PUBLICATION_RECORDS_MAX} records: split them");
+        return Err(HqError::BadPublication(reason));
+    }
+    let unreadable = |error: WireError| {
+        HqError::BadPublication(format!(
+            "a record cannot be read ({error}): if it was made by a newer release, upgrade head \
+             office"
+        ))
+    };
+    let mut bytes = 0;
+    for chunk in chunks {
+        let UnpackedSize(more) = wire::decode_compressed(&chunk.0).map_err(unreadable)?;
+        bytes += more;
+        if bytes > UPLOAD_UNPACKED_BYTES_MAX {
+            let reason = "the records are too large once they are unpacked: split them";
+            return Err(HqError::BadPublication(reason.to_owned()));
+        }
+    }
+    let mut records = Vec::new();
+    for chunk in chunks {
+        chunk.unpack_into(&mut records).map_err(unreadable)?;
+    }
+    records
+        .into_iter()
+        .map(|it| it.map_err(unreadable))
+        .collect()
+}
+
+async fn publish(
+    State(state): State<AppState>,
+    caller: Caller,
+    body: Bytes,
+) -> Result<Json<PublishResponse>, Problem> {
+    let upload: PublicationUpload = decode_cbor(&body)?;
+    require_scopes(&state, &caller, &upload.scopes).await?;
+    let records = in_background(move || unpack(&upload.chunks)).await?;
+    let request = PublishRequest {
+        author: upload.author.unwrap_or_else(|| caller.actor().to_owned()),
+        scopes: upload.scopes,
+        starts_at: upload.starts_at,
+        dry_run: upload.dry_run,
+        ..PublishRequest::new(caller.actor(), records)
+    };
+    let outcome = state.hq.publish(request, now_ms()).await?;
+    Ok(Json(PublishResponse {
+        number: outcome.number,
+        starts_ms: outcome.starts_ms,
+        preview: outcome.preview,
+        rows: Vec::new(),
+    }))
+}
+
+async fn withdraw(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path(number): Path<u64>,
+) -> Result<Json<WithdrawalOutcome>, Problem> {
+    if caller.region().is_some() {
+        require_scopes(&state, &caller, &state.hq.publication(number).await?.scopes).await?;
+    }
+    Ok(Json(
+        state.hq.withdraw(number, caller.actor(), now_ms()).await?,
+    ))
+}
+
+async fn set_region(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path(store): Path<String>,
+    Json(RegionRequest { region }): Json<RegionRequest>,
+) -> Result<Json<RegionResponse>, Problem> {
+    caller.require_chain()?;
+    let store: StoreId = parse_id(&store)?;
+    let moved = state
+        .hq
+        .set_region(store, &region, caller.actor(), now_ms());
+    let number = moved.await?;
+    Ok(Json(RegionResponse { number }))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct PutQuery {
+    /// `chain` (the default), `region:NAME` or `store:ID`.
+    scope: Option<PublishScope>,
+    /// When to publish, such as `2026-11-27T06:00`. Without an offset, this is the stores' local time.
+    starts_at: Option<String>,
+    /// The currency of amounts. The default is the currency of the stores in the scope.
+    currency: Option<Currency>,
+    /// Whether to only report what would change.
+    dry_run: Option<bool>,
+}
+
+/// The body of a `PUT` request, with the headers that describe it.
+struct PutBody {
+    is_json: bool,
+    idempotency: Option<(String, [u8; 32])>,
+    bytes: Bytes,
+}
+
+impl FromRequest<AppState> for PutBody {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, state: &AppState) -> Result<PutBody, Problem> {
+        let headers = request.headers();
+        let header =
+            |name: &str| Some(String::from_utf8_lossy(headers.get(name)?.as_bytes()).into_owned());
+        let (key, media_type) = (header(IDEMPOTENCY_KEY), header(CONTENT_TYPE.as_str()));
+        let is_json =
+            media_type.is_some_and(|it| it.to_lowercase().starts_with("application/json"));
+        let mut digest = blake3::Hasher::new();
+        digest.update(format!("{} {is_json}\n", request.uri()).as_bytes());
+        let bytes = Bytes::from_request(request, state).await;
+        let bytes = bytes.map_err(|refused| Problem::new(refused.status(), refused.body_text()))?;
+        Ok(PutBody {
+            is_json,
+            idempotency: key.map(|key| (key, digest.update(&bytes).finalize().into())),
+            bytes,
+        })
+    }
+}
+
+impl DescribeRequest for PutBody {
+    fn describe(operation: &mut Operation<'_>) {
+        let rows = operation.schema::<Vec<Map<String, Value>>>();
+        operation.set_request_body(if operation.path().ends_with("promotions") {
+            json!({ "application/toml": {} })
+        } else {
+            json!({ "application/json": { "schema": rows }, "text/csv": {} })
+        });
+        let key = json!({ "type": "string", "maxLength": 100 });
+        operation.add_parameter("header", IDEMPOTENCY_KEY, false, key);
+    }
+}
+
+/// Publishes the changed rows of a request. Without a `kind`, the body is a promotion file.
+async fn put(
+    state: AppState,
+    caller: Caller,
+    query: PutQuery,
+    body: PutBody,
+    kind: Option<SubmittedKind>,
+) -> Result<Json<PublishResponse>, Problem> {
+    let scopes = vec![query.scope.unwrap_or(PublishScope::Chain)];
+    require_scopes(&state, &caller, &scopes).await?;
+    let currency = query
+        .currency
+        .or(state.hq.currency_of(scopes.clone()).await?);
+    // Customers have no amounts.
+    let currency = currency.or((kind == Some(SubmittedKind::Customers)).then_some(Currency::USD));
+    let currency = currency.ok_or_else(|| {
+        let message = "Nothing was published, because the stores' currencies differ or are not \
+                       known yet: add the parameter `currency`.";
+        Problem::new(StatusCode::BAD_REQUEST, message)
+    })?;
+    let mut rows = in_background(move || match kind {
+        None => SubmittedRows::from_promotions(&body.bytes, currency),
+        Some(kind) if body.is_json => SubmittedRows::from_json(kind, &body.bytes, currency),
+        Some(kind) => SubmittedRows::from_csv(kind, &body.bytes, currency),
+    })
+    .await?;
+    let request = PublishRequest {
+        scopes,
+        starts_at: query.starts_at,
+        skips_unchanged: true,
+        dry_run: query.dry_run == Some(true),
+        idempotency: body.idempotency,
+        ..PublishRequest::new(caller.actor(), std::mem::take(&mut rows.records))
+    };
+    let outcome = state.hq.publish(request, now_ms()).await?;
+    Ok(Json(PublishResponse {
+        number: outcome.number,
+        starts_ms: outcome.starts_ms,
+        preview: outcome.preview,
+        rows: rows.into_results(outcome.rows),
+    }))
+}
+
+async fn put_items(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<PutQuery>,
+    body: PutBody,
+) -> Result<Json<PublishResponse>, Problem> {
+    put(state, caller, query, body, Some(SubmittedKind::Items)).await
+}
+
+async fn put_prices(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<PutQuery>,
+    body: PutBody,
+) -> Result<Json<PublishResponse>, Problem> {
+    put(state, caller, query, body, Some(SubmittedKind::Prices)).await
+}
+
+async fn put_customers(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<PutQuery>,
+    body: PutBody,
+) -> Result<Json<PublishResponse>, Problem> {
+    put(state, caller, query, body, Some(SubmittedKind::Customers)).await
+}
+
+async fn put_promotions(
+    State(state): State<AppState>,
+    caller: Caller,
+    Query(query): Query<PutQuery>,
+    body: PutBody,
+) -> Result<Json<PublishResponse>, Problem> {
+    put(state, caller, query, body, None).await
+}

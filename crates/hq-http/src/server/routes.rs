@@ -1,0 +1,128 @@
+//! The registry in which each area declares its routes and its periodic tasks.
+
+use std::time::Duration;
+
+use axum::extract::DefaultBodyLimit;
+use axum::handler::Handler;
+use axum::middleware::{from_fn_with_state, map_response};
+use axum::response::Response;
+use axum::routing::{MethodRouter, delete, get, post, put};
+use axum::{Extension, Router};
+use futures::future::BoxFuture;
+use hq::{AccessScope, HqError};
+
+use super::AppState;
+use super::caller::{Guard, authorize};
+use super::description::{DescribeHandler, Description};
+use super::limits::SMALL_BODY_BYTES;
+use super::metrics::RoutePattern;
+
+pub(crate) struct Routes {
+    state: AppState,
+    pub(super) router: Router<AppState>,
+    pub(super) description: Description,
+    pub(super) tasks: Vec<BoxFuture<'static, ()>>,
+}
+
+macro_rules! scoped_methods {
+    ($($method:ident)*) => {$(
+        /// Adds a route that requires a token with `scope`, and describes it from the handler's types.
+        pub(crate) fn $method<H, T, Parts>(
+            &mut self,
+            path: &'static str,
+            scope: AccessScope,
+            summary: &str,
+            handler: H,
+        ) where
+            H: Handler<T, AppState> + DescribeHandler<Parts>,
+            T: 'static,
+        {
+            let method = stringify!($method);
+            let takes_caller = self.description.add(method, path, Some(scope), summary, H::describe);
+            self.guarded(path, scope, takes_caller, $method(handler));
+        }
+    )*};
+}
+
+impl Routes {
+    pub(super) fn new(state: AppState) -> Routes {
+        Routes {
+            state,
+            router: Router::new(),
+            description: Description::new(),
+            tasks: Vec::new(),
+        }
+    }
+
+    scoped_methods!(get post put delete);
+
+    /// Adds a `POST` route that needs no token, and therefore accepts only a small body.
+    pub(super) fn post_without_token<H, T, Parts>(
+        &mut self,
+        path: &'static str,
+        summary: &str,
+        handler: H,
+    ) where
+        H: Handler<T, AppState> + DescribeHandler<Parts>,
+        T: 'static,
+    {
+        self.description
+            .add("post", path, None, summary, H::describe);
+        self.unguarded(
+            path,
+            post(handler).layer(DefaultBodyLimit::max(SMALL_BODY_BYTES)),
+        );
+    }
+
+    /// Adds a route of the protocol between lanes and head office. Its handler must authenticate the request.
+    pub(crate) fn lane(&mut self, path: &'static str, route: MethodRouter<AppState>) {
+        self.unguarded(path, route);
+    }
+
+    /// Runs `task` at startup, and then again `interval` after each run ends, until head office stops. Every
+    /// process runs it. A failure is logged.
+    pub(crate) fn every<F>(
+        &mut self,
+        name: &'static str,
+        interval: Duration,
+        task: impl Fn(AppState) -> F + Send + 'static,
+    ) where
+        F: Future<Output = Result<(), HqError>> + Send + 'static,
+    {
+        let state = self.state.clone();
+        self.tasks.push(Box::pin(async move {
+            loop {
+                let run = task(state.clone());
+                if let Err(error) = run.await {
+                    tracing::warn!("the task '{name}' failed and will run again: {error}");
+                }
+                tokio::time::sleep(interval).await;
+            }
+        }));
+    }
+
+    fn guarded(
+        &mut self,
+        path: &'static str,
+        scope: AccessScope,
+        handler_checks_region: bool,
+        route: MethodRouter<AppState>,
+    ) {
+        let guard = Guard {
+            state: self.state.clone(),
+            scope,
+            handler_checks_region,
+        };
+        self.unguarded(
+            path,
+            route.route_layer(from_fn_with_state(guard, authorize)),
+        );
+    }
+
+    pub(super) fn unguarded(&mut self, path: &'static str, route: MethodRouter<AppState>) {
+        let label =
+            move |response: Response| async move { (Extension(RoutePattern(path)), response) };
+        let route = route.route_layer(map_response(label));
+        self.router = std::mem::take(&mut self.router).route(path, route);
+    }
+}

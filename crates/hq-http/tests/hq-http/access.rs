@@ -1,0 +1,329 @@
+//! Tests of operator accounts, tokens, scopes, regions and the audit log.
+
+use std::collections::BTreeSet;
+use std::time::UNIX_EPOCH;
+
+use hq::{AccessScope, AuditRecord, HqToken, HqTokenRequest, IssuedHqToken, Paged};
+use hq_http::{OperatorClient, OperatorError, totp_code};
+use ledger::StoreId;
+use reqwest::Method;
+use serde_json::{Value, json};
+use wire::{HqLaneKeys, HqStoreProfile};
+
+use crate::office::TestHq;
+
+const PASSWORD: &str = "correct horse battery";
+const DAY_MS: u64 = 86_400_000;
+
+fn now_ms() -> u64 {
+    UNIX_EPOCH.elapsed().unwrap().as_millis() as u64
+}
+
+fn client(office: &TestHq, token: &str) -> OperatorClient {
+    OperatorClient::new(office.running.address(), token).unwrap()
+}
+
+/// Returns the status of a request without a body, with 200 for any success.
+async fn status(client: &OperatorClient, method: Method, path: &str) -> u16 {
+    let response = client.send(client.request(method, path)).await;
+    response.map_or_else(|error| error.status.unwrap(), |_| 200)
+}
+
+fn token_request(scopes: &[AccessScope], region: Option<&str>, days: u32) -> HqTokenRequest {
+    HqTokenRequest {
+        name: "erp".to_owned(),
+        scopes: scopes.iter().copied().collect(),
+        region: region.map(str::to_owned),
+        days,
+    }
+}
+
+pub async fn token(office: &TestHq, scopes: &[AccessScope], region: Option<&str>) -> IssuedHqToken {
+    let request = token_request(scopes, region, 1);
+    office
+        .operator()
+        .post("/v1/tokens", &request)
+        .await
+        .unwrap()
+}
+
+/// Adds the account `ada`, and returns its TOTP secret as an authenticator app would decode it.
+async fn add_ada(office: &TestHq, role: &str, region: Option<&str>) -> Vec<u8> {
+    let account = json!({ "name": "ada", "role": role, "region": region });
+    let body = json!({ "account": account, "password": PASSWORD });
+    let added: Value = office.operator().post("/v1/users", &body).await.unwrap();
+    let value = |c: u8| {
+        u64::from(if c.is_ascii_digit() {
+            c - b'2' + 26
+        } else {
+            c - b'A'
+        })
+    };
+    let groups = added["totp_secret"].as_str().unwrap().as_bytes().chunks(8);
+    let groups = groups.map(|group| group.iter().fold(0, |bits, c| bits << 5 | value(*c)));
+    groups
+        .flat_map(|bits| bits.to_be_bytes().into_iter().skip(3))
+        .collect()
+}
+
+async fn sign_in(
+    office: &TestHq,
+    name: &str,
+    password: &str,
+    code: &str,
+) -> Result<IssuedHqToken, OperatorError> {
+    let body = json!({ "name": name, "password": password, "code": code });
+    client(office, "").post("/v1/sessions", &body).await
+}
+
+/// Returns the method, a concrete path and the scope of every operation that needs a token.
+fn scoped_operations(description: &Value) -> Vec<(Method, String, AccessScope)> {
+    let mut found = Vec::new();
+    for (path, methods) in description["paths"].as_object().unwrap() {
+        let fill = |part| {
+            if str::starts_with(part, '{') {
+                "x"
+            } else {
+                part
+            }
+        };
+        let concrete = Vec::from_iter(path.split('/').map(fill)).join("/");
+        for (method, operation) in methods.as_object().unwrap() {
+            let Some(scope) = operation["security"][0]["token"][0].as_str() else {
+                assert_eq!(path, "/v1/sessions", "only signing in needs no token");
+                continue;
+            };
+            let method = method.to_uppercase().parse().unwrap();
+            found.push((method, concrete.clone(), scope.parse().unwrap()));
+        }
+    }
+    found
+}
+
+#[tokio::test]
+async fn every_described_operation_requires_its_scope() {
+    use AccessScope::{Journals, Metrics, Publish, Read, Stores};
+    let office = TestHq::open().await;
+    let stranger = client(&office, &office.running.token()[1..]);
+    let operations = scoped_operations(&stranger.get("/v1/openapi.json").await.unwrap());
+    for scope in AccessScope::ALL {
+        let mut others = vec![Read, Journals, Publish, Stores, Metrics];
+        others.retain(|other| *other != scope);
+        let others = client(&office, &token(&office, &others, None).await.secret);
+        let guarded = Vec::from_iter(operations.iter().filter(|operation| operation.2 == scope));
+        assert!(!guarded.is_empty(), "no operation uses {scope}");
+        for (method, path, _) in guarded {
+            assert_eq!(status(&stranger, method.clone(), path).await, 401, "{path}");
+            assert_eq!(status(&others, method.clone(), path).await, 403, "{path}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_description_is_self_contained() {
+    let office = TestHq::open().await;
+    let description: Value = office.operator().get("/v1/openapi.json").await.unwrap();
+    let text = description.to_string();
+    for rest in text.split("\"$ref\":\"#").skip(1) {
+        let pointer = rest.split('"').next().unwrap();
+        assert!(description.pointer(pointer).is_some(), "{pointer}");
+    }
+    let tokens = &description["paths"]["/v1/tokens"];
+    let body = &tokens["post"]["requestBody"]["content"]["application/json"]["schema"];
+    assert_eq!(body["$ref"], "#/components/schemas/HqTokenRequest");
+    assert_eq!(tokens["get"]["parameters"][0]["name"], "after");
+    let revoke = &description["paths"]["/v1/tokens/{id}"]["delete"];
+    assert_eq!(revoke["parameters"][0]["name"], "id");
+}
+
+#[tokio::test]
+async fn a_token_is_listed_and_stops_working_when_it_expires_or_is_revoked() {
+    let office = TestHq::open().await;
+    let IssuedHqToken { secret, token } = token(&office, &[AccessScope::Read], None).await;
+    let program = client(&office, &secret);
+    assert_eq!(status(&program, Method::GET, "/v1/stores").await, 200);
+    assert_eq!(token.expires_ms, token.created_ms + DAY_MS);
+    let find = async |at_ms| {
+        office
+            .running
+            .hq()
+            .find_token(&secret, at_ms)
+            .await
+            .unwrap()
+    };
+    assert_eq!(find(token.expires_ms - 1).await.as_ref(), Some(&token));
+    assert_eq!(find(token.expires_ms).await, None);
+    assert_eq!(
+        status(&client(&office, &token.id), Method::GET, "/v1/stores").await,
+        401
+    );
+
+    let path = format!("/v1/tokens/{}", token.id);
+    office.operator().delete(&path).await.unwrap();
+    assert_eq!(status(&program, Method::GET, "/v1/stores").await, 401);
+    let listed: Vec<HqToken> = office.list("/v1/tokens").await;
+    assert!(
+        listed.len() == 1 && listed[0].revoked_ms.is_some(),
+        "{listed:?}"
+    );
+    let dir = office.close().await;
+    for file in std::fs::read_dir(dir.path()).unwrap() {
+        let bytes = std::fs::read(file.unwrap().path()).unwrap_or_default();
+        assert!(!String::from_utf8_lossy(&bytes).contains(&secret[5..]));
+    }
+}
+
+#[tokio::test]
+async fn a_token_cannot_be_unlimited() {
+    use AccessScope::{Admin, Read};
+    let office = TestHq::open().await;
+    for request in [
+        token_request(&[Read, Admin], None, 1),
+        token_request(&[], None, 1),
+        token_request(&[Read], Some(""), 1),
+        token_request(&[Read], None, 0),
+        token_request(&[Read], None, 367),
+    ] {
+        let refused = office
+            .operator()
+            .post::<Value>("/v1/tokens", &request)
+            .await;
+        assert_eq!(refused.unwrap_err().status, Some(400), "{request:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_regional_token_reaches_only_its_own_stores() {
+    let office = TestHq::open().await;
+    for (id, region) in [(1, "north"), (2, "south"), (3, "")] {
+        let profile = HqStoreProfile {
+            store: StoreId([id; 16]),
+            currency: "USD".to_owned(),
+            time_zone: "UTC".to_owned(),
+            lanes: HqLaneKeys::default(),
+        };
+        let enrolled = office
+            .running
+            .hq()
+            .enroll_directly("Shop", region, profile, 1);
+        enrolled.await.unwrap();
+    }
+    let scopes = [AccessScope::Read, AccessScope::Metrics];
+    let north = client(
+        &office,
+        &token(&office, &scopes, Some("north")).await.secret,
+    );
+    let stores: Vec<Value> = north.list("/v1/stores").await.unwrap();
+    let ids = Vec::from_iter(stores.iter().map(|store| store["store"].clone()));
+    assert_eq!(ids, [json!(StoreId([1; 16]))]);
+    for (id, expected) in [(1, 200), (2, 403), (3, 403), (4, 403)] {
+        let path = format!("/v1/keys?store={}", StoreId([id; 16]));
+        assert_eq!(status(&north, Method::GET, &path).await, expected, "{id}");
+    }
+    // This route does not check regions, so it is closed to regional callers.
+    assert_eq!(status(&north, Method::GET, "/metrics").await, 403);
+}
+
+#[tokio::test]
+async fn signing_in_needs_the_password_and_an_unused_code() {
+    let office = TestHq::open().await;
+    let secret = add_ada(&office, "publisher", Some("north")).await;
+    let (code, old_code) = (totp_code(&secret, now_ms()), totp_code(&secret, 0));
+    let mut messages = BTreeSet::new();
+    for (name, password, code) in [
+        ("ada", "another password", &code),
+        ("ada", PASSWORD, &old_code),
+        ("bob", PASSWORD, &code),
+    ] {
+        let error = sign_in(&office, name, password, code).await.err().unwrap();
+        messages.insert((error.status, error.message));
+    }
+    assert_eq!(messages.len(), 1, "the refusals look alike: {messages:?}");
+    let session = sign_in(&office, "ada", PASSWORD, &code).await.unwrap();
+    assert_eq!(
+        session.token.scopes,
+        [AccessScope::Read, AccessScope::Publish].into()
+    );
+    assert_eq!(session.token.region.as_deref(), Some("north"));
+    assert!(sign_in(&office, "ada", PASSWORD, &code).await.is_err());
+
+    let ada = client(&office, &session.secret);
+    assert_eq!(status(&ada, Method::GET, "/v1/stores").await, 200);
+    assert_eq!(status(&ada, Method::GET, "/v1/users").await, 403);
+    office.operator().delete("/v1/users/ada").await.unwrap();
+    assert_eq!(status(&ada, Method::GET, "/v1/stores").await, 401);
+}
+
+#[tokio::test]
+async fn concurrent_guesses_are_throttled_across_restarts() {
+    let office = TestHq::open().await;
+    let secret = add_ada(&office, "admin", None).await;
+    let start_ms = now_ms();
+    let attempt = async |office: &TestHq, at_ms| {
+        let begun = office.running.hq().begin_sign_in("ada".to_owned(), at_ms);
+        begun.await.unwrap().is_some()
+    };
+    let guesses = futures::future::join_all((0..20).map(|_| attempt(&office, start_ms))).await;
+    assert_eq!(guesses.iter().filter(|checked| **checked).count(), 5);
+    for (seconds, is_checked) in [(29, false), (30, true), (89, false), (90, true)] {
+        let at_ms = start_ms + seconds * 1000;
+        assert_eq!(attempt(&office, at_ms).await, is_checked, "{seconds} s");
+    }
+    let office = TestHq::open_in(office.close().await).await;
+    let code = totp_code(&secret, now_ms());
+    assert!(sign_in(&office, "ada", PASSWORD, &code).await.is_err());
+}
+
+#[tokio::test]
+async fn a_flood_of_sign_ins_is_refused_instead_of_queued() {
+    let office = TestHq::open().await;
+    let stranger = client(&office, "");
+    let body = json!({ "name": "ada", "password": PASSWORD, "code": "000000" });
+    let attempts = (0..64).map(|_| stranger.post::<Value>("/v1/sessions", &body));
+    let refusals = futures::future::join_all(attempts).await.into_iter();
+    let statuses = BTreeSet::from_iter(refusals.map(|refusal| refusal.unwrap_err().status));
+    assert_eq!(statuses, [Some(401), Some(503)].into());
+}
+
+#[tokio::test]
+async fn changes_are_audited_in_order_and_without_secrets() {
+    let office = TestHq::open().await;
+    let code = totp_code(&add_ada(&office, "admin", None).await, now_ms());
+    let session = sign_in(&office, "ada", PASSWORD, &code).await.unwrap();
+    let ada = client(&office, &session.secret);
+    let request = token_request(&[AccessScope::Read], None, 1);
+    let issued: IssuedHqToken = ada.post("/v1/tokens", &request).await.unwrap();
+    assert_eq!(status(&ada, Method::DELETE, "/v1/users/bob").await, 404);
+    ada.delete("/v1/sessions/current").await.unwrap();
+    assert_eq!(status(&ada, Method::GET, "/v1/audit").await, 401);
+
+    let first: Paged<AuditRecord> = office.operator().get("/v1/audit?limit=2").await.unwrap();
+    assert_eq!((first.items.len(), first.next.as_deref()), (2, Some("2")));
+    let log: Vec<AuditRecord> = office.list("/v1/audit?limit=2").await;
+    let lines = log
+        .iter()
+        .map(|r| format!("{} {} {}", r.number, r.actor, r.action));
+    let expected = [
+        "1 admin-token user.add",
+        "2 anonymous user.sign-in-attempt",
+        "3 user:ada user.sign-in",
+        "4 user:ada token.create",
+        "5 user:ada token.revoke",
+    ];
+    assert_eq!(Vec::from_iter(lines), expected);
+    for secret in [PASSWORD, &session.secret, &issued.secret] {
+        assert!(!format!("{log:?}").contains(secret));
+    }
+}
+
+#[cfg(unix)]
+#[tokio::test]
+async fn the_data_directory_gives_only_its_owner_access() {
+    use std::os::unix::fs::PermissionsExt;
+    let office = TestHq::open().await;
+    let file = office.dir.path().join(hq_http::ADMIN_TOKEN_FILE);
+    let mode = std::fs::metadata(file).unwrap().permissions().mode();
+    assert_eq!(mode & 0o777, 0o600);
+    let local = OperatorClient::local(office.dir.path()).unwrap();
+    assert_eq!(status(&local, Method::GET, "/v1/users").await, 200);
+}

@@ -1,0 +1,278 @@
+//! Tests of balances and coupons that stores share, including attacks with an enrolled lane's key.
+
+use std::time::Duration;
+
+use hq::HqError;
+use ledger::{Decision, Fact, Transfer};
+use model::{CustomerEvent, Event, LocalTime, PresentedCoupon, Receipt, Tender};
+use reqwest::Method;
+use serde_json::json;
+use sync::HqLink;
+use wire::{HqReservationRequest, HqReservationResponse};
+
+use crate::office::TestHq;
+use crate::receipts::{Branch, line, usd};
+
+const CARD: &str = "USD/gift:GC-1";
+
+pub fn load_card(receipt: &mut Receipt, number: &str, minor: i64) {
+    let mut load = line(1, None);
+    load.unit_price = usd(minor);
+    load.detail.gift_card = Some(number.into());
+    receipt.lines.push(load);
+}
+
+pub async fn repudiate(office: &TestHq, thief: &Branch, from: u64) {
+    let body = json!({ "store": thief.id(), "lane": thief.store.lane(0), "from": from });
+    let operator = office.operator();
+    let request = operator.request(Method::POST, "/v1/repudiations");
+    operator.send(request.json(&body)).await.unwrap();
+}
+
+fn transfer(balance: &str, other: &Branch, total: i64) -> Vec<Transfer> {
+    vec![Transfer {
+        balance: balance.to_owned(),
+        store: other.id(),
+        total,
+    }]
+}
+
+fn exchange(sent: Vec<Transfer>, received: Vec<Transfer>) -> HqReservationRequest {
+    HqReservationRequest::Exchange { sent, received }
+}
+
+impl Branch {
+    async fn call(&self, request: HqReservationRequest) -> HqReservationResponse {
+        let response = self.link.request_reservations(self.id(), request);
+        response.await.unwrap()
+    }
+
+    /// Requests a balance, and returns whether another store has yet to transfer it.
+    async fn request(&self, balance: &str) -> bool {
+        let request = HqReservationRequest::RequestBalance(balance.to_owned());
+        self.call(request).await.is_elsewhere
+    }
+
+    /// Reports transfers with the lane's key. A long poll may not respond, so this first makes sure that there
+    /// is something to respond with: `asker` requests a card that this store has sold for the purpose.
+    async fn report(&mut self, office: &TestHq, asker: &Branch, request: HqReservationRequest) {
+        let number = format!("SPARE-{}", self.id().0[0]);
+        self.sell(office, |receipt| load_card(receipt, &number, 1))
+            .await;
+        asker.request(&format!("USD/gift:{number}")).await;
+        self.call(request).await;
+    }
+
+    /// Returns the transfers that are waiting for this store, without a long poll.
+    async fn incoming(&self, office: &TestHq) -> Vec<Transfer> {
+        let (hq, request) = (office.running.hq(), exchange(Vec::new(), Vec::new()));
+        let response = hq.handle_reservations(self.id(), request, 0).await;
+        response.unwrap().incoming
+    }
+
+    async fn journal_sent(&mut self, office: &TestHq, sent: Vec<Transfer>) {
+        let received = Vec::new();
+        let decision = Decision::Transferred { received, sent };
+        self.store.commit(0, Fact::Decided(decision));
+        office.deliver(&self.store.full_batch()).await;
+    }
+}
+
+#[tokio::test]
+async fn a_request_wakes_the_holder_and_its_answer_wakes_the_requester() {
+    let office = TestHq::open().await;
+    let [mut a, b, _] = Branch::three(&office).await;
+    a.sell(&office, |receipt| load_card(receipt, "GC-1", 5_000))
+        .await;
+    let wait = || exchange(Vec::new(), Vec::new());
+    let holder = async {
+        assert_eq!(a.call(wait()).await.outgoing, transfer(CARD, &b, 0));
+        a.call(exchange(transfer(CARD, &b, 5_000), Vec::new()))
+            .await;
+        std::future::pending::<()>().await;
+    };
+    let request = async {
+        tokio::time::sleep(Duration::from_millis(200)).await;
+        assert!(b.request(CARD).await);
+    };
+    // Without signals, both long polls would time out and return nothing.
+    let (response, ()) = tokio::select! {
+        done = async { tokio::join!(b.call(wait()), request) } => done,
+        () = holder => unreachable!(),
+    };
+    assert_eq!(response.incoming, transfer(CARD, &a, 5_000));
+}
+
+#[tokio::test]
+async fn a_store_cannot_hand_over_more_than_it_gained() {
+    let office = TestHq::open().await;
+    let [mut thief, b, c] = Branch::three(&office).await;
+    // The thief has never held the card. Neither a report nor a journal entry creates a balance.
+    let minted = transfer(CARD, &b, 100_000_000);
+    thief
+        .report(&office, &c, exchange(minted.clone(), Vec::new()))
+        .await;
+    thief.journal_sent(&office, minted).await;
+    assert!(!b.request(CARD).await);
+    assert_eq!(b.incoming(&office).await, []);
+
+    // It can hand over what it has sold, but only once.
+    thief
+        .sell(&office, |receipt| load_card(receipt, "GC-1", 500))
+        .await;
+    assert!(b.request(CARD).await);
+    assert!(c.request(CARD).await);
+    let again = transfer(CARD, &c, i64::MAX);
+    thief.report(&office, &c, exchange(again, Vec::new())).await;
+    assert_eq!(b.incoming(&office).await, transfer(CARD, &thief, 500));
+    assert_eq!(c.incoming(&office).await, []);
+}
+
+#[tokio::test]
+async fn a_transfer_waits_for_a_late_upload_and_can_then_be_passed_on() {
+    let office = TestHq::open().await;
+    let [mut a, mut b, c] = Branch::three(&office).await;
+    a.sell(&office, |receipt| load_card(receipt, "GC-1", 500))
+        .await;
+    assert!(b.request(CARD).await);
+    let sent = exchange(transfer(CARD, &b, 800), Vec::new());
+    a.report(&office, &c, sent).await;
+    assert_eq!(b.incoming(&office).await, transfer(CARD, &a, 500));
+    a.sell(&office, |receipt| load_card(receipt, "GC-1", 300))
+        .await;
+    assert_eq!(b.incoming(&office).await, transfer(CARD, &a, 800));
+
+    assert!(c.request(CARD).await);
+    let passed_on = exchange(transfer(CARD, &c, 800), transfer(CARD, &a, 800));
+    b.report(&office, &a, passed_on).await;
+    assert_eq!(b.incoming(&office).await, []);
+    assert_eq!(c.incoming(&office).await, transfer(CARD, &b, 800));
+}
+
+#[tokio::test]
+async fn a_store_cannot_answer_or_confirm_for_others_or_in_advance() {
+    let office = TestHq::open().await;
+    let [mut a, mut b, mut thief] = Branch::three(&office).await;
+    a.sell(&office, |receipt| load_card(receipt, "GC-1", 500))
+        .await;
+    assert!(b.request(CARD).await);
+    let forged = || exchange(transfer(CARD, &b, 500), transfer(CARD, &a, 500));
+    for victim in [&a, &b] {
+        let response = thief.link.request_reservations(victim.id(), forged());
+        response.await.unwrap_err();
+    }
+    thief.report(&office, &a, forged()).await;
+    let poll = HqReservationRequest::PollBalance(CARD.to_owned());
+    assert!(b.call(poll).await.is_elsewhere);
+    assert_eq!(b.incoming(&office).await, []);
+
+    // A stolen lane of the receiver confirms the transfer before it is made.
+    let early = exchange(Vec::new(), transfer(CARD, &a, i64::MAX));
+    b.report(&office, &a, early).await;
+    let sent = exchange(transfer(CARD, &b, 500), Vec::new());
+    a.report(&office, &thief, sent).await;
+    assert_eq!(b.incoming(&office).await, transfer(CARD, &a, 500));
+}
+
+#[tokio::test]
+async fn transfers_are_rebuilt_from_the_journals() {
+    let office = TestHq::open().await;
+    let [mut a, mut b, c] = Branch::three(&office).await;
+    // The balance went back and forth 1,000 times before it was sent to the third store.
+    b.journal_sent(&office, transfer(CARD, &a, 500_000)).await;
+    a.sell(&office, |receipt| load_card(receipt, "GC-1", 500))
+        .await;
+    a.journal_sent(&office, transfer(CARD, &b, 500_000)).await;
+    a.journal_sent(&office, transfer(CARD, &c, 500)).await;
+    assert_eq!(c.incoming(&office).await, [], "nobody has asked for it");
+    b.request(CARD).await;
+    assert_eq!(c.incoming(&office).await, transfer(CARD, &a, 500));
+    assert_eq!(a.incoming(&office).await, transfer(CARD, &b, 500_000));
+}
+
+#[tokio::test]
+async fn the_points_of_merged_customers_can_be_handed_over_once() {
+    let office = TestHq::open().await;
+    let [mut a, b, c] = Branch::three(&office).await;
+    for (customer, points) in [("500001", 30), ("900", 12)] {
+        let refund = Tender::Points {
+            customer: customer.into(),
+            points: -points,
+            amount: usd(-points),
+            balance: points,
+        };
+        a.sell(&office, |receipt| receipt.tenders.push(refund))
+            .await;
+    }
+    let merge = CustomerEvent::CustomersMerged {
+        from: "500001".into(),
+        into: "900".into(),
+        reason: "duplicate".to_owned(),
+        by: "101".into(),
+        at: LocalTime {
+            unix_ms: 1_795_773_600_000,
+            offset_minutes: 0,
+        },
+    };
+    a.commit(&office, Event::Customer(merge)).await;
+    for balance in ["USD/points:900", "USD/points:500001"] {
+        b.request(balance).await;
+        let sent = exchange(transfer(balance, &b, 42), Vec::new());
+        a.report(&office, &c, sent).await;
+    }
+    assert_eq!(
+        b.incoming(&office).await,
+        transfer("USD/points:900", &a, 42)
+    );
+}
+
+#[tokio::test]
+async fn a_store_can_guess_only_so_many_gift_cards_per_hour() {
+    let office = TestHq::open().await;
+    let [mut a, thief, _] = Branch::three(&office).await;
+    a.sell(&office, |receipt| load_card(receipt, "GC-1", 500))
+        .await;
+    let hq = office.running.hq();
+    let request = |balance| HqReservationRequest::RequestBalance(balance);
+    let guess = |balance| hq.handle_reservations(thief.id(), request(balance), 1);
+    let guesses = (0..hq::GIFT_CARD_LOOKUPS_MAX).map(|n| guess(format!("USD/gift:X{n}")));
+    futures::future::try_join_all(guesses).await.unwrap();
+    let refused = guess(CARD.to_owned()).await;
+    assert!(matches!(refused, Err(HqError::Forbidden(_))));
+    // Polling is not counted, so it must not reveal whether a card exists.
+    let poll = HqReservationRequest::PollBalance(CARD.to_owned());
+    assert!(!thief.call(poll).await.is_elsewhere);
+}
+
+#[tokio::test]
+async fn a_coupon_is_blocked_only_until_its_hold_expires_or_its_use_is_repudiated() {
+    let office = TestHq::open().await;
+    let [a, mut b, mut thief] = Branch::three(&office).await;
+    let coupon = PresentedCoupon {
+        code: "SPRING".to_owned(),
+        serial: Some("7".to_owned()),
+        requirements: None,
+        discount_minor: 0,
+    };
+    let hq = office.running.hq();
+    let is_blocked = async |by: &Branch, minute: u64| {
+        let request = HqReservationRequest::Coupon(coupon.to_string());
+        let response = hq.handle_reservations(by.id(), request, minute * 60_000);
+        response.await.unwrap().is_elsewhere
+    };
+    assert!(!is_blocked(&thief, 100).await);
+    assert!(is_blocked(&a, 114).await);
+    assert!(!is_blocked(&a, 116).await);
+
+    let redeem = |receipt: &mut Receipt| receipt.detail.coupons_used = vec![coupon.clone()];
+    thief.sell(&office, redeem).await;
+    assert!(is_blocked(&a, 999).await);
+    repudiate(&office, &thief, 1).await;
+    assert!(!is_blocked(&a, 999).await);
+
+    b.sell(&office, redeem).await;
+    assert!(office.quarantined().await.is_empty());
+    thief.sell(&office, redeem).await;
+    let found = office.quarantined().await;
+    assert!(found[0].reason.contains("single-use coupon"), "{found:?}");
+}
