@@ -143,6 +143,7 @@ pub enum Action {
     Exceptions,
     StoreDetails,
     Invite,
+    Enroll,
     ImportItems,
     /// Continues without the lanes that the store is waiting for. It is offered only during that wait.
     ContinueWithoutLanes,
@@ -444,6 +445,7 @@ pub const COMMANDS: &[CommandInfo] = &[
         .sends(&["item-files", "import-items"]),
     row(Action::ArrangeTiles, "action-arrange-tiles", Icon::LayoutGrid).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["set-tiles"]),
     row(Action::PaymentTypes, "action-payment-types", Icon::Wallet).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["set-payment-types"]),
+    row(Action::Enroll, "head-office", Icon::Building2).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["enroll"]),
     row(Action::Training, "action-training", Icon::GraduationCap).in_menus(&[Menu::Manager]).requires(Role::Supervisor)
         .sends(&["begin-training", "end-training"]),
     row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug).in_menus(&[Menu::Manager]).requires(Role::Manager)

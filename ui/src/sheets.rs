@@ -7,6 +7,7 @@ pub(crate) mod devices;
 pub mod drawer_count;
 pub mod employees;
 pub mod end_of_day;
+pub(crate) mod enrollment;
 pub(crate) mod exceptions;
 pub mod form;
 pub(crate) mod help;

@@ -226,6 +226,12 @@ impl LaneClient {
         )
     }
 
+    /// Enrolls the store with a code, or moves head office to a new URL. Returns head office's URL.
+    pub fn enroll(&self, code: &str) -> Pending<'static, String> {
+        let request = self.request(Method::POST, "/v1/enrollment");
+        fetch(request.json(&serde_json::json!({ "code": code })))
+    }
+
     /// Creates an invitation for a new lane to join the store.
     pub fn invite(&self) -> Pending<'static, Invitation> {
         fetch(self.request(Method::POST, "/v1/invitations"))

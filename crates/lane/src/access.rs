@@ -86,6 +86,15 @@ impl Lane {
         Err(unavailable(ProposeFailure::NoQuorum))
     }
 
+    /// Refuses an action that no token's scope covers.
+    pub(crate) fn refuse_program(&self, author: &str) -> Result<(), LaneProblem> {
+        if author.starts_with(PROGRAM_PREFIX) {
+            let needs = Role::Manager;
+            return Err(self.refusal_problem(Refusal::NotAllowed { needs }));
+        }
+        Ok(())
+    }
+
     fn check_scopes(
         &self,
         author: &str,
@@ -130,7 +139,12 @@ impl Lane {
         self.edit(edit).await.map(drop).map_err(unavailable)
     }
 
-    async fn journal_change(&self, by: &str, what: String, after: &str) -> Result<(), LaneProblem> {
+    pub(crate) async fn journal_change(
+        &self,
+        by: &str,
+        what: String,
+        after: &str,
+    ) -> Result<(), LaneProblem> {
         let action =
             AuditAction::Changed(vec![audit_trail::audited_change(what, None, Some(after))]);
         self.shared

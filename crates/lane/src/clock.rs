@@ -330,7 +330,7 @@ impl LaneClock {
 pub(crate) async fn wait_for_witnesses(core: &crate::Core) {
     let me = core.network.local_peer();
     let has_peers = core.address_book.members().iter().any(|peer| *peer != me);
-    if core.time.matches_journal || !(has_peers || core.identity.hq_url.is_some()) {
+    if core.time.matches_journal || !(has_peers || core.hq.link().is_some()) {
         return;
     }
     let began = core.clock.monotonic_time();

@@ -89,7 +89,8 @@ impl Lane {
 
     async fn hand_over_to_head_office(&self, exit: Exit) {
         let core = &self.shared.core;
-        let is_uploaded = match &self.shared.hq_sync {
+        let hq_sync = self.shared.hq_sync.borrow().clone();
+        let is_uploaded = match hq_sync {
             Some(hq_sync) if exit != Exit::Released => hq_sync.flush(UPLOAD_TIMEOUT).await,
             _ => false,
         };

@@ -75,14 +75,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         IncarnationRegistry::new(clock.clone(), incarnation, fork_check);
     let (started, started_seen) = watch::channel(None);
     let introduction = Introduction {
-        hello: Hello {
-            lane: identity.lane,
-            incarnation,
-            nonce: 0,
-            timestamp: hybrid_clock.latest_timestamp(),
-            started: None,
-            uptime_ms: 0,
-        },
+        hello: first_hello(identity.lane, incarnation, &hybrid_clock),
         started: started_seen,
         incarnations: incarnations.clone(),
     };
@@ -112,20 +105,38 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         rpc,
         router,
         custody,
-        hq: parts.hq.clone(),
+        hq: Arc::default(),
+        hq_connector: parts.hq.clone(),
         address_book,
         incarnations,
         consensus,
         proposer,
         timeouts: Arc::new(parts.timeouts.clone()),
         hq_reports: watch::Sender::default(),
+        health: Arc::default(),
     };
+    core.refresh_head_office();
     Ok(Participant {
         core,
         started,
         fencing_checks,
         defer_elections,
     })
+}
+
+fn first_hello(
+    lane: ledger::LaneId,
+    incarnation: ledger::Incarnation,
+    hybrid_clock: &HybridClock,
+) -> Hello {
+    Hello {
+        lane,
+        incarnation,
+        nonce: 0,
+        timestamp: hybrid_clock.latest_timestamp(),
+        started: None,
+        uptime_ms: 0,
+    }
 }
 
 /// Creates the store, if `identity` shows that this step is still pending.
@@ -218,7 +229,6 @@ pub fn start(
     participant.started.send_replace(Some(started));
     let handlers = RpcHandlers {
         core: core.clone(),
-        hq_token: parts.hq_token.clone(),
         approvals,
         started,
         print,

@@ -2,6 +2,8 @@
 
 mod backfill;
 pub mod chain_reservations;
+pub mod enrollment;
+pub mod health;
 pub mod hq_receipts;
 pub mod publications;
 pub mod status;
@@ -20,17 +22,60 @@ use crate::cluster::heartbeat::MembershipFault;
 use crate::start::{LaneDeps, Tasks};
 pub use upload::HqSync;
 
-/// Starts the tasks that upload journals and download publications. Returns `None` if the store has no head
-/// office.
+/// Syncs with head office from the moment that the store is enrolled, and starts over whenever head office's
+/// address changes. The returned channel holds `None` until then.
 pub fn start(
     core: &Core,
     parts: &LaneDeps,
     register: &crate::register::RegisterHandle,
     fault: watch::Receiver<Option<MembershipFault>>,
     tasks: &mut Tasks,
-) -> Option<HqSync> {
+) -> watch::Receiver<Option<HqSync>> {
     tasks.spawn(backfill::run_copy(core.clone()));
-    let link = parts.hq.clone()?;
+    let (current, receiver) = watch::channel(None::<HqSync>);
+    let (mut applied, clock) = (core.consensus.watch_applied_index(), core.clock.clone());
+    let (core, register) = (core.clone(), register.clone());
+    // Do not keep the initial devices open after the manager has replaced them.
+    let mut parts = parts.clone();
+    (parts.terminal, parts.printer, parts.scale) = (None, None, None);
+    let mut session = tasks.subgroup();
+    let mut follow = move || {
+        let running = current.borrow().as_ref().map(|hq| hq.enrollment.clone());
+        let target = core.refresh_head_office();
+        if let Some(target) = target.filter(|new| Some(&new.enrollment) != running.as_ref()) {
+            session.abort_all();
+            core.remember_enrollment(&target.enrollment);
+            let started = start_tasks(
+                &core,
+                &parts,
+                &register,
+                fault.clone(),
+                target,
+                &mut session,
+            );
+            current.send_replace(Some(started));
+        }
+    };
+    follow();
+    tasks.spawn(async move {
+        while applied.changed().await.is_ok() {
+            follow();
+            clock.sleep(enrollment::THROTTLE_INTERVAL).await;
+        }
+    });
+    receiver
+}
+
+/// Starts the tasks that talk to the head office at one address.
+fn start_tasks(
+    core: &Core,
+    parts: &LaneDeps,
+    register: &crate::register::RegisterHandle,
+    fault: watch::Receiver<Option<MembershipFault>>,
+    enrollment::HqTarget { enrollment, link }: enrollment::HqTarget,
+    tasks: &mut Tasks,
+) -> HqSync {
+    tasks.spawn(enrollment::report_lanes(core.clone(), link.clone()));
     let (uploader, handle) = Uploader::new(UploaderDeps {
         store: core.identity.store,
         lane: core.identity.lane,
@@ -67,13 +112,13 @@ pub fn start(
         clock: core.clock.clone(),
         random: parts.providers.random.clone(),
         is_syncing: handle.is_syncing.clone(),
-        upload_status: handle.status.clone(),
     });
     tasks.spawn(downloader.run());
-    Some(HqSync {
+    HqSync {
         core: core.clone(),
         uploader: handle,
-    })
+        enrollment,
+    }
 }
 
 /// Periodically fetches the time from head office, so that the lane can check the machine's clock against it.

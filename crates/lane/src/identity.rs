@@ -21,11 +21,12 @@ pub struct Identity {
     pub number: u32,
     /// Raft node id.
     pub node: u64,
-    /// The URL of head office, or `None` if the store has none.
-    pub hq_url: Option<String>,
     /// Whether this lane created the store but has not yet written the store's first log entry.
     #[serde(default)]
     pub founding: bool,
+    /// The latest address of head office that this lane knew when it started, or `None` if the store was not
+    /// enrolled.
+    pub hq: Option<ledger::StoreEnrollment>,
 }
 
 #[derive(Debug, thiserror::Error)]

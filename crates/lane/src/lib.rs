@@ -57,6 +57,7 @@ pub use cluster::join::{JoinDeps, JoinError, join, reset_for_rejoin};
 pub use cluster::propose::ProposeFailure;
 pub use consensus::LogLimits;
 pub use edits::EditError;
+pub use head_office::enrollment::{EnrollAttempt, EnrollError, HqConnector};
 pub use head_office::validation;
 pub use identity::{Identity, IdentityError, LANE_FILE};
 pub use peripherals::cards::{CardTerminal, DeliveryState};
@@ -151,7 +152,8 @@ struct Core {
     rpc: Arc<RpcClient>,
     router: Arc<cluster::relay::Router>,
     custody: Arc<cluster::custody::Custody>,
-    hq: Option<Arc<dyn sync::HqLink>>,
+    hq: Arc<head_office::enrollment::HqSlot>,
+    hq_connector: Arc<dyn HqConnector>,
     address_book: Arc<AddressBook>,
     incarnations: Arc<IncarnationRegistry>,
     consensus: Consensus,
@@ -159,6 +161,7 @@ struct Core {
     timeouts: Arc<LaneTimeouts>,
     /// What the peers have reported about syncing with head office.
     hq_reports: watch::Sender<sync::PeerSyncReports>,
+    health: Arc<head_office::health::HealthCollector>,
 }
 
 impl Core {
@@ -189,8 +192,8 @@ struct Shared {
     mirror: Arc<JournalMirror>,
     flush_signal: FlushSignal,
     committed_seq: watch::Receiver<Seq>,
-    /// `None` if the store has no head office.
-    hq_sync: Option<head_office::HqSync>,
+    /// Holds `None` until the store is enrolled.
+    hq_sync: watch::Receiver<Option<head_office::HqSync>>,
     closing: watch::Sender<bool>,
     fault: watch::Sender<Option<MembershipFault>>,
     tasks: Tasks,

@@ -140,6 +140,11 @@ impl Lane {
             Query::EditItem { item, changes } => self.edit_item(&item, &changes).await?,
             Query::UnknownCodes => self.unknown_codes()?,
             Query::Invite => self.invitation().await?,
+            Query::Enroll { code } => {
+                let manager = self.require_role(Role::Manager)?.employee;
+                self.enroll_as(&manager.0, &code).await?;
+                QueryReply::Enrolled
+            }
             Query::ContinueWithoutLanes { employee, pin } => {
                 self.continue_as(&employee, &pin).await?;
                 QueryReply::Continued

@@ -12,7 +12,6 @@ use futures::future::BoxFuture;
 use ledger::{Head, StoreView};
 use providers::{AbortHandle, Discovery, Providers};
 use storage::{Journal, QuarantinedFile, StateDb, StateReader};
-use sync::{HqLink, UploadStatus};
 use tokio::sync::watch;
 
 use crate::clock::{LaneClock, last_event_time_ms};
@@ -47,9 +46,7 @@ use crate::{Core, Identity, Lane, LaneError, LaneTimeouts, Shared};
 pub struct LaneDeps {
     pub providers: Providers,
     pub discovery: Arc<dyn Discovery>,
-    pub hq: Option<Arc<dyn HqLink>>,
-    /// The head office token, which is passed on to lanes that join.
-    pub hq_token: Option<String>,
+    pub hq: Arc<dyn crate::HqConnector>,
     pub pin_check: PinCheck,
     pub pin_hash: crate::PinHash,
     /// The software version, which is recorded in the journal.
@@ -70,12 +67,26 @@ pub struct LaneDeps {
 
 /// The background tasks that run until the lane closes. Clones share the list.
 #[derive(Clone, Default)]
-pub struct Tasks(Arc<Mutex<Vec<AbortHandle>>>);
+pub struct Tasks {
+    handles: Arc<Mutex<Vec<AbortHandle>>>,
+    parent: Option<Box<Tasks>>,
+}
 
 impl Tasks {
     pub fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         let handle = providers::spawn(Box::pin(task)).abort_handle();
+        if let Some(parent) = &self.parent {
+            parent.handles().push(handle.clone());
+        }
         self.handles().push(handle);
+    }
+
+    /// Returns a group whose tasks can be aborted separately, and are also aborted with this group's.
+    pub fn subgroup(&self) -> Tasks {
+        Tasks {
+            handles: Arc::default(),
+            parent: Some(Box::new(self.clone())),
+        }
     }
 
     pub fn abort_all(&self) {
@@ -83,7 +94,7 @@ impl Tasks {
     }
 
     fn handles(&self) -> MutexGuard<'_, Vec<AbortHandle>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.handles.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -161,11 +172,11 @@ impl Lane {
         start_cluster(participant, &parts, head, cluster_deps, &mut tasks);
         let committed_seq = replication::start(&core, &flush_signal, &register, &mut tasks);
         let hq_sync = head_office::start(&core, &parts, &register, fault.subscribe(), &mut tasks);
-        let upload_status = hq_sync.as_ref().map(head_office::HqSync::status);
+        let was_damaged = damage.is_some();
         let warnings = warnings::start(&core, &parts, damage, &peripherals, &mut tasks);
         crate::clock::wait_for_witnesses(&core).await;
         let idle_lock = IdleLock::start(register.clone(), started.last_event_ms, &mut tasks).await;
-        let reports = (upload_status, warnings, fault.subscribe());
+        let reports = (hq_sync.clone(), warnings, fault.subscribe());
         let view = start_view(&core, started, &mirror, &approvals, &peripherals, reports);
         tasks.spawn((outages.clone()).run(core.clone(), register.clone(), view.clone()));
         let shared = Arc::new(Shared {
@@ -190,6 +201,7 @@ impl Lane {
             fault,
             tasks,
         });
+        head_office::health::connect(&shared, parts.release, was_damaged);
         Ok(Lane { shared })
     }
 }
@@ -234,7 +246,7 @@ fn start_cluster(
 
 /// Status channels for the head office upload, the warnings and the membership fault.
 type StatusChannels = (
-    Option<watch::Receiver<UploadStatus>>,
+    watch::Receiver<Option<head_office::HqSync>>,
     watch::Receiver<Vec<String>>,
     watch::Receiver<Option<MembershipFault>>,
 );
@@ -246,7 +258,7 @@ fn start_view(
     mirror: &JournalMirror,
     approvals: &Approvals,
     peripherals: &Peripherals,
-    (upload_status, warnings, fault): StatusChannels,
+    (hq_sync, warnings, fault): StatusChannels,
 ) -> watch::Receiver<Arc<LaneView>> {
     status::start(StatusDeps {
         identity: core.identity.clone(),
@@ -259,7 +271,7 @@ fn start_view(
         register: started_register.handle.state,
         raft: core.consensus.watch_status(),
         mirror_progress: mirror.progress(),
-        hq: upload_status.map(|status| HqStatusBuilder::new(status, core.journal.clone())),
+        hq: HqStatusBuilder::new(hq_sync, core.journal.clone()),
         receipts: started_register.receipts,
         unapplied: started_register.unapplied,
         warnings,
@@ -322,9 +334,9 @@ fn sources(core: &Core, parts: &LaneDeps) -> Arc<NeedSources> {
     let reservations = ReservationClient::new(core.clone());
     Arc::new(NeedSources {
         core: core.clone(),
-        chain: ChainReservations::new(core.clone(), parts.hq.clone(), reservations.clone()),
+        chain: ChainReservations::new(core.clone(), reservations.clone()),
         reservations,
-        hq_receipts: HqReceiptCache::new(store, lane, parts.hq.clone(), core.clock.clone()),
+        hq_receipts: HqReceiptCache::new(store, lane, core.hq.clone(), core.clock.clone()),
         devices: AttachedDevices::new(parts),
     })
 }

@@ -39,7 +39,7 @@ pub struct StatusDeps {
     pub register: watch::Receiver<Arc<RegisterState>>,
     pub raft: watch::Receiver<RaftStatus>,
     pub mirror_progress: watch::Receiver<BTreeMap<LaneId, Seq>>,
-    pub hq: Option<HqStatusBuilder>,
+    pub hq: HqStatusBuilder,
     pub receipts: mpsc::UnboundedReceiver<ReceiptMark>,
     pub unapplied: Vec<ReceiptMark>,
     pub warnings: watch::Receiver<Vec<String>>,
@@ -178,7 +178,7 @@ impl ViewBuilder {
             || is_new(parts.terminal.has_changed())
             || is_new(parts.fault.has_changed())
             || is_new(parts.custody.has_changed())
-            || parts.hq.as_ref().is_some_and(HqStatusBuilder::has_changed)
+            || parts.hq.has_changed()
             || self.minute != minute_of(parts.clock.wall_ms())
             || self.connected != self.reachable_peers()
     }
@@ -394,11 +394,11 @@ impl ViewBuilder {
     fn hq_status(&mut self, applied: &AppliedState) -> HqStatus {
         let settings = &applied.settings;
         let local_time = |unix_ms| self.time.local_time(unix_ms, &settings.time_zone);
-        let hq = self.parts.hq.as_mut();
-        let status = hq.map(|hq| hq.build(&applied.lanes, settings.language, local_time));
+        let hq = &mut self.parts.hq;
+        let status = hq.build(&applied.lanes, settings.language, local_time);
         HqStatus {
             published: applied.published,
-            ..status.unwrap_or_default()
+            ..status
         }
     }
 
@@ -419,9 +419,7 @@ impl ViewBuilder {
     fn prune_replicated(&mut self, applied_next: Seq) {
         while let Ok(mark) = self.parts.receipts.try_recv() {
             self.unreplicated.push_back(mark);
-            if let Some(hq) = &mut self.parts.hq {
-                hq.record_receipt(mark);
-            }
+            self.parts.hq.record_receipt(mark);
         }
         let copied_next = self
             .parts

@@ -536,6 +536,7 @@ impl Backlog {
                 .clone()
                 .map(|(lane, journal)| (*lane, journal.head.next_seq))
                 .collect(),
+            quarantined_entries: remote.clone().map(|(_, journal)| journal.quarantined).sum(),
             forked_lanes: remote
                 .filter(|(_, journal)| !journal.forks.is_empty())
                 .map(|(lane, _)| *lane)

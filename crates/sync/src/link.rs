@@ -5,8 +5,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ledger::{Entry, LaneId, Seq, StoreId};
 use wire::{
-    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqReceipt,
-    HqReservationRequest, HqReservationResponse,
+    ChunkHash, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqChunk, HqManifest,
+    HqReceipt, HqReservationRequest, HqReservationResponse,
 };
 
 /// A connection to head office: HTTP in production, a simulated WAN in the simulator.
@@ -30,13 +30,17 @@ pub trait HqLink: Send + Sync + 'static {
         from: Seq,
     ) -> Result<Vec<Entry>, HqLinkError>;
 
-    /// Fetches the first publication for this store after number `after`, or `None` if there is none. This
-    /// also tells head office that the store has applied all publications up to `after`.
+    /// Fetches the first publication for this store after number `after`. This is a long poll, which
+    /// returns `None` if nothing is published for several seconds. It also tells head office that the store
+    /// has applied all publications up to `after`.
     async fn next_publication(
         &self,
         store: StoreId,
         after: u64,
-    ) -> Result<Option<HqPublication>, HqLinkError>;
+    ) -> Result<Option<HqManifest>, HqLinkError>;
+
+    /// Fetches a chunk that a manifest lists. The caller must check its hash.
+    async fn fetch_chunk(&self, store: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError>;
 
     /// Looks up a receipt from any store by its barcode, including the returns made in other stores. Returns
     /// `None` if no store has uploaded it.
@@ -53,6 +57,14 @@ pub trait HqLink: Send + Sync + 'static {
         store: StoreId,
         request: HoldReturnRequest,
     ) -> Result<HoldReturnResponse, HqLinkError>;
+
+    /// Endorses the store's active lanes and reports its retired ones. After an error the outcome is
+    /// unknown, and it is safe to retry.
+    async fn report_lanes(
+        &self,
+        store: StoreId,
+        lanes: wire::HqLaneKeys,
+    ) -> Result<(), HqLinkError>;
 
     /// Sends a request to the store's witness. After an error the outcome is unknown, and it is safe to retry.
     async fn witness(

@@ -22,9 +22,9 @@ pub struct UploadStatus {
     pub syncing_lane: Option<LaneId>,
     /// The journals of which head office holds more than one branch.
     pub forked_lanes: Vec<LaneId>,
+    /// The number of the store's entries that head office has quarantined for review.
+    pub quarantined_entries: u64,
     pub problem: Option<SyncProblem>,
-    /// The number of head office's latest publication for this store, or 0 if it has not reported one.
-    pub published: u64,
 }
 
 impl UploadStatus {

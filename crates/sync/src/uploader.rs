@@ -21,7 +21,8 @@ use ledger::{Entry, Head, LaneId, Seq, StoreId};
 use providers::{SharedClock, SharedRandom, timeout};
 use tokio::sync::{mpsc, oneshot, watch};
 use wire::{
-    Heads, HqAck, HqBatch, HqJournals, HqRoster, HqSyncReport, PackedEntries, journals_digest,
+    Heads, HqAck, HqBatch, HqHeartbeat, HqJournals, HqRoster, HqSyncReport, PackedEntries,
+    journals_digest,
 };
 
 use crate::backlog::Backlog;
@@ -40,9 +41,12 @@ const FAILING_REPORT_INTERVAL: Duration = Duration::from_secs(5);
 const REPORT_LIFETIME: Duration = Duration::from_secs(3);
 /// How long entries may wait for the syncing peer before this lane uploads them itself.
 const PEER_PATIENCE: Duration = Duration::from_secs(4);
-/// The interval between empty batches while there is nothing to send. They detect a dead line, new
-/// publications, and a head office that was restored from a backup.
+/// The interval between empty batches while there is nothing to send. They detect a dead line and
+/// a head office that was restored from a backup.
 const IDLE_INTERVAL: Duration = Duration::from_secs(8);
+/// The shortest time between two heartbeats. A heartbeat waits for the next batch, so an idle store sends one
+/// every 32 seconds.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(28);
 /// The delay after the first failure. It doubles with each further failure, up to [`RETRY_DELAY_MAX`].
 const RETRY_DELAY_MIN: Duration = Duration::from_millis(250);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(3);
@@ -75,6 +79,10 @@ pub trait UploadSource: Send + Sync + 'static {
     /// Returns the head of a journal in the committed state, if it is known.
     fn committed_head(&self, lane: LaneId) -> Option<Head>;
     fn roster(&self) -> HqRoster;
+    /// Returns the store's health, if the lane knows it.
+    fn heartbeat(&self) -> Option<HqHeartbeat> {
+        None
+    }
     fn role(&self) -> SyncRole;
     /// Saves head office's heads, so that the lane can tell what is missing if it restarts without a WAN.
     fn save(&self, journals: &HqJournals);
@@ -145,13 +153,13 @@ pub struct Uploader {
     heard_ms: Option<i128>,
     /// The roster that head office is known to have.
     roster: Option<HqRoster>,
-    published: u64,
     /// Whether this lane is taking a turn although a peer is syncing.
     is_helping: bool,
     started_at: Duration,
     next_step: Duration,
     next_report: Duration,
     next_save: Duration,
+    next_heartbeat: Duration,
 }
 
 /// This lane's own contact with head office. It is reset when the lane stops trying.
@@ -179,6 +187,7 @@ struct Sent {
     is_query: bool,
     packed_bytes: usize,
     is_full: bool,
+    has_heartbeat: bool,
     roster: Option<HqRoster>,
     expected: HqJournals,
     /// The first entry of each journal in the batch.
@@ -221,12 +230,12 @@ impl Uploader {
             contact: Contact::default(),
             heard_ms: None,
             roster: None,
-            published: 0,
             is_helping: false,
             started_at: now,
             next_step: now,
             next_report: now,
             next_save: now,
+            next_heartbeat: now,
             deps,
         };
         uploader.backlog.refresh(uploader.deps.source.as_ref(), now);
@@ -318,6 +327,8 @@ impl Uploader {
             .is_syncing
             .send_if_modified(|was| std::mem::replace(was, is_syncing) != is_syncing);
         if has_changed {
+            // Peers answer the first report with their health. Until then, they would be reported as lost.
+            self.next_heartbeat = now + STEP_INTERVAL;
             tracing::info!(
                 is_syncing,
                 "this lane's role in syncing with head office changed"
@@ -469,6 +480,10 @@ impl Uploader {
         sent.roster = roster.filter(|roster| Some(roster) != self.roster.as_ref());
         sent.at = now;
         batch.roster = sent.roster.clone();
+        if now >= self.next_heartbeat && !sent.is_query && *self.is_syncing.borrow() {
+            batch.heartbeat = self.deps.source.heartbeat();
+            sent.has_heartbeat = batch.heartbeat.is_some();
+        }
         batch.expected = Some(journals_digest(&sent.expected));
         let limit = if sent.is_query {
             QUERY_TIMEOUT
@@ -487,6 +502,9 @@ impl Uploader {
         self.in_flight.clear();
         self.line
             .record_success(sent.packed_bytes, sent.is_full, now.saturating_sub(sent.at));
+        if sent.has_heartbeat {
+            self.next_heartbeat = sent.at + HEARTBEAT_INTERVAL;
+        }
         // Unexpected heads may mean that head office was restored from a backup.
         let known_roster = self.roster.take().filter(|_| ack.journals.is_none());
         self.roster = sent.roster.or(known_roster);
@@ -495,7 +513,7 @@ impl Uploader {
             .record_found(&sent.probed, &sent.first, &ack.found);
         self.backlog.refresh(self.deps.source.as_ref(), now);
         self.backlog.check_progress(&sent.first, now);
-        (self.heard_ms, self.published, self.next_report) = (Some(millis(now)), ack.published, now);
+        (self.heard_ms, self.next_report) = (Some(millis(now)), now);
         let contact = &mut self.contact;
         (contact.is_up, contact.first_query, contact.idle_until) =
             (true, None, now + IDLE_INTERVAL);
@@ -603,7 +621,6 @@ impl Uploader {
         let status = UploadStatus {
             syncing_lane,
             problem,
-            published: self.published,
             ..self.backlog.status()
         };
         self.status

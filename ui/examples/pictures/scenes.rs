@@ -81,6 +81,7 @@ pub const SCENES: &[(&str, &[&str])] = &[
         "setup-wrong-code",
         &["@setup", "[join-store]", "[code=4F7K]", "[next]"],
     ),
+    ("head-office", &["@manager", "!Enroll"]),
     ("add-register", &["@manager", "!Invite"]),
     ("store-details", &["@manager", "!StoreDetails"]),
     (

@@ -379,6 +379,7 @@ pub fn fake_lane() -> (Box<dyn LanePort>, Handle) {
         mode: Mode::Connected,
         hq: HqStatus {
             configured: true,
+            address: Some("https://hq.example:7800".to_owned()),
             ..HqStatus::default()
         },
         printer: None,
@@ -757,6 +758,7 @@ impl FakeLaneState {
             | Query::PrintRecoveryCode { .. }
             | Query::RecoverPin { .. } => self.run_staff_query(query).map_err(refused),
             Query::Devices { request } => self.handle_device_request(request),
+            Query::Enroll { .. } => Ok(QueryReply::Enrolled),
             Query::Invite => Ok(QueryReply::Invited {
                 code: setup::JOIN_CODE.to_owned(),
                 valid_minutes: 10,

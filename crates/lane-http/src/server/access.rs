@@ -40,6 +40,12 @@ pub(super) fn routes() -> Vec<Route> {
             "Issues or revokes a program's token. A new token replaces the previous one.",
             token,
         ),
+        Route::post(
+            "/v1/enrollment",
+            "Enrolls the store with head office, or changes head office's address. This needs a \
+             manager: no token is sufficient.",
+            enroll,
+        ),
     ]
 }
 
@@ -97,6 +103,23 @@ impl DescribeRequest for Author {
 
 async fn author(_: Shared, Author(author): Author) -> Result<Json<String>, ApiError> {
     Ok(Json(author))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct EnrollStoreRequest {
+    /// An enrollment code, or the new URL of the head office that the store is enrolled with.
+    code: String,
+}
+
+/// Returns head office's URL.
+async fn enroll(
+    State(local): Shared,
+    Author(author): Author,
+    Json(request): Json<EnrollStoreRequest>,
+) -> Result<Json<String>, ApiError> {
+    let url = local.lane.enroll_as(&author, &request.code).await;
+    url.map(Json).map_err(to_api_error)
 }
 
 /// A manager's request to issue or revoke a badge or a token.

@@ -172,7 +172,9 @@ impl Core {
 
     /// Sends a request to the witness and takes note of the epoch in its response.
     pub(crate) async fn ask_witness(&self, request: WitnessRequest) -> Option<WitnessRecord> {
-        let response = self.hq.as_ref()?.witness(self.identity.store, request);
+        // The vote must be left at the address from which this lane will take it back after a restart.
+        let link = self.refresh_head_office()?.link;
+        let response = link.witness(self.identity.store, request);
         let record = timeout(self.clock.as_ref(), WITNESS_TIMEOUT, response).await?;
         let record = record.ok()?;
         self.consensus.observe_epoch(Epoch::of(record.index));
@@ -225,7 +227,8 @@ impl Custodian {
         loop {
             let (raft, now) = (core.raft_status(), core.clock.monotonic_time());
             let peers = core.address_book.members();
-            let group = Some((Epoch::of(raft.applied), raft.voters.clone()));
+            let hq = core.hq.enrollment();
+            let group = Some((Epoch::of(raft.applied), raft.voters.clone(), hq.clone()));
             let is_absent = |peer: &PeerId| {
                 *peer != core.network.local_peer() && !lock(&core.custody.peers).contains_key(peer)
             };
@@ -239,7 +242,7 @@ impl Custodian {
                 rounds_without_quorum + 1
             };
             let has_others = raft.members.len() > 1 || core.custody.promises().deposited.is_some();
-            if is_due && has_others && core.hq.is_some() && self.fault.borrow().is_none() {
+            if is_due && has_others && hq.is_some() && self.fault.borrow().is_none() {
                 match self.consult_once(&raft, rounds_without_quorum).await {
                     Ok(true) => (reported, reported_at) = (group, now),
                     Ok(false) => {}

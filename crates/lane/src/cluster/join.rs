@@ -59,12 +59,6 @@ pub struct JoinDeps {
     pub limit: Duration,
 }
 
-/// The result of a successful join: the lane's identity and its head office token.
-pub struct Joined {
-    pub identity: Identity,
-    pub hq_token: Option<String>,
-}
-
 #[derive(Debug, thiserror::Error)]
 pub enum JoinError {
     #[error(
@@ -91,11 +85,11 @@ pub enum JoinError {
 
 /// Joins the store that issued the code, by finding one of its lanes. The identity file is written last, so
 /// the data directory does not count as a lane until the join is complete.
-pub fn join(parts: JoinDeps) -> BoxFuture<'static, Result<Joined, JoinError>> {
+pub fn join(parts: JoinDeps) -> BoxFuture<'static, Result<Identity, JoinError>> {
     Box::pin(find_and_join(parts))
 }
 
-async fn find_and_join(parts: JoinDeps) -> Result<Joined, JoinError> {
+async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
     let clock = parts.providers.clock.clone();
     let rpc = RpcClient::new(parts.providers.network.clone(), clock.clone());
     let lane = joining_lane_id(&parts.providers)?;
@@ -201,8 +195,11 @@ async fn request_join(
     }
 }
 
-fn finish_join(parts: &JoinDeps, lane: LaneId, welcome: JoinWelcome) -> Result<Joined, JoinError> {
-    let (hq_url, hq_token) = welcome.hq.unzip();
+fn finish_join(
+    parts: &JoinDeps,
+    lane: LaneId,
+    welcome: JoinWelcome,
+) -> Result<Identity, JoinError> {
     let identity = Identity {
         format: 1,
         store: welcome.store,
@@ -211,7 +208,7 @@ fn finish_join(parts: &JoinDeps, lane: LaneId, welcome: JoinWelcome) -> Result<J
         lane_name: LaneRecord::admitted_name(&parts.lane_name, welcome.number),
         number: welcome.number,
         node: welcome.node,
-        hq_url,
+        hq: welcome.hq,
         founding: false,
     };
     AddressBook::save_initial_contacts(&parts.providers.disk, &welcome.members);
@@ -219,7 +216,7 @@ fn finish_join(parts: &JoinDeps, lane: LaneId, welcome: JoinWelcome) -> Result<J
     if let Err(error) = parts.providers.disk.remove(JOINING_FILE) {
         tracing::warn!(%error, "failed to remove the join marker file");
     }
-    Ok(Joined { identity, hq_token })
+    Ok(identity)
 }
 
 /// Quarantines a lane's old identity and state, so that its data directory can join as a new lane. The lane

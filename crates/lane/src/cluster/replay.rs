@@ -50,7 +50,7 @@ async fn fetch_journal(core: &Core, lane: LaneId, end: Seq) -> Result<(), LaneEr
     for source in peers.iter().map(Some).chain([None]) {
         loop {
             let from = core.journal.head(lane).next_seq;
-            let mut entries = match (source, &core.hq) {
+            let mut entries = match (source, core.hq.link()) {
                 _ if from >= end => return Ok(()),
                 (Some(peer), _) => {
                     let request = LaneRequest::Entries { lane, from };

@@ -42,8 +42,6 @@ const OLDER_RELEASE_MESSAGE: &str = "This machine runs an older release than the
 
 pub struct RpcHandlers {
     pub core: Core,
-    /// The head office token that is given to a new member.
-    pub hq_token: Option<String>,
     pub approvals: Arc<Approvals>,
     /// The journal head just after this process recorded its startup in the journal.
     pub started: Head,
@@ -237,7 +235,7 @@ impl RpcHandlers {
                 self.core
                     .hq_reports
                     .send_modify(|all| drop(all.insert(lane, report)));
-                LaneResponse::HqSyncNoted
+                LaneResponse::HqSyncNoted(crate::head_office::health::vitals(&self.core))
             }
             LaneRequest::Replicate { entries } => self.store_replicas(entries).await,
             LaneRequest::Propose(payload) => self.propose(payload.into_vec()).await,
@@ -469,7 +467,7 @@ impl RpcHandlers {
                 node,
                 number,
                 members: self.core.address_book.contacts(),
-                hq: self.core.identity.hq_url.clone().zip(self.hq_token.clone()),
+                hq: self.core.hq.enrollment(),
                 proof: compute_proof(key, Side::Store, peer, &me, request.lane),
             }),
             Outcome::Refused { reason } => Err(reason),

@@ -11,7 +11,6 @@ use std::time::Duration;
 use ledger::{Outcome, Proposal, StoreView};
 use model::LimitedResource;
 use providers::timeout;
-use sync::HqLink;
 use tokio::sync::watch;
 use wire::{HqReservationRequest, HqReservationResponse};
 
@@ -42,21 +41,15 @@ struct Cache {
 
 pub struct ChainReservations {
     core: Core,
-    link: Option<Arc<dyn HqLink>>,
     reservations: ReservationClient,
     cache: Mutex<Cache>,
 }
 
 impl ChainReservations {
-    pub fn new(
-        core: Core,
-        link: Option<Arc<dyn HqLink>>,
-        reservations: ReservationClient,
-    ) -> Arc<ChainReservations> {
+    pub fn new(core: Core, reservations: ReservationClient) -> Arc<ChainReservations> {
         let cache = Mutex::default();
         Arc::new(ChainReservations {
             core,
-            link,
             reservations,
             cache,
         })
@@ -67,7 +60,7 @@ impl ChainReservations {
     }
 
     pub fn has_head_office(&self) -> bool {
-        self.link.is_some()
+        self.core.hq.link().is_some()
     }
 
     pub fn is_held_by_other_store(&self, resource: &LimitedResource) -> bool {
@@ -90,12 +83,13 @@ impl ChainReservations {
 
     async fn call(&self, request: HqReservationRequest) -> Option<HqReservationResponse> {
         let answer = self
-            .link
-            .as_ref()?
+            .core
+            .hq
+            .link()?
             .request_reservations(self.core.identity.store, request)
             .await;
         let mut cache = self.cache();
-        cache.is_reachable = answer.is_ok();
+        cache.is_reachable = !matches!(answer, Err(sync::HqLinkError::Unreachable(_)));
         let answer = answer
             .inspect_err(
                 |error| tracing::debug!(%error, "reservation request to head office failed"),

@@ -64,7 +64,7 @@ struct CacheState {
 pub struct HqReceiptCache {
     store: StoreId,
     lane: LaneId,
-    link: Option<Arc<dyn HqLink>>,
+    hq: Arc<super::enrollment::HqSlot>,
     clock: SharedClock,
     state: Mutex<CacheState>,
 }
@@ -73,13 +73,13 @@ impl HqReceiptCache {
     pub fn new(
         store: StoreId,
         lane: LaneId,
-        link: Option<Arc<dyn HqLink>>,
+        hq: Arc<super::enrollment::HqSlot>,
         clock: SharedClock,
     ) -> Arc<HqReceiptCache> {
         Arc::new(HqReceiptCache {
             store,
             lane,
-            link,
+            hq,
             clock,
             state: Mutex::default(),
         })
@@ -145,7 +145,7 @@ impl HqReceiptCache {
             .filter(|need| matches!(need, Need::Receipt(_) | Need::ReserveReturn { .. }))
             .cloned()
             .collect();
-        let Some(link) = self.link.clone().filter(|_| !needs.is_empty()) else {
+        let Some(link) = self.hq.link().filter(|_| !needs.is_empty()) else {
             return;
         };
         let limit = if needs.iter().any(|need| self.concerns_other_store(need)) {
@@ -326,7 +326,7 @@ mod tests {
     }
 
     fn cache() -> Arc<HqReceiptCache> {
-        HqReceiptCache::new(STORE, LANE, None, Arc::new(NoClock))
+        HqReceiptCache::new(STORE, LANE, Arc::default(), Arc::new(NoClock))
     }
 
     fn goods(receipt: &str, line: u32, milli: i64) -> ReturnedQuantity {

@@ -1,8 +1,16 @@
 //! Journals head office's publications as change sets. This needs no quorum, and it is harmless for several
 //! lanes to journal the same publication.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
 use async_trait::async_trait;
-use ledger::{StoreId, StoreView, TableError};
+use catalog::{
+    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
+    ItemCode, ItemId, Merger, Recall, Record, Reference, Settings, TaxCategory, TaxId,
+};
+use futures::channel::oneshot;
+use ledger::{ChangeSource, Edit, StoreId, StoreView, TableError};
 use sync::{CommittedStateError, PublicationSink};
 use wire::HqPublication;
 
@@ -45,8 +53,14 @@ impl PublicationSink for PublicationJournal {
         publication: HqPublication,
     ) -> Result<(), CommittedStateError> {
         let number = publication.number;
-        let (edit, _) =
-            self.read(|store| validation::publication_edit(publication, after, store))?;
+        let ((reply, built), journal) = (oneshot::channel(), PublicationJournal(self.0.clone()));
+        // Merging a catalog takes too long to run on the threads that also send heartbeats.
+        let work = async move {
+            drop(reply.send(journal.read(|store| publication_edit(&publication, after, store))));
+        };
+        let disk = &self.0.sources.core.disk;
+        disk.spawn_worker("edit", Box::pin(work));
+        let edit = built.await.map_err(sink_error)??;
         edits::submit(&self.0, edit).await.map_err(sink_error)?;
         // An error makes the downloader back off instead of journaling the publication again at once.
         match self.last_applied()? {
@@ -55,5 +69,164 @@ impl PublicationSink for PublicationJournal {
                 "publication {number} did not take effect"
             ))),
         }
+    }
+}
+
+/// Builds the edit that applies a publication. `store` must have applied all publications up to `after`.
+fn publication_edit(
+    publication: &HqPublication,
+    after: u64,
+    store: &StoreView<'_>,
+) -> Result<Edit, TableError> {
+    let mut edit = Edit {
+        source: ChangeSource::Publication {
+            number: publication.number,
+            after,
+            at_ms: publication.at_ms,
+        },
+        ..Edit::new(format!("head office: {}", publication.author), Vec::new())
+    };
+    let (mut staged, mut merger) = (StagedRecords::new(store)?, Merger::default());
+    let (mut kind, mut stated) = (None, Arc::new(BTreeSet::new()));
+    for (record, place) in publication.records().into_iter().zip(1..) {
+        let (merged, named) = match record {
+            Ok(Record::Row(row)) => {
+                // Each kind of row is merged like a file of its own, which may refer to the earlier ones.
+                if kind.replace(row.kind) != Some(row.kind) {
+                    staged.catch_up(&edit.records);
+                    merger = Merger::new(staged.taxes.values().cloned().collect());
+                }
+                let fields = row.columns().map(Record::field_of_column);
+                let named = fields.map(str::to_owned).collect();
+                let merged = merger.merge_row(*row, Some(&staged)).map_err(|problems| {
+                    Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
+                });
+                (merged, named)
+            }
+            Ok(Record::SettingsPatch(text)) => {
+                let merged = validation::merged_settings(&staged.settings, &text);
+                let merged = merged.map(|(settings, _)| vec![Record::Settings(settings)]);
+                (merged, validation::named_settings(&text))
+            }
+            Ok(record) => (Ok(vec![record]), BTreeSet::new()),
+            Err(error) => {
+                edit.skipped.push(format!(
+                    "Record {place} cannot be read ({error}): it is from a newer release, or \
+                     damaged."
+                ));
+                continue;
+            }
+        };
+        if *stated != named {
+            stated = Arc::new(named);
+        }
+        match merged.and_then(|records| staged.accept(records)) {
+            Ok(records) => {
+                for record in records {
+                    edit.push_with_stated(record, &stated);
+                }
+            }
+            Err(reason) => edit.skipped.push(reason),
+        }
+    }
+    store.check_read_errors()?;
+    Ok(edit)
+}
+
+/// The store's records, together with those that earlier parts of a publication add.
+struct StagedRecords<'a> {
+    store: &'a dyn Reference,
+    /// The number of the publication's records that have been added.
+    count: usize,
+    settings: Arc<Settings>,
+    taxes: BTreeMap<TaxId, TaxCategory>,
+    departments: BTreeMap<DepartmentId, Department>,
+    items: BTreeMap<ItemId, Item>,
+    codes: BTreeMap<String, ItemId>,
+}
+
+impl<'a> StagedRecords<'a> {
+    fn new(store: &'a StoreView<'_>) -> Result<StagedRecords<'a>, TableError> {
+        let taxes = store.taxes()?.into_iter();
+        Ok(StagedRecords {
+            store,
+            count: 0,
+            settings: store.settings(),
+            taxes: taxes.map(|tax| (tax.id.clone(), tax)).collect(),
+            departments: BTreeMap::new(),
+            items: BTreeMap::new(),
+            codes: BTreeMap::new(),
+        })
+    }
+
+    /// Checks that this release can use the records. New settings apply to the records that follow.
+    fn accept(&mut self, records: Vec<Record>) -> Result<Vec<Record>, String> {
+        for record in &records {
+            if let Some(reason) = validation::record_error(record, self.settings.currency) {
+                return Err(reason);
+            }
+            if let Record::Settings(settings) = record {
+                self.settings = Arc::new(settings.clone());
+            }
+        }
+        Ok(records)
+    }
+
+    /// Adds the records that have been merged since the last call.
+    fn catch_up(&mut self, records: &[Record]) {
+        for record in &records[std::mem::replace(&mut self.count, records.len())..] {
+            match record {
+                Record::Tax(tax) => _ = self.taxes.insert(tax.id.clone(), tax.clone()),
+                Record::Department(one) => _ = self.departments.insert(one.id.clone(), one.clone()),
+                Record::Item(item) => {
+                    let codes = item.codes.iter().map(|code| (code.key(), item.id.clone()));
+                    self.codes.extend(codes);
+                    self.items.insert(item.id.clone(), item.clone());
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+impl Reference for StagedRecords<'_> {
+    fn version(&self) -> BookVersion {
+        self.store.version()
+    }
+
+    fn item(&self, id: &ItemId) -> Option<Item> {
+        self.items.get(id).cloned().or_else(|| self.store.item(id))
+    }
+
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        match self.codes.get(&code.key()) {
+            Some(id) => self.item(id),
+            None => self.store.item_by_code(code),
+        }
+    }
+
+    fn department(&self, id: &DepartmentId) -> Option<Department> {
+        let staged = self.departments.get(id).cloned();
+        staged.or_else(|| self.store.department(id))
+    }
+
+    fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
+        self.taxes.get(id).cloned()
+    }
+
+    fn employee(&self, id: &EmployeeId) -> Option<Employee> {
+        self.store.employee(id)
+    }
+
+    fn customer(&self, id: &CustomerId) -> Option<Customer> {
+        self.store.customer(id)
+    }
+
+    fn settings(&self) -> Arc<Settings> {
+        self.settings.clone()
+    }
+
+    fn recall(&self, item: &ItemId) -> Option<Recall> {
+        self.store.recall(item)
     }
 }

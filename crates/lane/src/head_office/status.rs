@@ -10,32 +10,40 @@ use storage::Journal;
 use sync::{HqLinkError, SyncProblem, UploadStatus};
 use tokio::sync::watch;
 
+use crate::head_office::HqSync;
 use crate::register::ReceiptMark;
 
 /// Combines the uploader's status with the entries that are too new for it, so that a sale shows as missing
 /// as soon as it is complete.
 pub struct HqStatusBuilder {
-    upload: watch::Receiver<UploadStatus>,
+    hq_sync: watch::Receiver<Option<HqSync>>,
+    /// Head office's URL and the status of the upload to it, or `None` if the store is not enrolled.
+    upload: Option<(String, watch::Receiver<UploadStatus>)>,
     journal: Journal,
     /// This lane's receipts that the uploader has not counted yet, oldest first.
     uncounted: VecDeque<ReceiptMark>,
 }
 
 impl HqStatusBuilder {
-    pub fn new(upload: watch::Receiver<UploadStatus>, journal: Journal) -> HqStatusBuilder {
+    pub fn new(mut hq_sync: watch::Receiver<Option<HqSync>>, journal: Journal) -> HqStatusBuilder {
         HqStatusBuilder {
-            upload,
+            upload: current_upload(&mut hq_sync),
+            hq_sync,
             journal,
             uncounted: VecDeque::new(),
         }
     }
 
     pub fn has_changed(&self) -> bool {
-        self.upload.has_changed().unwrap_or(false)
+        let mut upload = self.upload.iter();
+        self.hq_sync.has_changed().unwrap_or(false)
+            || upload.any(|(_, upload)| upload.has_changed().unwrap_or(false))
     }
 
     pub fn record_receipt(&mut self, mark: ReceiptMark) {
-        self.uncounted.push_back(mark);
+        if self.hq_sync.borrow().is_some() {
+            self.uncounted.push_back(mark);
+        }
     }
 
     /// Builds the status, except for [`HqStatus::published`]. `local_time` converts Unix milliseconds.
@@ -45,7 +53,13 @@ impl HqStatusBuilder {
         language: Language,
         local_time: impl FnOnce(u64) -> LocalTime,
     ) -> HqStatus {
-        let upload = self.upload.borrow_and_update();
+        if self.hq_sync.has_changed().unwrap_or(false) {
+            self.upload = current_upload(&mut self.hq_sync);
+        }
+        let Some((url, upload)) = &mut self.upload else {
+            return HqStatus::default();
+        };
+        let upload = upload.borrow_and_update();
         self.uncounted
             .retain(|mark| mark.seq >= upload.uncounted_from);
         let mut heads = self.journal.heads();
@@ -63,10 +77,12 @@ impl HqStatusBuilder {
         let since = upload.since_ms.map(local_time);
         HqStatus {
             configured: true,
+            address: Some(url.clone()),
             lag_entries: missing.sum::<Seq>(),
             lag_sales: upload.sales + self.uncounted.len() as u64,
             lag_since: since.or(self.uncounted.front().map(|mark| mark.at)),
             syncing_lane: upload.syncing_lane.map(name),
+            quarantined_entries: upload.quarantined_entries,
             forked_lanes: upload.forked_lanes.iter().copied().map(name).collect(),
             published: 0,
             problem: upload
@@ -75,6 +91,14 @@ impl HqStatusBuilder {
                 .map(|problem| describe(problem, name, language)),
         }
     }
+}
+
+fn current_upload(
+    hq_sync: &mut watch::Receiver<Option<HqSync>>,
+) -> Option<(String, watch::Receiver<UploadStatus>)> {
+    let hq_sync = hq_sync.borrow_and_update();
+    let hq_sync = hq_sync.as_ref()?;
+    Some((hq_sync.enrollment.url().to_owned(), hq_sync.status()))
 }
 
 fn describe(problem: &SyncProblem, name: impl Fn(LaneId) -> String, language: Language) -> String {

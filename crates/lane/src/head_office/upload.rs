@@ -7,11 +7,13 @@ use ledger::{Entry, Head, LaneId, LaneRecord, Seq, StoreView};
 use providers::{StreamClass, timeout};
 use sync::{CommittedStateError, SyncRole, UploadSource, UploadStatus, UploaderHandle};
 use tokio::sync::watch;
-use wire::{Heads, HqJournals, HqLane, HqRoster, HqSyncReport, LaneRequest};
+use wire::{
+    Heads, HqHeartbeat, HqJournals, HqLane, HqRoster, HqSyncReport, LaneRequest, LaneResponse,
+};
 
 use crate::Core;
 use crate::cluster::heartbeat::MembershipFault;
-use crate::head_office::backfill;
+use crate::head_office::{backfill, health};
 
 /// The file that holds head office's last known heads. It affects only the status, and can be deleted.
 const HEADS_FILE: &str = "hq-heads";
@@ -22,6 +24,7 @@ const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
 pub struct HqSync {
     pub(super) core: Core,
     pub(super) uploader: UploaderHandle,
+    pub(super) enrollment: ledger::StoreEnrollment,
 }
 
 impl HqSync {
@@ -114,6 +117,10 @@ impl UploadSource for LocalJournals {
         }
     }
 
+    fn heartbeat(&self) -> Option<HqHeartbeat> {
+        health::heartbeat(&self.core)
+    }
+
     fn role(&self) -> SyncRole {
         let raft = self.core.consensus.watch_status();
         let raft = raft.borrow();
@@ -139,7 +146,8 @@ impl UploadSource for LocalJournals {
     }
 }
 
-/// Sends each new report to the connected peers. A lost report is replaced by the next one.
+/// Sends each new report to the connected peers, and records the vitals in their responses. A lost report is
+/// replaced by the next one.
 pub async fn send_reports(core: Core, mut reports: watch::Receiver<HqSyncReport>) {
     while reports.changed().await.is_ok() {
         let report = Box::new(reports.borrow_and_update().clone());
@@ -149,6 +157,14 @@ pub async fn send_reports(core: Core, mut reports: watch::Receiver<HqSyncReport>
             core.rpc
                 .call(peer, StreamClass::Control, request, REPORT_TIMEOUT)
         });
-        join_all(requests).await;
+        let responses = join_all(requests).await;
+        let (lanes, now) = (lane_records(&core), core.clock.monotonic_time());
+        for (peer, response) in connected.intersection(&members).zip(responses) {
+            if let Ok(LaneResponse::HqSyncNoted(Some(vitals))) = response
+                && let Some(record) = lanes.iter().find(|record| record.peer == peer.0)
+            {
+                core.health.record_peer(record.lane, now, vitals);
+            }
+        }
     }
 }

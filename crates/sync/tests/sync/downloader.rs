@@ -1,5 +1,5 @@
-//! Tests that every publication reaches the store exactly once and in order. Publications arrive promptly
-//! while the store is selling, and within seconds while it is idle.
+//! Tests that every publication reaches the store exactly once and in order. Publications arrive at once,
+//! even while the store is idle.
 
 use std::time::Duration;
 
@@ -31,31 +31,24 @@ fn a_leader_applies_all_publications_and_then_polls() {
     assert_eq!(applied(&world), [1, 2, 5]);
     assert_eq!(world.hq.lock().unwrap().requests, [0, 1, 2, 5]);
     world.run_for(10 * MINUTE);
-    assert_eq!(request_count(&world), 4 + 30, "every 20 seconds");
+    assert_eq!(request_count(&world), 4 + 75, "one long poll at a time");
     publish(&world, [6]);
-    world.run_for(10 * SECOND);
+    world.run_for(SECOND / 2);
     assert_eq!(applied(&world), [1, 2, 5, 6]);
 }
 
 #[test]
-fn a_batch_acknowledgment_triggers_a_download() {
+fn a_damaged_chunk_is_fetched_again_and_the_others_are_kept() {
     let mut world = World::new(1);
-    world.set_leader(0, true);
-    world.run_for(SECOND);
+    let chunks = Vec::from_iter((1..=4).map(|byte| wire::HqChunk(vec![byte; 8])));
+    world.hq().chunks = chunks.clone();
+    world.hq().damaged_response = 3;
     publish(&world, [1]);
-    world.append(1);
-    world.run_for(SECOND);
+    world.set_leader(0, true);
+    world.run_for(10 * SECOND);
     assert_eq!(applied(&world), [1]);
-    let before = request_count(&world);
-    for _ in 0..10 {
-        world.append(1);
-        world.run_for(SECOND);
-    }
-    assert_eq!(
-        request_count(&world),
-        before,
-        "batches alone trigger no requests"
-    );
+    assert_eq!(world.store.lock().unwrap().chunks, chunks);
+    assert_eq!(world.hq().chunk_requests, 5);
 }
 
 #[test]
@@ -65,8 +58,8 @@ fn one_lane_downloads_if_there_is_no_leader_or_it_has_no_wan() {
     world.run_for(5 * SECOND);
     assert_eq!(applied(&world), [1]);
     let before = request_count(&world);
-    world.run_for(MINUTE);
-    assert_eq!(request_count(&world), before + 3);
+    world.run_for(64 * SECOND);
+    assert_eq!(request_count(&world), before + 8);
     world.set_leader(0, true);
     world.hq().offline = [0, 1].into();
     publish(&world, [2]);

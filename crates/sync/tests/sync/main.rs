@@ -46,6 +46,22 @@ fn only_the_leader_uploads_and_every_lane_knows_it() {
 }
 
 #[test]
+fn the_syncing_lane_sends_a_heartbeat_twice_a_minute_whether_idle_or_busy() {
+    for entries_per_second in [0, 2] {
+        let mut world = synced_store();
+        for _ in 0..120 {
+            world.append(entries_per_second);
+            world.run_for(SECOND);
+        }
+        let heartbeats = world.hq().heartbeats.clone();
+        assert!(
+            heartbeats == [2; 4] || heartbeats == [2; 5],
+            "{heartbeats:?}"
+        );
+    }
+}
+
+#[test]
 fn an_open_sale_waits_for_its_end_or_for_a_pause() {
     let mut world = synced_store();
     let scan = |world: &mut World| {

@@ -18,8 +18,9 @@ use sync::{
 };
 use tokio::sync::watch;
 use wire::{
-    Heads, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqJournal, HqJournals,
-    HqPublication, HqReceipt, HqRoster, journals_digest,
+    ChunkHash, Heads, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqChunk,
+    HqChunkSource, HqJournal, HqJournals, HqManifest, HqPublication, HqReceipt, HqRoster,
+    journals_digest,
 };
 
 const STORE: StoreId = StoreId([7; 16]);
@@ -126,12 +127,20 @@ pub struct FakeHq {
     pub senders: Vec<usize>,
     pub bytes: usize,
     pub duplicates: u64,
+    /// The sender of each heartbeat that arrived.
+    pub heartbeats: Vec<usize>,
     /// The numbers of all publications, in order.
     pub published: Vec<u64>,
     /// The number of upcoming publication requests that will fail.
     pub requests_to_lose: u32,
     /// The `after` argument of each publication request.
     pub requests: Vec<u64>,
+    /// The chunks of every publication.
+    pub chunks: Vec<HqChunk>,
+    /// The number of chunk requests so far.
+    pub chunk_requests: usize,
+    /// Which chunk request gets a damaged response, counting from 1.
+    pub damaged_response: usize,
 }
 
 impl FakeHq {
@@ -139,6 +148,8 @@ impl FakeHq {
         self.senders
             .extend((!batch.entries.is_empty()).then_some(sender));
         self.bytes += batch.entries.len();
+        self.heartbeats
+            .extend(batch.heartbeat.is_some().then_some(sender));
         for entry in batch.entries.unpack(STORE).unwrap() {
             let journal = self.held.entry(entry.lane).or_default();
             self.duplicates += u64::from(entry.seq <= journal.len() as u64);
@@ -149,13 +160,17 @@ impl FakeHq {
         let held = self.held.iter().filter(|(_, journal)| !journal.is_empty());
         let journals = HqJournals::from_iter(held.map(|(lane, journal)| {
             let (head, forks) = (head_of(journal), Vec::new());
-            (*lane, HqJournal { head, forks })
+            let journal = HqJournal {
+                head,
+                forks,
+                quarantined: 0,
+            };
+            (*lane, journal)
         }));
         // No journal forks here, so head office holds every probe.
         HqAck {
             journals: (batch.expected != Some(journals_digest(&journals))).then_some(journals),
             found: batch.probes.into_iter().rev().collect(),
-            published: self.published.last().copied().unwrap_or(0),
         }
     }
 }
@@ -168,6 +183,10 @@ struct FakeLink {
 
 #[async_trait]
 impl HqLink for FakeLink {
+    async fn report_lanes(&self, _: StoreId, _: wire::HqLaneKeys) -> Result<(), HqLinkError> {
+        unreachable!("neither the uploader nor the downloader reports lanes")
+    }
+
     async fn witness(
         &self,
         _: StoreId,
@@ -220,22 +239,39 @@ impl HqLink for FakeLink {
         &self,
         store: StoreId,
         after: u64,
-    ) -> Result<Option<HqPublication>, HqLinkError> {
+    ) -> Result<Option<HqManifest>, HqLinkError> {
+        const STEP: Duration = Duration::from_millis(250);
         assert_eq!(store, STORE);
-        let mut hq = self.hq.lock().unwrap();
-        hq.requests.push(after);
-        let next = hq.published.iter().find(|number| **number > after);
-        let next = next.map(|number| HqPublication {
-            number: *number,
-            at_ms: 0,
-            author: "Ada".to_owned(),
-            records: Vec::new(),
-        });
-        if hq.requests_to_lose > 0 {
-            hq.requests_to_lose -= 1;
-            return Err(HqLinkError::Unreachable("the line is down".to_owned()));
+        self.hq.lock().unwrap().requests.push(after);
+        for _ in 0..wire::HQ_LONG_POLL_TIMEOUT.as_millis() / STEP.as_millis() {
+            {
+                let mut hq = self.hq.lock().unwrap();
+                if hq.requests_to_lose > 0 || hq.offline.contains(&self.lane) {
+                    hq.requests_to_lose = hq.requests_to_lose.saturating_sub(1);
+                    return Err(HqLinkError::Unreachable("the line is down".to_owned()));
+                }
+                if let Some(number) = hq.published.iter().find(|number| **number > after) {
+                    let hashes = hq.chunks.iter().map(HqChunk::hash);
+                    return Ok(Some(HqManifest {
+                        number: *number,
+                        at_ms: 0,
+                        author: "Ada".to_owned(),
+                        chunks: hashes.map(HqChunkSource::Stored).collect(),
+                    }));
+                }
+            }
+            self.clock.sleep(STEP).await;
         }
-        Ok(next)
+        Ok(None)
+    }
+
+    async fn fetch_chunk(&self, _: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError> {
+        let mut hq = self.hq.lock().unwrap();
+        hq.chunk_requests += 1;
+        let found = hq.chunks.iter().find(|chunk| chunk.hash() == hash);
+        let mut chunk = found.unwrap().clone();
+        chunk.0[0] ^= u8::from(hq.chunk_requests == hq.damaged_response);
+        Ok(chunk)
     }
 
     async fn fetch_receipt(&self, _: StoreId, _: &str) -> Result<Option<HqReceipt>, HqLinkError> {
@@ -256,6 +292,8 @@ impl HqLink for FakeLink {
 pub struct FakeStore {
     /// The numbers of the applied publications, in order.
     pub publications: Vec<u64>,
+    /// The chunks of the last applied publication.
+    pub chunks: Vec<HqChunk>,
     /// Whether the lanes do not know their store yet, because they have not applied its creation.
     pub is_unknown: bool,
     pub apply_failures: u32,
@@ -289,6 +327,7 @@ impl PublicationSink for FakeCommitted {
             return Err(CommittedStateError("not what is next".to_owned()));
         }
         store.publications.push(publication.number);
+        store.chunks = publication.chunks;
         Ok(())
     }
 }
@@ -329,6 +368,10 @@ impl UploadSource for FakeLane {
 
     fn roster(&self) -> HqRoster {
         HqRoster::default()
+    }
+
+    fn heartbeat(&self) -> Option<wire::HqHeartbeat> {
+        Some(wire::HqHeartbeat::default())
     }
 
     fn role(&self) -> SyncRole {
@@ -400,7 +443,6 @@ impl World {
             clock: clock.clone(),
             random,
             is_syncing: handle.is_syncing.clone(),
-            upload_status: handle.status.clone(),
         });
         let (mut reports, mut peers) = (handle.report.clone(), self.lanes.clone());
         peers.remove(lane);

@@ -224,6 +224,10 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
         "import-items",
         "!ImportItems 401 <Enter> 4444 <Enter> [file-1]",
     ),
+    (
+        "enroll",
+        "!Enroll 401 <Enter> 4444 <Enter> [code=hq1-code] [connect]",
+    ),
     ("invite", "!Invite 401 <Enter> 4444 <Enter>"),
     ("devices", "!Devices 401 <Enter> 4444 <Enter>"),
     (

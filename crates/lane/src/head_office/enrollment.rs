@@ -1,0 +1,271 @@
+//! Enrolls the store with head office, follows changes of head office's address, and reports the store's lanes
+//! so that head office knows whose keys to accept.
+//!
+//! A lane uses the greatest enrollment that it has seen in its committed state or in its identity file. It
+//! copies each new one to that file, so that it can still upload its sales if it loses its state.
+
+use core::net::IpAddr;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use api::LaneProblem;
+use async_trait::async_trait;
+use catalog::Reference;
+use i18n::enroll;
+use ledger::{LaneRecord, Outcome, Proposal, StoreEnrollment, StoreView};
+use providers::timeout;
+use sync::{HqLink, HqLinkError};
+use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile, LaneContact};
+
+use crate::head_office::upload::lane_records;
+use crate::replies::unavailable;
+use crate::{Core, Identity, Lane, ProposeFailure};
+
+/// The minimum interval between two reads of the committed state.
+pub(super) const THROTTLE_INTERVAL: Duration = Duration::from_millis(250);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
+/// How soon a failed report is repeated.
+const RETRY_DELAY: Duration = Duration::from_secs(2);
+/// How often an unchanged report is repeated, in case head office was restored from a backup.
+const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
+
+/// Creates links to head office that sign with this lane's key.
+#[async_trait]
+pub trait HqConnector: Send + Sync + 'static {
+    /// Returns a link to the head office at `address`, without contacting it.
+    fn connect(&self, address: &str) -> Result<Arc<dyn HqLink>, HqLinkError>;
+
+    /// Redeems an enrollment code or confirms a new address, and returns the address to replicate. It is safe
+    /// to repeat this after an error.
+    async fn enroll(&self, attempt: EnrollAttempt<'_>) -> Result<String, EnrollError>;
+}
+
+pub struct EnrollAttempt<'a> {
+    /// An enrollment code, or the new URL of the head office that the store is enrolled with.
+    pub code: &'a str,
+    /// The address that the store uses now.
+    pub current: Option<&'a str>,
+    pub profile: HqStoreProfile,
+    /// Whether some lanes run on other machines, and therefore could not reach a loopback address.
+    pub has_remote_lanes: bool,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum EnrollError {
+    #[error("{0}")]
+    Invalid(String),
+    #[error("head office's address is on loopback, so lanes on other machines cannot reach it")]
+    Loopback,
+    #[error(transparent)]
+    Link(#[from] HqLinkError),
+}
+
+impl EnrollError {
+    fn localize(&self, locale: catalog::Locale) -> String {
+        match self {
+            EnrollError::Invalid(reason) => enroll::Invalid { reason }.localize(locale),
+            EnrollError::Loopback => enroll::LOOPBACK.localize(locale).to_owned(),
+            EnrollError::Link(HqLinkError::Unreachable(reason)) => {
+                enroll::Unreachable { reason }.localize(locale)
+            }
+            EnrollError::Link(HqLinkError::Refused(reason)) => {
+                enroll::Refused { reason }.localize(locale)
+            }
+        }
+    }
+}
+
+/// An enrollment, and the link to its address.
+#[derive(Clone)]
+pub struct HqTarget {
+    pub enrollment: StoreEnrollment,
+    pub link: Arc<dyn HqLink>,
+}
+
+/// Holds the link to head office, which appears when the store enrolls and changes with its address.
+#[derive(Default)]
+pub struct HqSlot(Mutex<Option<HqTarget>>);
+
+impl HqSlot {
+    fn lock(&self) -> MutexGuard<'_, Option<HqTarget>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub fn target(&self) -> Option<HqTarget> {
+        self.lock().clone()
+    }
+
+    /// Returns `None` if the store is not enrolled.
+    pub fn link(&self) -> Option<Arc<dyn HqLink>> {
+        self.lock().as_ref().map(|target| target.link.clone())
+    }
+
+    pub fn enrollment(&self) -> Option<StoreEnrollment> {
+        self.target().map(|target| target.enrollment)
+    }
+}
+
+impl Core {
+    /// Switches to the latest enrollment that this lane knows of, and returns it.
+    pub(crate) fn refresh_head_office(&self) -> Option<HqTarget> {
+        let committed = self
+            .state
+            .read(|tables| StoreView::new(tables).enrollment());
+        let committed = committed.ok().and_then(Result::ok).flatten();
+        let latest = committed.max(self.identity.hq.clone())?;
+        let mut slot = self.hq.lock();
+        if slot.as_ref().is_none_or(|known| known.enrollment < latest) {
+            match self.hq_connector.connect(&latest.address) {
+                Ok(link) => {
+                    let enrollment = latest;
+                    *slot = Some(HqTarget { enrollment, link });
+                }
+                Err(error) => tracing::error!(%error, "cannot use head office's address"),
+            }
+        }
+        slot.clone()
+    }
+
+    /// Copies an enrollment to the identity file.
+    pub(super) fn remember_enrollment(&self, enrollment: &StoreEnrollment) {
+        let identity = Identity {
+            hq: Some(enrollment.clone()),
+            ..Identity::clone(&self.identity)
+        };
+        if identity != *self.identity
+            && let Err(error) = identity.write(&self.disk)
+        {
+            tracing::warn!(%error, "failed to save head office's address");
+        }
+    }
+}
+
+fn lane_keys(lanes: Vec<LaneRecord>) -> HqLaneKeys {
+    let mut keys = HqLaneKeys::default();
+    for record in lanes {
+        let list = if record.is_member() {
+            &mut keys.active
+        } else {
+            &mut keys.retired
+        };
+        let (lane, peer) = (record.lane, record.peer);
+        list.push(HqLaneKey { lane, peer });
+    }
+    keys
+}
+
+/// Endorses lanes that join and reports lanes that leave. Every lane does this, because head office may
+/// not know the lane that is syncing yet, and because that lane may be the one that was retired.
+pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>) {
+    let mut keys = lane_keys(lane_records(&core));
+    loop {
+        let report = async {
+            if keys.active.is_empty() {
+                return std::future::pending().await;
+            }
+            loop {
+                let sent = link.report_lanes(core.identity.store, keys.clone());
+                let pause = match timeout(core.clock.as_ref(), REPORT_TIMEOUT, sent).await {
+                    Some(Ok(())) => REPEAT_INTERVAL,
+                    Some(Err(_)) | None => RETRY_DELAY,
+                };
+                core.clock.sleep(pause).await;
+            }
+        };
+        // A change cancels the report in flight, so that a slow response never delays a retirement.
+        let changed = tokio::select! {
+            biased;
+            changed = wait_for_other_lanes(&core, &keys) => changed,
+            () = report => None,
+        };
+        let Some(changed) = changed else { return };
+        keys = changed;
+    }
+}
+
+/// Waits until the committed lanes differ from `known`. Returns `None` once consensus has stopped.
+async fn wait_for_other_lanes(core: &Core, known: &HqLaneKeys) -> Option<HqLaneKeys> {
+    let mut applied = core.consensus.watch_applied_index();
+    loop {
+        applied.mark_unchanged();
+        let keys = lane_keys(lane_records(core));
+        if keys != *known && !keys.active.is_empty() {
+            return Some(keys);
+        }
+        core.clock.sleep(THROTTLE_INTERVAL).await;
+        applied.changed().await.ok()?;
+    }
+}
+
+/// Returns whether any lane is known to run on another machine than the first one in `contacts`.
+fn has_remote_lanes(contacts: &[LaneContact]) -> bool {
+    let mut machines = contacts.iter().map(|contact| {
+        let ips = contact.addresses.iter();
+        let ips = ips.filter_map(|address| address.split('/').nth(2)?.parse::<IpAddr>().ok());
+        ips.filter(|ip| !ip.is_loopback()).collect::<BTreeSet<_>>()
+    });
+    let own = machines.next().unwrap_or_default();
+    machines.any(|other| !other.is_empty() && other.is_disjoint(&own))
+}
+
+impl Lane {
+    /// Enrolls the store on behalf of an authorized manager, and returns head office's URL. `code` is an
+    /// enrollment code, or the new URL of the store's head office. All lanes start syncing within a second.
+    ///
+    /// No program's token is sufficient, because head office can publish managers.
+    pub async fn enroll_as(&self, author: &str, code: &str) -> Result<String, LaneProblem> {
+        self.refuse_program(author)?;
+        let core = &self.shared.core;
+        // Do not spend the code if its result cannot be committed.
+        if !core.custody.status.borrow().waiting_for.is_empty() {
+            return Err(unavailable(ProposeFailure::NoQuorum));
+        }
+        let current = core.refresh_head_office().map(|target| target.enrollment);
+        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
+        let settings = settings.map_err(unavailable)?;
+        let attempt = EnrollAttempt {
+            code: code.trim(),
+            current: current.as_ref().map(|current| current.address.as_str()),
+            profile: HqStoreProfile {
+                store: core.identity.store,
+                currency: settings.currency.to_string(),
+                time_zone: settings.time_zone.clone(),
+                lanes: lane_keys(core.lanes().map_err(unavailable)?),
+            },
+            has_remote_lanes: has_remote_lanes(&core.address_book.contacts()),
+        };
+        let address = core.hq_connector.enroll(attempt).await;
+        let address =
+            address.map_err(|error| LaneProblem::unavailable(error.localize(self.locale())))?;
+        let enrollment = StoreEnrollment::after(current.as_ref(), address);
+        let url = enrollment.url().to_owned();
+        // Journal the change before proposing it, so that a crash cannot hide who made it.
+        self.journal_change(author, "head office".to_owned(), &url)
+            .await?;
+        match self.propose(&Proposal::Enroll(enrollment)).await {
+            Ok(Outcome::Refused { reason }) => Err(unavailable(reason)),
+            Ok(_) => Ok(url),
+            Err(_) => Err(self.localized_problem(enroll::NOT_COMMITTED)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lane_is_remote_if_it_shares_no_address_beyond_loopback() {
+        let check = |other: &[&str], expected: bool| {
+            let contacts = [&["127.0.0.1", "10.0.0.1"], other].map(|ips| LaneContact {
+                peer: String::new(),
+                addresses: Vec::from_iter(ips.iter().map(|ip| format!("/ip4/{ip}/tcp/4001"))),
+            });
+            assert_eq!(has_remote_lanes(&contacts), expected, "{other:?}");
+        };
+        check(&["127.0.0.1"], false);
+        check(&["10.0.0.7", "10.0.0.1"], false);
+        check(&["127.0.0.1", "10.0.0.2"], true);
+    }
+}

@@ -1,0 +1,121 @@
+//! Collects the health of this lane and its peers for the heartbeat to head office.
+//!
+//! Peers return their vitals in response to the syncing lane's reports, so this needs no messages of its own.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+
+use api::{LaneView, Mode};
+use catalog::Reference;
+use ledger::{LaneId, StoreView};
+use tokio::sync::watch;
+use wire::{HqHeartbeat, LaneFault, LanePresence, LaneVitals};
+
+use crate::cluster::heartbeat::MembershipFault;
+use crate::{Core, Shared};
+
+/// How long a peer's vitals stay valid. Peers are asked at least every five seconds.
+const VITALS_LIFETIME: Duration = Duration::from_secs(12);
+
+/// The parts of a lane that report on its health.
+struct VitalsSources {
+    release: String,
+    view: watch::Receiver<Arc<LaneView>>,
+    signer_fault: watch::Receiver<Option<String>>,
+    membership_fault: watch::Receiver<Option<MembershipFault>>,
+    /// Whether a corrupt database was quarantined at startup.
+    was_damaged: bool,
+}
+
+#[derive(Default)]
+pub struct HealthCollector {
+    /// Set once the lane has started.
+    sources: OnceLock<VitalsSources>,
+    /// The latest vitals of each peer, with the monotonic time at which they arrived.
+    peers: Mutex<BTreeMap<LaneId, (Duration, LaneVitals)>>,
+}
+
+impl HealthCollector {
+    pub fn record_peer(&self, lane: LaneId, now: Duration, vitals: LaneVitals) {
+        self.peers().insert(lane, (now, vitals));
+    }
+
+    fn peers(&self) -> MutexGuard<'_, BTreeMap<LaneId, (Duration, LaneVitals)>> {
+        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Starts reporting the health of a lane that has finished starting.
+pub fn connect(shared: &Shared, release: String, was_damaged: bool) {
+    shared.core.health.sources.get_or_init(|| VitalsSources {
+        release,
+        view: shared.view.clone(),
+        signer_fault: shared.peripherals.signatures.fault.clone(),
+        membership_fault: shared.fault.subscribe(),
+        was_damaged,
+    });
+}
+
+/// Returns this lane's vitals, or `None` while it is starting.
+pub fn vitals(core: &Core) -> Option<LaneVitals> {
+    let sources = core.health.sources.get()?;
+    let view = sources.view.borrow().clone();
+    let is_stopped = matches!(view.status.mode, Mode::Stopped { .. });
+    // A member stops selling only if it cannot write to its journal.
+    let is_disk_failing = (is_stopped && sources.membership_fault.borrow().is_none())
+        || sources.was_damaged
+        || core.journal.first_damage().is_some()
+        || core.state.first_damage().is_some()
+        || core.consensus.first_corruption().is_some();
+    let printer = view.status.printer.as_ref();
+    let faults = [
+        (LaneFault::Stopped, is_stopped),
+        (LaneFault::Disk, is_disk_failing),
+        (LaneFault::Clock, core.time.warning(view.language).is_some()),
+        (
+            LaneFault::Printer,
+            printer.is_some_and(|it| it.error.is_some()),
+        ),
+        (LaneFault::Signer, sources.signer_fault.borrow().is_some()),
+    ];
+    let faults = faults.into_iter().filter(|(_, is_present)| *is_present);
+    Some(LaneVitals {
+        release: sources.release.clone(),
+        next_seq: core.journal.head(core.identity.lane).next_seq,
+        unreplicated_sales: view.status.unreplicated_sales,
+        faults: faults.map(|(fault, _)| fault).collect(),
+    })
+}
+
+/// Returns the store's heartbeat, or `None` while this lane is starting or cannot read its state.
+pub fn heartbeat(core: &Core) -> Option<HqHeartbeat> {
+    let own = vitals(core)?;
+    let view = core.health.sources.get()?.view.borrow().clone();
+    let settings = core
+        .tentative
+        .read(|tables| StoreView::new(tables).settings());
+    let settings = settings.ok()?;
+    let (now, peers) = (core.clock.monotonic_time(), core.health.peers());
+    let lanes = view.status.lanes.iter().map(|lane| {
+        let presence = match peers.get(&lane.lane) {
+            _ if lane.this_lane => LanePresence::Running(own.clone()),
+            _ if lane.switched_off => LanePresence::SwitchedOff,
+            Some((at, vitals)) if now < *at + VITALS_LIFETIME => {
+                LanePresence::Running(vitals.clone())
+            }
+            _ => LanePresence::Unreachable,
+        };
+        (lane.number, presence)
+    });
+    let currency = (view.status.items > 0).then(|| settings.currency.code().to_owned());
+    Some(HqHeartbeat {
+        time_zone: settings.time_zone.clone(),
+        currency: currency.unwrap_or_default(),
+        day_starts_at_hour: settings.day_starts_at_hour,
+        unsent_sales: view.status.hq.lag_sales,
+        open_exceptions: view.status.exceptions,
+        lanes: lanes.collect(),
+    })
+    .filter(|heartbeat| !heartbeat.lanes.is_empty())
+}

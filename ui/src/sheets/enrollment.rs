@@ -1,0 +1,78 @@
+//! Connects the store to head office with an enrollment code, and shows whether it is syncing.
+
+use api::{Query, QueryReply};
+use lucide_icons::Icon;
+
+use crate::sheet::{
+    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField, Tone,
+};
+use crate::state::Model;
+use crate::status::head_office_text;
+
+const CODE: &str = "code";
+const CONNECT: &str = "connect";
+const DONE: &str = "done";
+
+#[derive(Clone, Default)]
+pub struct EnrollmentSheet {
+    is_enrolled: bool,
+}
+
+/// Returns head office's address and the state of the upload, or nothing if the store is not enrolled.
+fn connection_blocks(model: &Model) -> Vec<PageBlock> {
+    let blocks = model.view.iter().filter_map(|view| {
+        let address = view.status.hq.address.clone()?;
+        Some([
+            PageBlock::heading(address),
+            PageBlock::text(head_office_text(view)),
+        ])
+    });
+    blocks.flatten().collect()
+}
+
+impl Sheet for EnrollmentSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        let text = |id| model.localize(id);
+        let (page, connection) = (Page::new(text("head-office")), connection_blocks(model));
+        if self.is_enrolled {
+            let (title, detail) = (text("enrollment-done"), text("enrollment-done-text"));
+            return page
+                .block(PageBlock::hero(
+                    Icon::CircleCheck,
+                    Tone::Good,
+                    title,
+                    detail,
+                ))
+                .blocks(connection)
+                .button(SheetButton::new(DONE, text("invite-done")).primary());
+        }
+        let instructions = if connection.is_empty() {
+            "enrollment-intro"
+        } else {
+            "enrollment-change"
+        };
+        let code = SheetField::text(CODE, text("enrollment-code"));
+        page.blocks(connection)
+            .block(PageBlock::text(text(instructions)))
+            .block(code.required().submits(CONNECT))
+            .button(SheetButton::new(CONNECT, text("enrollment-connect")).primary())
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Pressed(CONNECT) => {
+                let code = cx.values().text(CODE).to_owned();
+                cx.request(CONNECT, Query::Enroll { code });
+            }
+            SheetEvent::Reply(_, QueryReply::Enrolled) => {
+                self.is_enrolled = true;
+                cx.set_unsaved(false);
+                cx.clear_banner();
+            }
+            // This selects the code, so that pasting another one replaces it.
+            SheetEvent::Failed(..) => cx.focus(CODE),
+            SheetEvent::Pressed(DONE) => cx.close(),
+            _ => {}
+        }
+    }
+}
