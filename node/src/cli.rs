@@ -67,6 +67,8 @@ enum Command {
     },
     /// Join a store as a new lane, using a code from `lanemesh invite`.
     Join(JoinArgs),
+    /// Enroll a running store with head office, or change head office's address.
+    Enroll(commands::enroll::EnrollStoreArgs),
     /// Run a lane.
     Lane(LaneArgs),
     /// Open the checkout window for a running lane.
@@ -87,7 +89,7 @@ enum Command {
     /// Continue without the lanes that the store is waiting for. Shows the risk first.
     Recover(RecoverArgs),
     /// Run head office, or publish data to its stores.
-    Hq(HqArgs),
+    Hq(Box<HqArgs>),
     /// Import items, people, taxes, promotions or settings into a running store.
     Import(ImportArgs),
     /// Show a lane's status.
@@ -142,6 +144,7 @@ pub fn run() -> ExitCode {
         Command::Token(args) => commands::access::token(&args),
         Command::GiftCards { count } => Ok(commands::gift_cards::run(count)),
         Command::Join(args) => commands::join::run(args),
+        Command::Enroll(args) => commands::enroll::run(&args),
         Command::Lane(args) => commands::lane::run(&args, json),
         Command::Window(args) => commands::window::run(&args, json),
         Command::Retire(args) => commands::retire::run(&args),

@@ -270,12 +270,20 @@ impl Store {
     async fn create(&mut self) {
         let dir = self.lane_dir(1);
         let address = self.hq_host.address_in(INITIAL_NETWORK);
-        let url = format!("http://{address}:{HQ_PORT}");
-        let token = self.dir.path().join("hq").join("hq-token");
-        let create = ["store", "create", path_str(&dir), "--name", "Test store"];
-        let hq = ["--hq", &url, "--hq-token-file", path_str(&token)];
-        run_lanemesh(&[&create[..], &hq].concat());
-        let lane = Lane::start(self.lan.add_host(), 1, dir, &[], self.overrides).await;
+        let (hq, url) = (
+            self.dir.path().join("hq"),
+            format!("https://{address}:{HQ_PORT}"),
+        );
+        let mut enroll = self.hq_host.command(LANEMESH);
+        enroll.args(["hq", "enroll", "--dir", path_str(&hq)]);
+        enroll.args(["--name", "Test store", "--url", &url]);
+        let code = String::from_utf8(run_checked(enroll).stdout).expect("a code");
+        let host = self.lan.add_host();
+        let mut create = host.command(LANEMESH);
+        create.args(["store", "create", path_str(&dir), "--name", "Test store"]);
+        create.args(["--hq-code", code.trim()]);
+        run_checked(create);
+        let lane = Lane::start(host, 1, dir, &[], self.overrides).await;
         for file in sample::SAMPLE_FILES {
             let client = lane.client.clone();
             let bytes = file.text.as_bytes().to_vec();
@@ -291,20 +299,10 @@ impl Store {
 
     /// Publishes a file at head office.
     pub fn publish(&self, name: &str, content: &str) {
-        let (file, token) = (
-            self.dir.path().join(name),
-            self.dir.path().join("hq/hq-token"),
-        );
+        let (file, office) = (self.dir.path().join(name), self.dir.path().join("hq"));
         std::fs::write(&file, content).expect("the folder can be written");
         let mut publish = self.hq_host.command(LANEMESH);
-        publish.args([
-            "hq",
-            "publish",
-            path_str(&file),
-            "--token-file",
-            path_str(&token),
-        ]);
-        publish.args(["--to", &format!("http://127.0.0.1:{HQ_PORT}")]);
+        publish.args(["hq", "publish", path_str(&file), "--dir", path_str(&office)]);
         run_checked(publish);
     }
 

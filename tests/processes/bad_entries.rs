@@ -54,7 +54,8 @@ async fn forge_receipt(dir: &Path, mut receipt: Receipt) -> Receipt {
 /// Returns the body of the response to a request to head office.
 async fn call_head_office(store: &Store, path: &str, body: Option<Vec<u8>>) -> String {
     let (_, url) = store.hq.as_ref().expect("a head office");
-    let token = std::fs::read_to_string(store.hq_dir().join("hq-token")).expect("a token");
+    let token =
+        std::fs::read_to_string(store.hq_dir().join(hq_http::ADMIN_TOKEN_FILE)).expect("a token");
     let client = reqwest::Client::builder().no_proxy().build();
     let (client, url) = (client.expect("a client"), format!("{url}{path}"));
     let request = match body {
@@ -134,11 +135,7 @@ fn a_published_pin_hash_with_four_billion_rounds_is_rejected() {
             pin_hash: "$argon2id$v=19$m=19456,t=4000000000,p=1$c2FsdHNhbHQ$aGFzaGhhc2hoYXNo".into(),
             left: false,
         });
-        let publication = wire::HqPublishRequest {
-            author: "Mallory".to_owned(),
-            stores: None,
-            records: vec![wire::HqRecord::from_record(&record).expect("a record")],
-        };
+        let publication = hq_http::PublicationUpload::new(&[record]).expect("a record");
         call_head_office(&store, "/v1/publications", wire::encode(&publication).ok()).await;
         let lane = &store.lanes[0];
         wait_for_exception(lane, "the PIN was not hashed by Lanemesh").await;

@@ -313,9 +313,8 @@ impl Store {
         if with_hq {
             store.start_hq().await;
         }
-        let hq = store.hq.as_ref().map(|(_, url)| url.clone());
-        let token = store.hq_dir().join("hq-token");
-        store.create(hq.as_deref(), &token).await;
+        let code = with_hq.then(|| store.enrollment_code());
+        store.create(code).await;
         for number in 2..=count {
             store.join_lane(number).await;
         }
@@ -331,19 +330,33 @@ impl Store {
             lanes: Vec::new(),
             overrides: self.overrides.clone(),
         };
-        let hq = self.hq.as_ref().map(|(_, url)| url.as_str());
-        let token = self.hq_dir().join("hq-token");
-        branch.create(hq, &token).await;
+        let code = self.hq.is_some().then(|| self.enrollment_code());
+        branch.create(code).await;
         branch.wait_connected().await;
         branch
     }
 
+    /// Returns a code with which one store can enroll at this store's head office.
+    pub fn enrollment_code(&self) -> String {
+        let dir = self.hq_dir();
+        let issued = run_lanemesh(&[
+            "hq",
+            "enroll",
+            "--dir",
+            path_str(&dir),
+            "--name",
+            "Test store",
+        ]);
+        assert!(issued.status.success(), "{issued:?}");
+        String::from_utf8_lossy(&issued.stdout).trim().to_owned()
+    }
+
     /// Creates the store with its first lane, and imports the sample store's data.
-    async fn create(&mut self, hq: Option<&str>, token: &Path) {
+    async fn create(&mut self, hq_code: Option<String>) {
         let first = self.lane_dir(1);
         let mut create = vec!["store", "create", path_str(&first), "--name", "Test store"];
-        if let Some(url) = hq {
-            create.extend(["--hq", url, "--hq-token-file", path_str(token)]);
+        if let Some(code) = &hq_code {
+            create.extend(["--hq-code", code]);
         }
         let created = run_lanemesh(&create);
         assert!(created.status.success(), "{created:?}");

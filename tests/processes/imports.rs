@@ -137,24 +137,12 @@ fn missing_columns_leave_fields_unchanged() {
             std::fs::write(&file, content).expect("a file");
             file
         });
-        let (url, token) = (
-            &store.hq.as_ref().expect("head office").1,
-            store.hq_dir().join("hq-token"),
-        );
-        let published = run_lanemesh(&[
-            "hq",
-            "publish",
-            path_str(&files[0]),
-            path_str(&files[1]),
-            "--to",
-            url,
-            "--token-file",
-            path_str(&token),
-        ]);
-        assert!(published.status.success(), "{published:?}");
+        let command = ["publish", path_str(&files[0]), path_str(&files[1])];
+        let (code, published) = crate::publications::run_hq_command(&store, &command);
+        assert_eq!(code, 0, "{published}");
         lane.sign_in().await;
         let view = lane
-            .wait_for_view("both files", |view| view.status.hq.published == 2)
+            .wait_for_view("both files", |view| view.status.hq.published == 1)
             .await;
         assert_eq!(
             (view.receipt_footer.as_str(), view.address.len()),

@@ -12,6 +12,7 @@ mod day;
 mod demo;
 mod edits;
 mod employees;
+mod enrollment;
 mod full_disk;
 mod imports;
 mod items;

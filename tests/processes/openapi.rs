@@ -264,6 +264,7 @@ fn the_api_matches_its_openapi_description() {
         api.assert_refused("/v1/tokens/without-scopes", by_manager.clone()).await;
         api.post(&format!("/v1/employees/{cashier}/leave"), by_manager.clone()).await;
         api.post("/v1/invitations", Value::Null).await;
+        api.assert_refused("/v1/enrollment", json!({ "code": "hq1-" })).await;
         api.assert_refused("/v1/continue", by_manager.clone()).await;
         let own = lane.client.view().await.expect("the lane answers").lane;
         api.assert_refused(&format!("/v1/lanes/{own}/retire"), by_manager).await;

@@ -7,10 +7,7 @@ use crate::common::{Lane, Store, path_str, run_json, runtime, stop};
 
 /// Runs a `lanemesh hq` subcommand against the store's head office.
 pub fn run_hq_command(store: &Store, arguments: &[&str]) -> (i32, Value) {
-    let (_, url) = store.hq.as_ref().expect("a head office");
-    let token = store.hq_dir().join("hq-token");
-    let connection = ["--to", url, "--token-file", path_str(&token)];
-    run_json(&[&["hq"], arguments, &connection].concat())
+    run_json(&[&["hq"], arguments, &["--dir", path_str(&store.hq_dir())]].concat())
 }
 
 /// Publishes an item's price to every store, or just to the store given in `only`.
@@ -41,12 +38,12 @@ fn publications_take_effect_at_every_lane() {
     runtime().block_on(async {
         let mut store = Store::start(2, true).await;
         let (code, published) = publish(&store, "2.50", None);
-        assert_eq!((code, &published["numbers"][0]), (0, &Value::from(1)));
+        assert_eq!((code, &published["number"]), (0, &Value::from(1)));
         for lane in &store.lanes {
             assert_eq!(price_after(lane, 1).await, 250);
         }
         let elsewhere = "00".repeat(16);
-        assert_eq!(publish(&store, "9.99", Some(&elsewhere)).0, 0);
+        assert_ne!(publish(&store, "9.99", Some(&elsewhere)).0, 0);
 
         // Close a lane, then stop and restart head office.
         store.lanes[1].stop();
@@ -57,20 +54,25 @@ fn publications_take_effect_at_every_lane() {
         store.lanes[0].sign_in().await;
         store.lanes[0].sell("new-jam").await;
         store.start_hq().await;
-        assert_eq!(price_after(&store.lanes[0], 3).await, 260);
+        assert_eq!(price_after(&store.lanes[0], 2).await, 260);
         let dir = store.lanes[1].dir.clone();
         store.lanes[1] = Lane::start(&dir).await;
-        assert_eq!(price_after(&store.lanes[1], 3).await, 260);
+        assert_eq!(price_after(&store.lanes[1], 2).await, 260);
 
         let file = store.dir.path().join("cheaper.csv");
         std::fs::write(&file, "item_id,price\nnew-jam,1.00\n").expect("a file of prices");
         let (code, preview) = run_hq_command(&store, &["publish", path_str(&file), "--dry-run"]);
-        let summary = &preview["files"][0]["summary"];
+        let summary = &preview["preview"];
         assert_eq!(
             (code, &summary["changes"]),
             (0, &serde_json::json!({ "price": 1 })),
             "{preview}"
         );
+
+        assert_eq!(run_hq_command(&store, &["withdraw", "2"]).0, 0);
+        for lane in &store.lanes {
+            assert_eq!(price_after(lane, 3).await, 250);
+        }
 
         let (code, listed) = run_hq_command(&store, &["publications"]);
         assert_eq!(code, 0, "{listed}");
@@ -86,5 +88,44 @@ fn publications_take_effect_at_every_lane() {
         );
         store.wait_uploaded().await;
         store.assert_verified();
+    });
+}
+
+#[test]
+fn a_catalog_and_the_records_that_it_needs_take_effect_in_one_step() {
+    runtime().block_on(async {
+        let store = Store::start(1, true).await;
+        let items = (0..3000).map(|n| format!("new-{n},Jam {},preserves,2.00,jam\n", n * 7919));
+        let items = String::from_iter(items) + "new-jam,Jam,preserves,2.50,jam\n";
+        let files = [
+            (
+                "items.csv",
+                "item_id,description,department,price,tax\n".to_owned() + &items,
+            ),
+            ("taxes.csv", "tax_id,name,rate\njam,Jam tax,3\n".to_owned()),
+            (
+                "customers.csv",
+                "customer_id,name\n77001,Grace\n".to_owned(),
+            ),
+        ]
+        .map(|(name, content)| {
+            let file = store.dir.path().join(name);
+            std::fs::write(&file, content).expect("a file");
+            file
+        });
+        let mut command = vec!["publish"];
+        command.extend(files.iter().map(|file| path_str(file)));
+        let (code, published) = run_hq_command(&store, &command);
+        assert_eq!(
+            (code, &published["number"]),
+            (0, &Value::from(1)),
+            "{published}"
+        );
+        let lane = &store.lanes[0];
+        assert_eq!(price_after(lane, 1).await, 250);
+        for id in ["new-0", "new-2999"] {
+            let item = lane.client.get_json(&format!("/v1/items/{id}")).await;
+            assert_eq!(item.expect("the item exists")["tax"], "jam");
+        }
     });
 }

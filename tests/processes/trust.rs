@@ -31,6 +31,24 @@ fn is_stored(dir: &Path, needle: &str) -> bool {
     grep.expect("grep runs").success()
 }
 
+/// Searches head office's journals, which [`is_stored`] cannot do because they are compressed.
+fn is_in_journals_at_hq(store: &Store, needle: &str) -> bool {
+    let hq = hq::OfflineHq::open(&store.hq_dir()).unwrap();
+    let summary = hq.stores().unwrap().remove(0);
+    let mut bytes = Vec::new();
+    for lane in summary.lanes {
+        let mut next = Some(1);
+        while let Some(from) = next {
+            let page = hq
+                .lane_entries(summary.store, lane.lane, from, hq::PAGE_ENTRIES_MAX)
+                .unwrap();
+            bytes.extend(page.entries.into_iter().flat_map(|entry| entry.bytes));
+            next = page.next;
+        }
+    }
+    String::from_utf8_lossy(&bytes).contains(needle)
+}
+
 fn export_journal(lane: &Lane) -> String {
     String::from_utf8_lossy(&run_lanemesh(&["export", path_str(&lane.dir)]).stdout).into_owned()
 }
@@ -147,6 +165,7 @@ fn card_data_is_never_stored_and_files_are_private() {
         store.wait_uploaded().await;
         assert!(!export_journal(lane).contains(&number));
         assert!(!is_stored(store.dir.path(), &number));
+        assert!(!is_in_journals_at_hq(&store, &number));
 
         store.lanes[0].stop();
         let dir = store.lane_dir(1);
@@ -219,8 +238,9 @@ fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
             );
         }
         assert!(!journal.contains("argon2") && !journal.contains(&customer.name));
-        assert!(is_stored(&store.hq_dir(), "item X1 price"));
+        assert!(is_in_journals_at_hq(&store, "item X1 price"));
         assert!(!is_stored(store.dir.path(), token));
+        assert!(!is_in_journals_at_hq(&store, token));
         store.assert_verified();
     });
 }

@@ -423,22 +423,14 @@ fn unreplicated_entries_are_noted_and_fail_only_the_head_office_check() {
 #[test]
 fn detects_an_entry_missing_at_head_office() {
     check(
-        |store| {
-            let sql = "DELETE FROM entry WHERE seq = 2 AND lane = \
-                       (SELECT id FROM lane WHERE number = 1)";
-            store.execute_sql(&store.hq_dir().join("hq.db"), sql, []);
-        },
+        |store| store.edit_hq_journal(0, |entries| entries.retain(|entry| entry.seq != 2)),
         &[
             [HQ, "head office", "Entry 2 of lane 1 (11111111) is missing"],
             [HQ_TOTALS, "head office", "lane 1 (11111111), 2026-11-27"],
         ],
     );
     check(
-        |store| {
-            let sql = "DELETE FROM entry WHERE seq = 4 AND lane = \
-                       (SELECT id FROM lane WHERE number = 1)";
-            store.execute_sql(&store.hq_dir().join("hq.db"), sql, []);
-        },
+        |store| store.edit_hq_journal(0, |entries| entries.retain(|entry| entry.seq != 4)),
         &[
             [HQ, "head office", "Entry 4 of lane 1 (11111111) is missing"],
             [HQ_TOTALS, "head office", "lane 1 (11111111), 2026-11-27"],
@@ -453,13 +445,7 @@ fn detects_an_entry_missing_at_head_office() {
 #[test]
 fn detects_a_different_entry_at_head_office() {
     check(
-        |store| {
-            let other = store.forked_last_entry(0);
-            let sql = "UPDATE entry SET bytes = ?1, hash = ?2 WHERE seq = 4 AND lane = \
-                       (SELECT id FROM lane WHERE number = 1)";
-            let values = (&other.bytes[..], &other.hash().0[..]);
-            store.execute_sql(&store.hq_dir().join("hq.db"), sql, values);
-        },
+        |store| store.edit_hq_journal(0, |entries| entries[3] = store.forked_last_entry(0)),
         &[
             [
                 REPLICAS_MATCH,
@@ -475,12 +461,7 @@ fn detects_a_different_entry_at_head_office() {
         ],
     );
     check(
-        |store| {
-            let sql = "UPDATE entry SET bytes = ?1 WHERE seq = 2 AND lane = \
-                       (SELECT id FROM lane WHERE number = 1)";
-            let values = [flip_byte(&store.entries_of(0)[1].bytes)];
-            store.execute_sql(&store.hq_dir().join("hq.db"), sql, values);
-        },
+        |store| store.edit_hq_journal(0, |held| held[1].bytes = flip_byte(&held[1].bytes)),
         &[
             [
                 REPLICAS_MATCH,
@@ -492,12 +473,11 @@ fn detects_a_different_entry_at_head_office() {
                 "head office",
                 "Entry 3 of lane 1 (11111111) does not link to",
             ],
-            [
-                HQ,
-                "head office",
-                "Entry 2 of lane 1 (11111111) was changed after",
-            ],
         ],
+    );
+    check(
+        |store| store.replace_hq_segment(0, b"\x43bad"),
+        &[[HQ, "head office", "is damaged"]],
     );
 }
 
@@ -657,10 +637,7 @@ struct RunningHq {
 impl RunningHq {
     fn start(store: &StoreFixture) -> RunningHq {
         let runtime = tokio::runtime::Runtime::new().unwrap();
-        let config = hq_http::HqConfig {
-            dir: store.hq_dir(),
-            listen: ([127, 0, 0, 1], 0).into(),
-        };
+        let config = hq_http::HqConfig::new(store.hq_dir(), ([127, 0, 0, 1], 0).into());
         let running = runtime.block_on(hq_http::serve(config)).unwrap();
         RunningHq {
             url: format!("http://{}", running.local_addr()),
@@ -670,17 +647,16 @@ impl RunningHq {
     }
 
     fn token_file(store: &StoreFixture) -> String {
-        store.hq_dir().join(hq::TOKEN_FILE).display().to_string()
+        store
+            .hq_dir()
+            .join(hq_http::ADMIN_TOKEN_FILE)
+            .display()
+            .to_string()
     }
 
-    fn upload(&self, batch: &wire::HqBatch) {
-        let url = format!("{}/v1/stores/{}/batches", self.url, batch.store);
-        let request = reqwest::Client::new()
-            .post(url)
-            .bearer_auth(self.running.token())
-            .body(wire::encode(batch).unwrap());
-        let response = self.runtime.block_on(request.send()).unwrap();
-        assert!(response.status().is_success());
+    fn upload(&self, batch: wire::HqBatch) {
+        let stored = self.runtime.block_on(self.running.hq().ingest(batch, 0));
+        stored.unwrap();
     }
 }
 
@@ -698,14 +674,12 @@ fn verifies_head_office_over_http() {
     assert_eq!(unknown.code, 1);
     let error = unknown.json["error"].as_str().unwrap();
     assert!(error.contains("--hq-token-file"), "{error}");
-    // A token in a lane's data directory also works.
-    fs::copy(&token_file, store.dir(1).join(hq::TOKEN_FILE)).unwrap();
-    verify(&store.dirs(), &["--hq", &hq.url]).assert_ok();
-
-    fs::write(store.dir(1).join(hq::TOKEN_FILE), "x".repeat(64)).unwrap();
-    verify(&store.dirs(), &["--hq", &hq.url]).assert_found(&[[HQ, "", "401 Unauthorized"]]);
+    let wrong = store.root().join("wrong-token").display().to_string();
+    fs::write(&wrong, "x".repeat(64)).unwrap();
+    let refused = verify(&store.dirs(), &["--hq", &hq.url, "--hq-token-file", &wrong]);
+    refused.assert_found(&[[HQ, "", "token"]]);
     hq.runtime.block_on(hq.running.shutdown());
-    verify(&store.dirs(), &known).assert_found(&[[HQ, "", "it does not respond"]]);
+    verify(&store.dirs(), &known).assert_found(&[[HQ, "", "did not respond"]]);
 }
 
 #[test]
@@ -724,7 +698,7 @@ fn waits_for_a_running_store_to_finish_uploading() {
     );
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let verifying = command.spawn().unwrap();
-    hq.upload(&store.hq_batch(store.entries.len()));
+    hq.upload(store.hq_batch(store.entries.len()));
     let result = parse_result(&verifying.wait_with_output().unwrap());
     result.assert_ok();
     assert_eq!(result.counts()[HQ], store.entries.len() as u64);

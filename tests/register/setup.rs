@@ -195,3 +195,26 @@ fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
         .wait_for("Kasse 2 has joined")
         .screenshot("register-joined");
 }
+
+#[test]
+fn a_manager_enrolls_the_store_after_a_wrong_code() {
+    let mut store = TestStore::start(1);
+    block_on(store.processes.start_hq());
+    let code = store.processes.enrollment_code();
+    let mut window = store.window(1);
+    window
+        .sign_in(Role::Manager)
+        .tap("More")
+        .tap("Manager")
+        .tap("Head office");
+    // The code lacks its last characters.
+    window.type_text(&code[..code.len() - 4]).tap("Connect");
+    window
+        .wait_for("This is not an enrollment code")
+        .skip(Duration::from_secs(1));
+    window.type_text(&code).tap("Connect");
+    window
+        .wait_for("The store is connected")
+        .wait_for("up to date")
+        .screenshot("store-enrolled");
+}

@@ -34,7 +34,7 @@ use applied::StateSummary;
 use audit::{Audit, STATE_REMEDY};
 use findings::AuditCheck;
 pub use findings::Findings;
-use head_office::HeadOffice;
+use head_office::HqReader;
 use lane_dirs::LaneDataDir;
 use union::StoreActivity;
 
@@ -43,10 +43,10 @@ pub struct VerifyArgs {
     /// The data directories of the store's lanes. The lanes may be running.
     #[arg(required = true)]
     pub dirs: Vec<PathBuf>,
-    /// Head office's data directory or URL.
+    /// Head office's data directory, or its URL as in the file `address` in that directory.
     #[arg(long)]
     pub hq: Option<String>,
-    /// The file containing head office's token, if --hq is a URL.
+    /// The file containing an operator's token with the scopes read and journals, if --hq is a URL.
     #[arg(long)]
     pub hq_token_file: Option<PathBuf>,
 }
@@ -54,7 +54,7 @@ pub struct VerifyArgs {
 pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
     let token_file = args.hq_token_file.as_deref();
     let hq = args.hq.as_deref();
-    let hq = hq.map(|place| HeadOffice::new(place, token_file, &args.dirs));
+    let hq = hq.map(|place| HqReader::new(place, token_file));
     let hq = hq.transpose()?;
     let mut findings = Findings::default();
     let (store, identities) = lane_dirs::select_store(&args.dirs, &mut findings);
@@ -92,8 +92,8 @@ pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
 /// problem.
 fn try_head_office(
     audit: &mut Audit,
-    hq: &HeadOffice,
-    run_check: impl FnOnce(&mut Audit, &HeadOffice) -> anyhow::Result<()>,
+    hq: &HqReader,
+    run_check: impl FnOnce(&mut Audit, &HqReader) -> anyhow::Result<()>,
 ) -> bool {
     let result = run_check(audit, hq);
     if let Err(error) = &result {

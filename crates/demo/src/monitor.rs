@@ -6,8 +6,6 @@ use std::time::Duration;
 use api::LaneStatus;
 use lane_http::LaneClient;
 use money::{Currency, Money};
-use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use super::board::{Board, HqRow, LaneRow, LaneState, format_amount};
@@ -21,11 +19,7 @@ const RATE_WINDOW: Duration = Duration::from_secs(60);
 
 /// A client for head office's API.
 #[derive(Clone)]
-pub struct HqClient {
-    http: reqwest::Client,
-    url: String,
-    token: String,
-}
+pub struct HqClient(hq_http::OperatorClient);
 
 /// Sales totals reported by head office or a lane.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -66,32 +60,17 @@ impl DemoTotals {
 impl HqClient {
     /// Creates a client for the demo's head office, which must have been started at least once. The
     /// client bypasses the relay, so it also works while the internet is cut.
-    pub fn new(demo_root: &DemoDir, port: u16) -> anyhow::Result<HqClient> {
-        let token = std::fs::read_to_string(demo_root.hq_dir().join(hq::TOKEN_FILE))?;
-        Ok(HqClient {
-            http: reqwest::Client::builder().no_proxy().build()?,
-            url: format!("http://127.0.0.1:{port}"),
-            token: token.trim().to_owned(),
-        })
-    }
-
-    async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
-        let request = self.http.get(format!("{}{path}", self.url));
-        let response = request.bearer_auth(&self.token).send().await?;
-        Ok(response.error_for_status()?.json().await?)
+    pub fn new(demo_root: &DemoDir) -> anyhow::Result<HqClient> {
+        Ok(HqClient(hq_http::OperatorClient::local(
+            &demo_root.hq_dir(),
+        )?))
     }
 
     pub async fn fetch_totals(&self) -> anyhow::Result<DemoTotals> {
-        #[derive(Deserialize)]
-        struct Totals {
-            totals: Vec<hq::TotalRow>,
-        }
-        let totals: Totals = self.get("/v1/totals").await?;
         let mut counted = DemoTotals::default();
-        totals
-            .totals
-            .iter()
-            .for_each(|row| counted.add_day_total(&row.total));
+        for row in self.0.list::<hq::TotalRow>("/v1/totals").await? {
+            counted.add_day_total(&row.total);
+        }
         Ok(counted)
     }
 }

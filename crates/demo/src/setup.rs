@@ -12,6 +12,7 @@ use anyhow::{Context, bail};
 use api::{LaneView, Mode};
 use lane::Identity;
 use lane_http::{Invitation, LaneClient};
+use ledger::StoreEnrollment;
 use providers::SharedDisk;
 use serde_json::Value;
 use storage::FileDisk;
@@ -56,7 +57,7 @@ pub async fn set_up_store(
     fleet.reconnect()?;
     console.show_progress("Starting head office and the lanes …");
     let hq = start_hq(demo_root, fleet).await?;
-    if !demo_root.has_lane(1) {
+    if !demo_root.has_lane(1) || discard_unenrolled_store(demo_root)? {
         create_store(demo_root).await?;
     }
     for member in fleet
@@ -128,7 +129,7 @@ async fn start_hq(demo_root: &mut DemoDir, fleet: &mut Fleet) -> anyhow::Result<
                     fleet.hq.process.last_error()
                 );
             }
-            if let Ok(client) = HqClient::new(demo_root, fleet.hq_port)
+            if let Ok(client) = HqClient::new(demo_root)
                 && client.fetch_totals().await.is_ok()
             {
                 return Ok(client);
@@ -150,10 +151,25 @@ fn update_hq_url(demo_root: &DemoDir) -> anyhow::Result<()> {
     for number in 1..=demo_root.lane_count() {
         let disk: SharedDisk = Arc::new(FileDisk::new(demo_root.lane_dir(number))?);
         let mut identity = Identity::read(&disk)?;
-        identity.hq_url = Some(hq_url(demo_root));
+        identity.hq = Some(StoreEnrollment::after(
+            identity.hq.as_ref(),
+            hq_url(demo_root),
+        ));
         identity.write(&disk)?;
     }
     Ok(())
+}
+
+/// Removes the first lane if setup was interrupted between creating the store and enrolling it. Such a lane has
+/// never started, so it holds no data. Returns whether it was removed.
+fn discard_unenrolled_store(demo_root: &DemoDir) -> anyhow::Result<bool> {
+    let dir = demo_root.lane_dir(1);
+    let identity = Identity::parse(std::fs::read(dir.join(lane::LANE_FILE))?)?;
+    let is_unenrolled = identity.founding && identity.hq.is_none();
+    if is_unenrolled {
+        std::fs::remove_dir_all(dir)?;
+    }
+    Ok(is_unenrolled)
 }
 
 fn store_name() -> String {
@@ -161,13 +177,26 @@ fn store_name() -> String {
     settings.unwrap_or_default().store_name
 }
 
-/// Runs `lanemesh store create`.
+/// Runs `lanemesh hq enroll` and `lanemesh store create`.
 async fn create_store(demo_root: &DemoDir) -> anyhow::Result<()> {
+    let mut enroll = tokio::process::Command::from(self_command()?);
+    enroll
+        .args(["hq", "enroll", "--name", &store_name()])
+        .args(["--url", &hq_url(demo_root), "--dir"])
+        .arg(demo_root.hq_dir());
+    let issued = enroll
+        .stdin(Stdio::null())
+        .kill_on_drop(true)
+        .output()
+        .await?;
+    if !issued.status.success() {
+        let reason = String::from_utf8_lossy(&issued.stderr);
+        bail!("head office issued no enrollment code: {}", reason.trim());
+    }
     let mut command = tokio::process::Command::from(self_command()?);
     command
         .args(["store", "create", "--json", "--name", &store_name()])
-        .args(["--hq", &hq_url(demo_root), "--hq-token-file"])
-        .arg(demo_root.hq_dir().join(hq::TOKEN_FILE))
+        .args(["--hq-code", String::from_utf8_lossy(&issued.stdout).trim()])
         .arg(demo_root.lane_dir(1));
     match run_json_command(command).await? {
         Ok(()) => Ok(()),

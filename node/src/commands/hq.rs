@@ -1,18 +1,25 @@
-//! `lanemesh hq`: runs head office until it is stopped, or publishes data through a running one.
+//! `lanemesh hq`: runs head office until it is stopped, or manages a running one.
 
-mod preview;
+mod access;
+mod alerts;
+mod connection;
+mod copy;
+mod enroll;
+mod health;
+mod publications;
 mod publish;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use hq_http::{HqConfig, serve};
+use hq_http::{HqConfig, TlsMode, serve};
 use serde_json::json;
 
 use crate::production::{log_to_files, restart_on_panic};
 use crate::report::Report;
-use publish::{HeadOfficeArgs, PublishArgs};
+pub use connection::HqConnection;
+use publish::PublishArgs;
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
@@ -25,6 +32,29 @@ pub struct HqArgs {
     /// The address and port to listen on.
     #[arg(long, default_value = "127.0.0.1:7800")]
     pub listen: SocketAddr,
+    /// The URL of a PostgreSQL database to use instead of SQLite. The password can be in PGPASSWORD.
+    #[arg(long, value_name = "URL")]
+    pub database: Option<String>,
+    /// The URL at which stores reach head office. Enrollment codes contain it [default: the listening address].
+    #[arg(long, value_name = "URL")]
+    pub public_url: Option<String>,
+    /// Use TLS even on a loopback address. On any other address, head office always uses TLS.
+    #[arg(long)]
+    pub tls: bool,
+    /// The PEM file of a certificate chain to present instead of head office's own certificate.
+    #[arg(long, value_name = "FILE", requires = "tls_key")]
+    pub tls_cert: Option<PathBuf>,
+    /// The PEM file of the certificate's private key.
+    #[arg(long, value_name = "FILE", requires = "tls_cert")]
+    pub tls_key: Option<PathBuf>,
+    /// The maximum number of open connections. It is lowered if the open-file limit requires that.
+    #[arg(
+        long,
+        value_name = "COUNT",
+        default_value_t = HqConfig::CONNECTIONS_MAX_DEFAULT,
+        value_parser = clap::builder::RangedU64ValueParser::<usize>::new().range(16..=1_000_000),
+    )]
+    pub max_connections: usize,
     /// Exit when stdin is closed. Use this when running head office as a child process.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,
@@ -32,18 +62,86 @@ pub struct HqArgs {
 
 #[derive(Debug, Subcommand)]
 pub enum HqCommand {
+    /// Show which stores are reporting, and the health of their lanes.
+    Status(health::HqStatusArgs),
+    /// Show whether head office has everything that each store did on a day.
+    Days(health::HqDaysArgs),
+    /// List alerts, and manage where they are sent.
+    Alerts(Box<alerts::HqAlertsArgs>),
+    /// Print a one-time code with which a store enrolls.
+    Enroll(enroll::HqEnrollArgs),
+    /// List the keys of a store's lanes.
+    Keys(enroll::HqKeysArgs),
+    /// Permanently revoke a lane's key, or a whole store.
+    Revoke(enroll::HqRevokeArgs),
     /// Publish items, prices, people, taxes, promotions or settings to the stores.
-    Publish(PublishArgs),
+    Publish(Box<PublishArgs>),
     /// List publications and each store's progress in applying them.
-    Publications(HeadOfficeArgs),
+    Publications(HqConnection),
+    /// Withdraw a publication, so that the stores return to the previous values.
+    Withdraw(publications::HqWithdrawArgs),
+    /// Move a store to a region.
+    Region(publications::HqRegionArgs),
+    /// Add, list and remove the accounts of operators.
+    #[command(subcommand)]
+    User(access::HqUserCommand),
+    /// Create, list and revoke tokens for programs.
+    #[command(subcommand)]
+    Token(access::HqTokenCommand),
+    /// Sign in to head office, so that later commands need no address or token.
+    Login(access::HqLoginArgs),
+    /// End the session that `login` started.
+    Logout,
+    /// Show who changed what at head office.
+    Audit(access::HqAuditArgs),
+    /// Copy the database to a new directory, while head office keeps running.
+    Backup(copy::HqBackupArgs),
+    /// Copy a backup to a new data directory or an empty PostgreSQL database.
+    Restore(copy::HqBackupArgs),
+    /// Move the database from SQLite to PostgreSQL. If it is interrupted, run it again to resume.
+    Move(copy::HqMoveArgs),
+    /// Print the SQL that distributes the tables across a Citus cluster.
+    Citus,
 }
 
 pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
     match (&args.command, &args.dir) {
+        (Some(HqCommand::Status(args)), _) => health::status(args),
+        (Some(HqCommand::Days(args)), _) => health::days(args),
+        (Some(HqCommand::Alerts(args)), _) => alerts::run(args),
+        (Some(HqCommand::Enroll(args)), _) => enroll::enroll(args),
+        (Some(HqCommand::Keys(args)), _) => enroll::keys(args),
+        (Some(HqCommand::Revoke(args)), _) => enroll::revoke(args),
         (Some(HqCommand::Publish(args)), _) => publish::publish(args),
-        (Some(HqCommand::Publications(office)), _) => publish::publications(office),
+        (Some(HqCommand::Publications(office)), _) => publications::list(office),
+        (Some(HqCommand::Withdraw(args)), _) => publications::withdraw(args),
+        (Some(HqCommand::Region(args)), _) => publications::region(args),
+        (Some(HqCommand::User(command)), _) => access::user(command),
+        (Some(HqCommand::Token(command)), _) => access::token(command),
+        (Some(HqCommand::Login(args)), _) => access::login(args),
+        (Some(HqCommand::Logout), _) => access::logout(),
+        (Some(HqCommand::Audit(args)), _) => access::audit(args),
+        (Some(HqCommand::Backup(args)), _) => copy::backup(args),
+        (Some(HqCommand::Restore(args)), _) => copy::restore(args),
+        (Some(HqCommand::Move(args)), _) => copy::move_to_postgres(args),
+        (Some(HqCommand::Citus), _) => Ok(copy::citus()),
         (None, Some(dir)) => serve_until_stopped(args, dir, json),
         (None, None) => anyhow::bail!("specify the data directory for head office"),
+    }
+}
+
+fn config(args: &HqArgs, dir: &Path) -> HqConfig {
+    let tls = match args.tls_cert.clone().zip(args.tls_key.clone()) {
+        Some((certificate, key)) => TlsMode::Files { certificate, key },
+        None if args.tls => TlsMode::Pinned,
+        None => TlsMode::Auto,
+    };
+    HqConfig {
+        database: args.database.clone(),
+        tls,
+        public_url: args.public_url.clone(),
+        connections_max: args.max_connections,
+        ..HqConfig::new(dir, args.listen)
     }
 }
 
@@ -54,19 +152,15 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
     restart_on_panic();
     let _log = log_to_files(dir, "hq");
     super::runtime()?.block_on(async {
-        let running = serve(HqConfig {
-            dir: dir.to_owned(),
-            listen: args.listen,
-        })
-        .await?;
-        let url = format!("http://{}", running.local_addr());
+        let running = serve(config(args, dir)).await?;
+        let url = running.url();
         if json {
             eprintln!("{}", json!({ "running": true, "url": url }));
         } else {
             eprintln!(
-                "Head office is running on {url}. Its token for stores is in {}. Press \
-                 Ctrl-C to stop.",
-                dir.join(::hq::TOKEN_FILE).display(),
+                "Head office is running on {url}. To add a store, run `lanemesh hq enroll --dir {} \
+                 --name NAME`. Press Ctrl-C to stop.",
+                dir.display(),
             );
         }
         if let Some(note) = running.quarantined() {

@@ -14,7 +14,7 @@ use crate::report::{Exit, Report};
 /// The maximum number of problems in the text output. `--json` lists all of them.
 const PROBLEMS_SHOWN_MAX: usize = 20;
 /// The number of changed records at which an interactive user is asked to confirm.
-const CONFIRM_THRESHOLD: u64 = 100;
+pub const CONFIRM_THRESHOLD: u64 = 100;
 /// The setting whose value may be a file name.
 const LOGO_SETTING: &str = "receipt_logo";
 
@@ -102,7 +102,7 @@ fn parse_summary(report: &Value) -> ImportSummary {
 }
 
 /// Asks the user to confirm if the import would change many records or clear any field.
-pub fn confirm_large_import(file: &Path, preview: &Value) -> anyhow::Result<()> {
+fn confirm_large_import(file: &Path, preview: &Value) -> anyhow::Result<()> {
     let summary = parse_summary(preview);
     if summary.changed >= CONFIRM_THRESHOLD || !summary.cleared.is_empty() {
         eprint!(

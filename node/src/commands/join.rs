@@ -12,9 +12,7 @@ use serde_json::json;
 use storage::FileDisk;
 use wire::LaneContact;
 
-use crate::production::{
-    BINDING_FILE, DirCheck, LaneEnvironment, NetworkOptions, parse_peer, save_hq_token,
-};
+use crate::production::{BINDING_FILE, DirCheck, LaneEnvironment, NetworkOptions, parse_peer};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
@@ -84,11 +82,7 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
     })
     .await;
     site.mesh.shutdown().await;
-    let joined = joined?;
-    if let Some(token) = &joined.hq_token {
-        save_hq_token(&site.providers.disk, token)?;
-    }
-    Ok(joined.identity)
+    Ok(joined?)
 }
 
 /// Prepares the data directory for a new lane.

@@ -3,6 +3,7 @@
 pub mod access;
 pub mod demo;
 pub mod employee;
+pub mod enroll;
 pub mod exceptions;
 pub mod export;
 pub mod gift_cards;

@@ -25,7 +25,7 @@ pub fn run(dir: &Path) -> anyhow::Result<Report> {
 
 fn describe_head_office(hq: &api::HqStatus) -> String {
     if !hq.configured {
-        return "not set up".to_owned();
+        return "not set up: connect it with `lanemesh enroll`".to_owned();
     }
     let mut text = match (hq.lag_entries, &hq.problem) {
         (0, None) => "is up to date".to_owned(),
@@ -39,6 +39,13 @@ fn describe_head_office(hq: &api::HqStatus) -> String {
             .iter()
             .map(|lane| format!(" · {lane} is syncing")),
     );
+    text.extend(hq.address.iter().map(|url| format!(" · {url}")));
+    if hq.quarantined_entries > 0 {
+        text.push_str(&format!(
+            "\nentries quarantined at head office: {}; ask head office to review them",
+            hq.quarantined_entries
+        ));
+    }
     for lane in &hq.forked_lanes {
         text.push_str(&format!(
             "\nthe journal of {lane} forked; head office keeps the other branch as evidence"

@@ -5,13 +5,16 @@ use std::sync::Arc;
 
 use anyhow::{Context, bail};
 use clap::Subcommand;
-use lane::{Identity, LANE_FILE};
+use hq_http::EnrollmentCode;
+use lane::{EnrollAttempt, HqConnector, Identity, LANE_FILE};
+use ledger::StoreEnrollment;
 use model::{LaneId, StoreId};
 use providers::{Random, SharedDisk};
 use serde_json::json;
 use storage::FileDisk;
+use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile};
 
-use crate::production::{SystemRandom, save_hq_token};
+use crate::production::{HttpHqConnector, SystemRandom, open_key};
 use crate::report::Report;
 
 /// The Raft node id of the lane that creates a store.
@@ -29,12 +32,9 @@ pub enum StoreCommand {
         /// The first lane's name.
         #[arg(long, default_value = "Lane 1")]
         lane_name: String,
-        /// The URL of head office, such as `http://hq.example:7800`.
-        #[arg(long, requires = "hq_token_file")]
-        hq: Option<String>,
-        /// The file that contains head office's token, as written by `lanemesh hq`.
-        #[arg(long)]
-        hq_token_file: Option<PathBuf>,
+        /// Enroll the store with head office, using a code from `lanemesh hq enroll`.
+        #[arg(long, value_name = "CODE")]
+        hq_code: Option<String>,
     },
 }
 
@@ -43,22 +43,32 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
         dir,
         name,
         lane_name,
-        hq,
-        hq_token_file,
+        hq_code,
     } = command;
-    let token =
-        match hq_token_file {
-            Some(file) => Some(std::fs::read_to_string(&file).with_context(|| {
-                format!("cannot read head office's token from {}", file.display())
-            })?),
-            None => None,
-        };
-    let identity = create(&dir, name, lane_name, hq, token)?;
+    if let Some(code) = &hq_code {
+        let parsed = code.trim().parse::<EnrollmentCode>();
+        parsed.context("no store was created")?;
+    }
+    let mut identity = create(&dir, name, lane_name)?;
+    if let Some(code) = &hq_code {
+        // Keep the store after a failure. Head office may have accepted the code, and then only this store
+        // can use it again.
+        enroll(&dir, &mut identity, code).with_context(|| {
+            let dir = dir.display();
+            format!(
+                "the store was created but is not enrolled. Start it with `lanemesh lane {dir}`, then \
+                 run `lanemesh enroll {dir} CODE`"
+            )
+        })?;
+    }
+    let enrolled = identity.hq.as_ref().map(StoreEnrollment::url);
+    let note = enrolled.map(|url| format!("\nIt is enrolled with head office at {url}"));
     let text = format!(
-        "Created the store '{}' ({}). Its first lane is in {}.\nStart it with: lanemesh lane {}",
+        "Created the store '{}' ({}). Its first lane is in {}.{}\nStart it with: lanemesh lane {}",
         identity.store_name,
         identity.store.short(),
         dir.display(),
+        note.unwrap_or_default(),
         dir.display(),
     );
     let json = json!({
@@ -66,18 +76,13 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
         "store": identity.store,
         "store_name": identity.store_name,
         "lane": identity.lane,
+        "hq": enrolled,
     });
     Ok(Report::success(text, json))
 }
 
 /// Creates a store and its first lane.
-pub fn create(
-    dir: &Path,
-    name: String,
-    lane_name: String,
-    hq_url: Option<String>,
-    hq_token: Option<String>,
-) -> anyhow::Result<Identity> {
+pub fn create(dir: &Path, name: String, lane_name: String) -> anyhow::Result<Identity> {
     super::reject_card_data(&name)?;
     super::reject_card_data(&lane_name)?;
     let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
@@ -87,9 +92,6 @@ pub fn create(
             dir.display()
         );
     }
-    if let Some(token) = hq_token {
-        save_hq_token(&disk, token.trim())?;
-    }
     let identity = Identity {
         format: 1,
         store: StoreId(SystemRandom.next_id()),
@@ -98,9 +100,37 @@ pub fn create(
         lane_name,
         number: 1,
         node: FOUNDER_NODE,
-        hq_url,
+        hq: None,
         founding: true,
     };
     identity.write(&disk)?;
     Ok(identity)
+}
+
+/// Enrolls a store that has never started. It has no settings yet, so head office learns its currency and
+/// time zone later.
+fn enroll(dir: &Path, identity: &mut Identity, code: &str) -> anyhow::Result<()> {
+    let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
+    let key = open_key(&disk)?;
+    let founder = HqLaneKey {
+        lane: identity.lane,
+        peer: key.peer_id().0,
+    };
+    let attempt = EnrollAttempt {
+        code: code.trim(),
+        current: None,
+        profile: HqStoreProfile {
+            store: identity.store,
+            currency: String::new(),
+            time_zone: String::new(),
+            lanes: HqLaneKeys {
+                active: vec![founder],
+                retired: Vec::new(),
+            },
+        },
+        has_remote_lanes: false,
+    };
+    let address = super::runtime()?.block_on(HttpHqConnector(key).enroll(attempt))?;
+    identity.hq = Some(StoreEnrollment::after(None, address));
+    Ok(identity.write(&disk)?)
 }

@@ -6,6 +6,7 @@
 mod device_manager;
 mod dir_binding;
 mod discovery;
+mod head_office;
 mod logs;
 mod mail;
 mod printer;
@@ -26,7 +27,6 @@ use clap::Args;
 use devices::printer::PrinterAddress;
 use devices::scale::ScaleAddress;
 use futures::future::BoxFuture;
-use hq_http::HttpHqLink;
 use lane::{Identity, Lane, LaneDeps, LaneError, LogLimits, Signer};
 use lane_http::pins;
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig, MeshError};
@@ -34,7 +34,6 @@ use providers::{
     Clock, Discovery, DiskError, PeerId, Providers, Random, SharedDisk, SharedNetwork,
 };
 use storage::FileDisk;
-use sync::{HqLink, HqLinkError};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
@@ -42,6 +41,7 @@ use tokio::task::AbortHandle;
 pub use device_manager::DeviceManager;
 pub use dir_binding::{BINDING_FILE, DirBindingError, DirCheck, MovedArg};
 pub use discovery::CombinedDiscovery;
+pub use head_office::HttpHqConnector;
 pub use logs::to_files as log_to_files;
 pub use printer::EscposPrinter;
 pub use restart::{PANIC_EXIT_CODE, RestartBackoff, restart_on_panic, restart_process};
@@ -54,7 +54,6 @@ pub use user_files::find_user_files;
 pub const RELEASE_VERSION: &str = env!("CARGO_PKG_VERSION");
 
 const KEY_FILE: &str = "lane.key";
-const HQ_TOKEN_FILE: &str = "hq-token";
 /// The file that stores the last port used, so that a lane keeps its address across restarts.
 const PORT_FILE: &str = "port";
 
@@ -143,8 +142,6 @@ pub enum StartError {
     Mesh(#[from] MeshError),
     #[error(transparent)]
     Lane(#[from] LaneError),
-    #[error(transparent)]
-    Hq(#[from] HqLinkError),
     #[error("'{0}' is not a lane's address: write it as `lanemesh invite` prints it")]
     NotAnAddress(String),
     #[error(
@@ -173,14 +170,7 @@ impl LaneEnvironment {
     ) -> Result<LaneEnvironment, StartError> {
         let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
         let random = Arc::new(SystemRandom);
-        let key = match disk.read(KEY_FILE)? {
-            Some(bytes) => LaneKey::from_bytes(&bytes)?,
-            None => {
-                let key = LaneKey::generate(random.as_ref());
-                disk.write(KEY_FILE, &key.to_bytes())?;
-                key
-            }
-        };
+        let key = open_key(&disk)?;
         dir_binding::check(dir, &disk, dir_check)?;
         let peer = key.peer_id();
         let mesh = start_mesh(&key, &disk, options).await?;
@@ -206,6 +196,16 @@ impl LaneEnvironment {
             discovery,
         })
     }
+}
+
+/// Reads the lane's key, creating it if necessary.
+pub fn open_key(disk: &SharedDisk) -> Result<LaneKey, StartError> {
+    if let Some(bytes) = disk.read(KEY_FILE)? {
+        return Ok(LaneKey::from_bytes(&bytes)?);
+    }
+    let key = LaneKey::generate(&SystemRandom);
+    disk.write(KEY_FILE, &key.to_bytes())?;
+    Ok(key)
 }
 
 /// Keeps the mesh unplugged for as long as `file` exists.
@@ -326,12 +326,7 @@ async fn start_lane_with(
     signer: Option<Arc<dyn Signer>>,
 ) -> Result<RunningLane, StartError> {
     let disk = env.providers.disk.clone();
-    let hq_token = read_hq_token(&disk)?;
     let identity = Identity::read(&disk).map_err(LaneError::from)?;
-    let hq: Option<Arc<dyn HqLink>> = match (&identity.hq_url, &hq_token) {
-        (Some(url), Some(token)) => Some(Arc::new(HttpHqLink::new(url, token)?)),
-        _ => None,
-    };
     let port = options.api_port.unwrap_or(0);
     let api_port = |error: std::io::Error| StartError::ApiPort {
         port,
@@ -344,8 +339,7 @@ async fn start_lane_with(
     let lane = Lane::start(LaneDeps {
         providers: env.providers,
         discovery: env.discovery as Arc<dyn Discovery>,
-        hq,
-        hq_token,
+        hq: Arc::new(HttpHqConnector(open_key(&disk)?)),
         pin_check: Arc::new(pins::verify_pin),
         pin_hash: Arc::new(|pin, random| pins::hash(&pin.0, random)),
         release: RELEASE_VERSION.to_owned(),
@@ -414,13 +408,4 @@ fn api_token(disk: &SharedDisk) -> Result<String, DiskError> {
     let token = hex::encode([SystemRandom.next_id(), SystemRandom.next_id()].concat());
     disk.write(TOKEN_FILE, token.as_bytes())?;
     Ok(token)
-}
-
-fn read_hq_token(disk: &SharedDisk) -> Result<Option<String>, DiskError> {
-    let bytes = disk.read(HQ_TOKEN_FILE)?;
-    Ok(bytes.and_then(|bytes| Some(String::from_utf8(bytes).ok()?.trim().to_owned())))
-}
-
-pub fn save_hq_token(disk: &SharedDisk, token: &str) -> Result<(), DiskError> {
-    disk.write(HQ_TOKEN_FILE, token.as_bytes())
 }

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use catalog::{BookVersion, DepartmentId, EmployeeId, Item, ItemId, Record, TaxId};
 use futures::executor::block_on;
-use hq::{HqStore, SqliteStore};
+use hq::HeadOffice;
+use hq::sql::{Cbor, SqlValue, ToSqlValue};
 use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
 use model::{
     CartId, Event, Line, LineData, LineTax, LocalTime, Receipt, SaleEvent, Tender, Totals,
@@ -398,11 +399,42 @@ impl StoreFixture {
     }
 
     pub fn send_batch(&self, batch: HqBatch) {
-        let opened = SqliteStore::open(self.lock_disk(&self.hq_dir())).unwrap();
-        block_on(opened.store.ingest(batch, 0)).unwrap();
-        drop(opened.store);
+        let opened = HeadOffice::open(self.lock_disk(&self.hq_dir())).unwrap();
+        if block_on(opened.hq.stores()).unwrap().is_empty() {
+            let profile = wire::HqStoreProfile {
+                store: batch.store,
+                currency: "USD".to_owned(),
+                time_zone: "UTC".to_owned(),
+                lanes: wire::HqLaneKeys::default(),
+            };
+            block_on(opened.hq.enroll_directly("Corner shop", "", profile, 0)).unwrap();
+        }
+        block_on(opened.hq.ingest(batch, 0)).unwrap();
+        drop(opened.hq);
         block_on(opened.closed.wait());
         self.lock_disk(&self.hq_dir());
+    }
+
+    /// Changes the entries that head office holds of a lane's journal, behind its back.
+    pub fn edit_hq_journal(&self, lane: usize, edit: impl FnOnce(&mut Vec<Entry>)) {
+        let mut entries =
+            Vec::from_iter(self.entries_of(lane).iter().map(|entry| (*entry).clone()));
+        let store = entries[0].store_id().unwrap();
+        edit(&mut entries);
+        let packed = Cbor(PackedEntries::pack(store, &entries).unwrap());
+        let SqlValue::Bytes(packed) = packed.to_sql_value() else {
+            unreachable!("CBOR is stored as bytes");
+        };
+        self.replace_hq_segment(lane, &packed);
+    }
+
+    /// Replaces the contents of the only segment of a lane's journal at head office.
+    pub fn replace_hq_segment(&self, lane: usize, packed: &[u8]) {
+        self.execute_sql(
+            &self.hq_dir().join("hq.db"),
+            "UPDATE segment SET packed = ?2 WHERE lane = ?1",
+            (&self.lane_id(lane).0[..], packed),
+        );
     }
 
     /// Runs SQL directly on a database file, and asserts that it changes exactly one row.

@@ -10,7 +10,7 @@ use ledger::{LaneId, Seq};
 use super::audit::{Audit, HEAD_OFFICE_REMEDY, format_entry_range};
 use super::chain::{Chain, ChainFault};
 use super::findings::AuditCheck;
-use super::head_office::{HeadOffice, HqSnapshot};
+use super::head_office::{HqReader, HqSnapshot};
 use super::tally::{EntryTally, TallyEffect, mismatched_totals};
 
 /// How long to wait for a running store to upload another entry to head office.
@@ -28,7 +28,7 @@ pub enum StoreActivity {
 
 /// Records how many entries head office holds. This runs before the journals are read, so the journals must
 /// hold at least as many.
-pub fn record_heads(audit: &mut Audit, hq: &HeadOffice) -> anyhow::Result<()> {
+pub fn record_heads(audit: &mut Audit, hq: &HqReader) -> anyhow::Result<()> {
     hq.check_file()?;
     for (lane, summary) in hq.read_snapshot(audit.store)?.lanes {
         audit.record_held(hq.name(), lane, summary.entries);
@@ -39,7 +39,7 @@ pub fn record_heads(audit: &mut Audit, hq: &HeadOffice) -> anyhow::Result<()> {
 /// Compares head office with all entries read from the journals.
 pub fn check_head_office(
     audit: &mut Audit,
-    hq: &HeadOffice,
+    hq: &HqReader,
     store: StoreActivity,
 ) -> anyhow::Result<()> {
     let mut hq_check = HeadOfficeCheck {
@@ -56,7 +56,7 @@ pub fn check_head_office(
 
 struct HeadOfficeCheck<'a> {
     audit: &'a mut Audit,
-    hq: &'a HeadOffice,
+    hq: &'a HqReader,
     chains: BTreeMap<LaneId, Chain>,
     tally: EntryTally,
     read: u64,
@@ -134,16 +134,6 @@ impl HeadOfficeCheck<'_> {
         };
         for broken in chain.verify_next(&entry) {
             self.report_chain_fault(lane, &broken);
-        }
-        if held.hash != entry.hash() {
-            let message = format!(
-                "Entry {} of {} was changed after head office received it: its original \
-                 hash was {}. {HEAD_OFFICE_REMEDY}",
-                held.seq,
-                self.audit.lane_name(lane),
-                held.hash,
-            );
-            self.report_problem(AuditCheck::HeadOffice, message);
         }
         let counted = self.tally.add_entry(&entry);
         let is_sale = !matches!(counted, TallyEffect::NoSale);

@@ -45,7 +45,7 @@ pub async fn create_lane(args: &LaneArgs, new: &NewStore) -> Result<RunningLane,
     // An earlier attempt may have created the lane and then failed to start it.
     if has_no_lane(&args.dir) {
         let lane_name = i18n::store::RegisterName { number: 1 }.localize(new.language);
-        store::create(&args.dir, new.name.clone(), lane_name, None, None).map_err(not_saved)?;
+        store::create(&args.dir, new.name.clone(), lane_name).map_err(not_saved)?;
     }
     start(args).await
 }

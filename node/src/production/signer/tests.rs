@@ -161,7 +161,7 @@ async fn sales_continue_while_the_signer_is_down_and_are_signed_later() {
         folder.path().join("lane"),
         folder.path().join("printouts.txt"),
     );
-    store::create(&dir, "Shop".to_owned(), "Lane 1".to_owned(), None, None).expect("a store");
+    store::create(&dir, "Shop".to_owned(), "Lane 1".to_owned()).expect("a store");
     let device = Arc::new(Device {
         key: SoftwareSigner::new(&[7; 32]),
         is_unresponsive: AtomicBool::new(false),

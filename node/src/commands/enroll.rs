@@ -1,0 +1,32 @@
+//! `lanemesh enroll`: connects a running store to head office.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use serde_json::json;
+
+use super::access::{AuthArgs, into_user_error};
+use crate::report::Report;
+
+#[derive(Debug, Args)]
+pub struct EnrollStoreArgs {
+    /// The data directory of any running lane of the store.
+    dir: PathBuf,
+    /// A code from `lanemesh hq enroll`. If the store is enrolled and head office has moved, its new URL.
+    code: String,
+    #[command(flatten)]
+    auth: AuthArgs,
+}
+
+pub fn run(args: &EnrollStoreArgs) -> anyhow::Result<Report> {
+    let url = super::runtime()?.block_on(async {
+        let client = args.auth.authorized_client(&args.dir).await?;
+        client.enroll(&args.code).await.map_err(into_user_error)
+    })?;
+    let text = format!(
+        "The store is enrolled with head office at {url}\nAll lanes start syncing now. Check with: \
+         lanemesh status {}",
+        args.dir.display()
+    );
+    Ok(Report::success(text, json!({ "ok": true, "hq": url })))
+}

@@ -1,0 +1,99 @@
+//! The arguments with which an operator's command reaches head office, and the saved session.
+
+use std::path::PathBuf;
+
+use anyhow::{Context, bail};
+use clap::Args;
+use hq_http::{HqAddress, OperatorClient};
+use providers::Disk;
+use serde::{Deserialize, Serialize};
+use storage::FileDisk;
+
+/// The directory in the user's home directory that holds [`SESSION_FILE`].
+const SESSION_DIR: &str = ".lanemesh-hq";
+const SESSION_FILE: &str = "session.json";
+
+#[derive(Debug, Args)]
+pub struct HqConnection {
+    /// The data directory of a head office on this machine. The command uses its admin token.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["to", "token_file"])]
+    pub dir: Option<PathBuf>,
+    /// The URL of head office. To pin its own certificate, append `#` and the fingerprint from the file
+    /// `address` in its data directory [default: the head office of `lanemesh hq login`].
+    #[arg(long, value_name = "URL")]
+    pub to: Option<HqAddress>,
+    /// A file that contains a token from `lanemesh hq token create`.
+    #[arg(long, value_name = "FILE", requires = "to")]
+    pub token_file: Option<PathBuf>,
+}
+
+impl HqConnection {
+    pub fn client(&self) -> anyhow::Result<OperatorClient> {
+        if let Some(dir) = &self.dir {
+            return Ok(OperatorClient::local(dir)?);
+        }
+        if let (Some(address), Some(file)) = (&self.to, &self.token_file) {
+            let token = std::fs::read_to_string(file)
+                .with_context(|| format!("cannot read the token from {}", file.display()))?;
+            return Ok(OperatorClient::new(address, &token)?);
+        }
+        let session = Session::load()?.context(
+            "specify head office with --dir, or with --to and --token-file, or sign in with \
+             `lanemesh hq login`",
+        )?;
+        let address: HqAddress = session.address.parse()?;
+        // A session's token is never sent to another server.
+        if self.to.as_ref().is_some_and(|to| to.url() != address.url()) {
+            bail!(
+                "you are signed in to {}: sign in to the other head office, or add --token-file",
+                address.url()
+            );
+        }
+        session.client()
+    }
+
+    /// Runs `requests` with a client for head office.
+    pub fn run<T>(
+        &self,
+        requests: impl AsyncFnOnce(&OperatorClient) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        let client = self.client()?;
+        crate::commands::runtime()?.block_on(requests(&client))
+    }
+}
+
+/// The result of `lanemesh hq login`, saved in a file that only its owner can read.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Session {
+    pub(super) address: String,
+    pub(super) token: String,
+}
+
+impl Session {
+    fn dir() -> anyhow::Result<PathBuf> {
+        let home = std::env::home_dir().context("cannot find your home directory: set HOME")?;
+        Ok(home.join(SESSION_DIR))
+    }
+
+    pub(super) fn load() -> anyhow::Result<Option<Session>> {
+        let file = Session::dir()?.join(SESSION_FILE);
+        let unreadable = || format!("cannot read {}: sign in again", file.display());
+        match std::fs::read(&file) {
+            Ok(bytes) => serde_json::from_slice(&bytes).with_context(unreadable),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error).with_context(unreadable),
+        }
+    }
+
+    pub(super) fn save(&self) -> anyhow::Result<()> {
+        Ok(FileDisk::new(Session::dir()?)?.write(SESSION_FILE, &serde_json::to_vec(self)?)?)
+    }
+
+    pub(super) fn remove() -> anyhow::Result<()> {
+        Ok(FileDisk::new(Session::dir()?)?.remove(SESSION_FILE)?)
+    }
+
+    pub(super) fn client(&self) -> anyhow::Result<OperatorClient> {
+        Ok(OperatorClient::new(&self.address.parse()?, &self.token)?)
+    }
+}

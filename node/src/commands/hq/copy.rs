@@ -1,0 +1,149 @@
+//! `lanemesh hq move`, `backup`, `restore` and `citus`. These commands use the database directly.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::Context;
+use clap::Args;
+use hq::sql::SqlConnection;
+use hq::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};
+use hq_postgres::{PostgresAddress, PostgresConnection};
+use providers::SharedDisk;
+use serde_json::json;
+use storage::FileDisk;
+
+use crate::report::Report;
+
+/// The location of head office's database.
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+pub struct HqDatabaseArgs {
+    /// The data directory of a head office that uses SQLite.
+    #[arg(long)]
+    dir: Option<PathBuf>,
+    /// The URL of a PostgreSQL database. The password can be in PGPASSWORD.
+    #[arg(long, value_name = "URL")]
+    database: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub struct HqMoveArgs {
+    /// The data directory of a head office that uses SQLite and is stopped.
+    #[arg(long)]
+    dir: PathBuf,
+    /// The URL of an empty PostgreSQL database. The password can be in PGPASSWORD.
+    #[arg(long, value_name = "URL")]
+    database: String,
+}
+
+#[derive(Debug, Args)]
+pub struct HqBackupArgs {
+    /// The directory of the backup.
+    backup: PathBuf,
+    #[command(flatten)]
+    office: HqDatabaseArgs,
+}
+
+type Connection = Box<dyn SqlConnection>;
+
+impl HqDatabaseArgs {
+    fn open(
+        &self,
+        open_dir: fn(&Path) -> anyhow::Result<Connection>,
+    ) -> anyhow::Result<Connection> {
+        match (&self.dir, &self.database) {
+            (Some(dir), _) => open_dir(dir),
+            (None, Some(url)) => connect(url),
+            (None, None) => anyhow::bail!("pass --dir or --database"),
+        }
+    }
+}
+
+fn connect(url: &str) -> anyhow::Result<Connection> {
+    let address = PostgresAddress::parse(url)?;
+    Ok(Box::new(PostgresConnection::open(&address)?))
+}
+
+fn snapshot(dir: &Path) -> anyhow::Result<Connection> {
+    open_sqlite_snapshot(dir).with_context(|| {
+        let dir = dir.display();
+        format!("{dir} holds no readable head office database, so nothing was copied")
+    })
+}
+
+/// Opens a directory for writing. Fails if head office is running in it.
+fn lock(dir: &Path) -> anyhow::Result<Connection> {
+    let disk = FileDisk::new(dir).map_err(|error| anyhow::anyhow!("cannot {error}"))?;
+    let disk: SharedDisk = Arc::new(disk);
+    Ok(open_sqlite(&disk)?)
+}
+
+/// Copies all rows and calls `finish`. Returns the number of rows and the result of `finish`.
+fn copy<T>(
+    source: Connection,
+    target: Connection,
+    is_move: bool,
+    finish: impl FnOnce(DatabaseCopy<'_>) -> Result<T, hq::HqError>,
+) -> anyhow::Result<(u64, T)> {
+    let attempt =
+        getrandom::u32().map_err(|error| anyhow::anyhow!("no random numbers: {error}"))?;
+    let copy = DatabaseCopy {
+        source: source.as_ref(),
+        target: target.as_ref(),
+        attempt: attempt.into(),
+        is_move,
+    };
+    let rows = copy.copy_rows()?;
+    Ok((rows, finish(copy)?))
+}
+
+fn report(rows: u64, text: String) -> Report {
+    Report::success(text, json!({ "ok": true, "rows": rows }))
+}
+
+pub fn move_to_postgres(args: &HqMoveArgs) -> anyhow::Result<Report> {
+    // Opening the directory for writing would create a database if the path is mistyped.
+    drop(snapshot(&args.dir)?);
+    let (rows, ()) = copy(lock(&args.dir)?, connect(&args.database)?, true, |copy| {
+        copy.finish()
+    })?;
+    let text = format!("Moved {rows} rows. From now on, start head office with --database.");
+    Ok(report(rows, text))
+}
+
+pub fn backup(args: &HqBackupArgs) -> anyhow::Result<Report> {
+    let (rows, ()) = copy(
+        args.office.open(snapshot)?,
+        lock(&args.backup)?,
+        false,
+        |copy| copy.finish(),
+    )?;
+    let text = format!(
+        "Backed up {rows} rows to {}. The backup contains private keys, so keep it secret.",
+        args.backup.display()
+    );
+    Ok(report(rows, text))
+}
+
+pub fn restore(args: &HqBackupArgs) -> anyhow::Result<Report> {
+    let (source, target) = (snapshot(&args.backup)?, args.office.open(lock)?);
+    let now_ms = || u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
+    let (rows, canceled) = copy(source, target, false, |copy| copy.finish_restore(now_ms()))?;
+    let mut text = format!(
+        "Restored {rows} rows. When head office starts, the stores send the entries that it lacks. \
+         Repeat any revocations, publications and withdrawals that were made after the backup."
+    );
+    for number in &canceled {
+        text += &format!(
+            "\nScheduled publication {number} was canceled, because its start time has passed. \
+             Publish it again if it should be in effect."
+        );
+    }
+    let json = json!({ "ok": true, "rows": rows, "canceled_publications": canceled });
+    Ok(Report::success(text, json))
+}
+
+pub fn citus() -> Report {
+    let sql = hq::citus_statements();
+    Report::success(sql.clone(), json!({ "sql": sql }))
+}

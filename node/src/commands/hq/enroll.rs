@@ -1,0 +1,106 @@
+//! `lanemesh hq enroll`, `keys` and `revoke`: decide which stores and lanes head office accepts.
+
+use clap::Args;
+use hq::LaneKeySummary;
+use hq_http::{EnrollmentCode, EnrollmentCodeRequest, IssuedEnrollmentCode, RevocationRequest};
+use ledger::{LaneId, StoreId};
+use serde_json::json;
+
+use super::HqConnection;
+use crate::report::Report;
+
+#[derive(Debug, Args)]
+pub struct HqEnrollArgs {
+    #[command(flatten)]
+    pub office: HqConnection,
+    /// The store's name.
+    #[arg(long, required_unless_present = "store")]
+    pub name: Option<String>,
+    /// The region of a new store.
+    #[arg(long, conflicts_with = "store")]
+    pub region: Option<String>,
+    /// The id of an enrolled store that needs to enroll again. Redeeming the code replaces its keys.
+    #[arg(long, value_name = "ID")]
+    pub store: Option<StoreId>,
+    /// The URL at which the store reaches head office [default: head office's `--public-url`].
+    #[arg(long, value_name = "URL")]
+    pub url: Option<String>,
+    /// Leave out the fingerprint of head office's certificate. Use this if a proxy presents another one.
+    #[arg(long)]
+    pub no_pin: bool,
+}
+
+#[derive(Debug, Args)]
+pub struct HqKeysArgs {
+    #[command(flatten)]
+    pub office: HqConnection,
+    /// The store's id.
+    #[arg(long, value_name = "ID")]
+    pub store: StoreId,
+}
+
+#[derive(Debug, Args)]
+pub struct HqRevokeArgs {
+    #[command(flatten)]
+    pub keys: HqKeysArgs,
+    /// The id of the lane whose key to revoke, as listed by `lanemesh hq keys`.
+    #[arg(long, value_name = "ID", required_unless_present = "all_lanes")]
+    pub lane: Option<LaneId>,
+    /// Revoke the store and the keys of all its lanes.
+    #[arg(long, conflicts_with = "lane")]
+    pub all_lanes: bool,
+}
+
+/// Prints only the code on stdout, so that a script can capture it.
+pub fn enroll(args: &HqEnrollArgs) -> anyhow::Result<Report> {
+    let request = EnrollmentCodeRequest {
+        name: args.name.clone(),
+        region: args.region.clone(),
+        store: args.store,
+        url: args.url.clone(),
+        no_pin: args.no_pin,
+    };
+    let issued: IssuedEnrollmentCode = args
+        .office
+        .run(async |client| Ok(client.post("/v1/enrollment-codes", &request).await?))?;
+    let code: EnrollmentCode = issued.code.parse()?;
+    eprintln!(
+        "This code enrolls one store within 24 hours. At the store, run `lanemesh enroll LANE_DIR \
+         CODE`."
+    );
+    if code.address().is_loopback() {
+        eprintln!(
+            "It points to {}, which works only on this machine. For a store elsewhere, pass --url.",
+            code.address().url()
+        );
+    }
+    Ok(Report::success(issued.code.clone(), json!(issued)))
+}
+
+pub fn keys(args: &HqKeysArgs) -> anyhow::Result<Report> {
+    let path = format!("/v1/keys?store={}", args.store);
+    let keys: Vec<LaneKeySummary> = args
+        .office
+        .run(async |client| Ok(client.list(&path).await?))?;
+    let lines = keys.iter().map(|key| {
+        let origin = match key.endorsed_by {
+            Some(endorser) => format!("endorsed by {}", endorser.short()),
+            None => "enrolled with a code".to_owned(),
+        };
+        format!("{}  {:9}  {origin}", key.lane, key.standing.name())
+    });
+    let text = Vec::from_iter(lines).join("\n");
+    Ok(Report::success(text, json!({ "keys": keys })))
+}
+
+/// Lists the keys afterwards, because revoking one can suspend others.
+pub fn revoke(args: &HqRevokeArgs) -> anyhow::Result<Report> {
+    let request = RevocationRequest {
+        store: args.keys.store,
+        lane: args.lane,
+        all_lanes: args.all_lanes,
+    };
+    let office = &args.keys.office;
+    office.run(async |client| Ok(client.post::<()>("/v1/revocations", &request).await?))?;
+    keys(&args.keys)
+}

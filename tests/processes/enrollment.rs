@@ -1,0 +1,119 @@
+//! Tests enrolling a running store, moving head office, and the keys of lanes that join and leave.
+
+use std::time::{Duration, Instant};
+
+use hq_http::{HqAddress, HttpHqLink};
+use lane_http::Authorization;
+use sync::{HqLink, HqLinkError};
+
+use crate::common::{Lane, Store, path_str, plain_items, run_json, runtime, with_manager_auth};
+
+/// The longest that head office may accept the key of a retired lane.
+const RETIREMENT_TIME_MAX: Duration = Duration::from_secs(5);
+
+fn enroll(lane: &Lane, code: &str) -> (i32, serde_json::Value) {
+    run_json(&with_manager_auth(&["enroll", path_str(&lane.dir), code]))
+}
+
+fn hq_url(store: &Store) -> String {
+    store.hq.as_ref().expect("a head office").1.clone()
+}
+
+async fn wait_until_syncing(store: &Store) {
+    let url = hq_url(store);
+    for lane in &store.lanes {
+        lane.wait_for_status("the lane syncs with head office", |status| {
+            let hq = &status.hq;
+            hq.address.as_ref() == Some(&url) && hq.problem.is_none() && hq.lag_entries == 0
+        })
+        .await;
+    }
+}
+
+/// Checks that neither a cashier nor a program with every scope can choose head office.
+async fn assert_only_a_manager_enrolls(lane: &Lane, code: &str) {
+    let mut issue = vec!["token", path_str(&lane.dir), "erp"];
+    for scope in [
+        "catalog",
+        "customers",
+        "employees",
+        "promotions",
+        "settings",
+        "invite",
+    ] {
+        issue.extend(["--scope", scope]);
+    }
+    let (_, issued) = run_json(&with_manager_auth(&issue));
+    let token = issued["secret"].as_str().expect("a token").to_owned();
+    let cashier = Authorization::Manager("301".into(), model::Pin("1357".to_owned()));
+    for authorization in [Authorization::None, cashier, Authorization::Token(token)] {
+        let client = lane.client.clone().with_authorization(authorization);
+        let error = client.enroll(code).await.expect_err("it is refused");
+        assert!(error.to_string().contains("manager"), "{error}");
+    }
+    assert!(!lane.status().await.hq.configured);
+}
+
+#[test]
+fn a_running_store_enrolls_at_any_lane_and_follows_head_office_when_it_moves() {
+    runtime().block_on(async {
+        let mut store = Store::start(2, false).await;
+        store.lanes[0].sign_in().await;
+        store.lanes[0].sell(&plain_items(1)[0]).await;
+        store.start_hq().await;
+        let code = store.enrollment_code();
+        assert_only_a_manager_enrolls(&store.lanes[1], &code).await;
+        let (exit, damaged) = enroll(&store.lanes[1], &code[..code.len() - 2]);
+        assert!(
+            exit == 1 && damaged.to_string().contains("incomplete"),
+            "{damaged}"
+        );
+        let (exit, enrolled) = enroll(&store.lanes[1], &code);
+        assert_eq!(exit, 0, "{enrolled}");
+        wait_until_syncing(&store).await;
+
+        let (mut old, old_url) = store.hq.take().expect("a head office");
+        old.kill();
+        store.start_hq().await;
+        let (exit, unreachable) = enroll(&store.lanes[0], &old_url);
+        assert!(
+            exit == 1 && unreachable.to_string().contains("cannot be reached"),
+            "{unreachable}"
+        );
+        let (exit, moved) = enroll(&store.lanes[0], &hq_url(&store));
+        assert_eq!(exit, 0, "{moved}");
+        store.lanes[0].sell(&plain_items(1)[0]).await;
+        store.lanes[1].crash_and_restart().await;
+        store.wait_replicated().await;
+        wait_until_syncing(&store).await;
+        store.assert_verified();
+    });
+}
+
+#[test]
+fn head_office_accepts_a_lane_that_joins_until_it_is_retired() {
+    runtime().block_on(async {
+        let mut store = Store::start(2, true).await;
+        let stolen = &mut store.lanes[1];
+        let view = stolen.client.view().await.expect("a view");
+        let key = std::fs::read(stolen.dir.join("lane.key")).expect("a key");
+        stolen.stop();
+        let address: HqAddress = hq_url(&store).parse().expect("an address");
+        let thief = HttpHqLink::new(&address, &key).expect("a link");
+        let read = || thief.fetch_entries(view.store, view.lane, 1);
+        read().await.expect("the first lane endorsed the second");
+
+        let retire = ["retire", path_str(&store.lanes[0].dir), "2"];
+        assert_eq!(run_json(&with_manager_auth(&retire)).0, 0);
+        let retired_at = Instant::now();
+        while !matches!(read().await, Err(HqLinkError::Refused(_))) {
+            assert!(
+                retired_at.elapsed() < RETIREMENT_TIME_MAX,
+                "the key still works"
+            );
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        store.lanes.truncate(1);
+        wait_until_syncing(&store).await;
+    });
+}
