@@ -11,13 +11,13 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use catalog::{Customer, Record};
 use futures::future::join_all;
+use hq::PublishRequest;
 use ledger::{ExceptionKind, StoreView};
 use model::{
     Command, CustomerCommand, ItemCommand, PaymentMethod, Pin, Receipt, SaleEvent, SessionCommand,
     Tender, TenderCommand,
 };
 use tokio::time::{Instant, sleep};
-use wire::{HqPublishRequest, HqRecord};
 
 use crate::accounts::ObservedResponse;
 use crate::checks::{Check, Discrepancies, check_receipts_only, unsettled_reason};
@@ -71,14 +71,10 @@ impl TwoStores {
             .join_new_lane(&(founder, process))
             .await
             .context("a lane could not join the second store")?;
-        let records = Vec::from_iter(HqRecord::from_record(&Record::Customer(Customer::new(
-            CUSTOMER.into(),
-        ))));
-        first.office.publish(HqPublishRequest {
-            author: "head office".to_owned(),
-            stores: None,
-            records,
-        })?;
+        let records = vec![Record::Customer(Customer::new(CUSTOMER.into()))];
+        first
+            .office
+            .publish(PublishRequest::new("head office", records))?;
         let chain = TwoStores {
             stores: [first, second],
             receipts: Mutex::default(),

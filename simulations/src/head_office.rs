@@ -10,6 +10,8 @@
 //!
 //! Invariant: everything that head office has acknowledged stays in its database across restarts.
 
+mod uploads;
+
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,15 +21,16 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::BoxFuture;
-use hq::{HqStore, SqliteStore};
+use hq::{HeadOffice, PublicationSummary, PublishRequest};
 use ledger::{Entry, LaneId, Seq, StoreId};
 use providers::{Clock, PeerId};
 use serde::Serialize;
 use sync::{HqLink, HqLinkError};
 use tokio::sync::watch;
+use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, timeout_at};
 use wire::{
-    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublishRequest,
+    ChunkHash, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqChunk, HqManifest,
     HqReceipt, HqReservationRequest, HqReservationResponse,
 };
 
@@ -38,6 +41,8 @@ use crate::random::SimRng;
 use crate::scenario::Range;
 use crate::store::CrashKind;
 use crate::wan::{WanDirection, WanLine};
+
+pub use uploads::simulate_uploads;
 
 /// How long a lost request takes to fail, in milliseconds. Some values in this range exceed the uploader's
 /// own timeout and some do not.
@@ -66,12 +71,15 @@ pub struct SimHeadOffice {
     pub line: WanLine,
     /// Signaled when a store has a new balance transfer to send or receive.
     transfers_changed: watch::Sender<()>,
+    /// Signaled when something is published, or when the process that holds the stores' polls dies.
+    polls_ended: watch::Sender<()>,
+    seen_signals: Mutex<hq::SeenSignals>,
     inner: Mutex<Inner>,
 }
 
 /// One incarnation of head office.
 struct Process {
-    store: SqliteStore,
+    store: HeadOffice,
     /// The database workers. The caller polls them, so that a request takes no virtual time.
     workers: Arc<Mutex<Vec<BoxFuture<'static, ()>>>>,
     disk: Arc<SimDisk>,
@@ -94,12 +102,12 @@ impl Process {
             WorkerMode::Manual(Arc::clone(&workers)),
             move || dies.store(true, Ordering::Relaxed),
         ));
-        let opened = SqliteStore::open(disk.clone()).map_err(|error| error.to_string())?;
+        let opened = HeadOffice::open(disk.clone()).map_err(|error| error.to_string())?;
         if let Some(quarantined) = opened.quarantined {
             return Err(quarantined.to_string());
         }
         Ok(Process {
-            store: opened.store,
+            store: opened.hq,
             workers,
             disk,
             crash_kind: CrashKind::Killed,
@@ -112,9 +120,9 @@ impl Process {
     }
 
     /// Runs a database request without advancing virtual time. Returns `None` if the process crashes during
-    /// the request.
-    fn query<T>(&self, query: impl AsyncFnOnce(&SqliteStore) -> T) -> Option<T> {
-        let mut query = pin!(query(&self.store));
+    /// the request. Nothing here yields to the runtime, so its cooperative budget must not apply.
+    fn query<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> Option<T> {
+        let mut query = pin!(unconstrained(query(&self.store)));
         let mut workers = self.workers.lock().unwrap_or_else(PoisonError::into_inner);
         let mut cx = Context::from_waker(Waker::noop());
         for _ in 0..POLLS_MAX {
@@ -124,7 +132,7 @@ impl Process {
             if let Poll::Ready(response) = query.as_mut().poll(&mut cx) {
                 return (!self.has_died()).then_some(response);
             }
-            workers.retain_mut(|worker| worker.as_mut().poll(&mut cx).is_pending());
+            workers.retain_mut(|worker| pin!(unconstrained(worker)).poll(&mut cx).is_pending());
         }
         panic!("head office's database did not respond");
     }
@@ -157,6 +165,8 @@ struct Inner {
     extra_delay_ms: Option<Range>,
     /// The number of processes started so far.
     runs: u32,
+    /// The stores that are waiting for head office to restart, so that they can enroll.
+    unenrolled: Vec<StoreId>,
 }
 
 impl SimHeadOffice {
@@ -179,6 +189,7 @@ impl SimHeadOffice {
             published: 0,
             extra_delay_ms: None,
             runs: 1,
+            unenrolled: Vec::new(),
         };
         Ok(Arc::new(SimHeadOffice {
             device,
@@ -186,6 +197,8 @@ impl SimHeadOffice {
             clock,
             line: WanLine::new(wan.bits_per_s),
             transfers_changed: watch::Sender::new(()),
+            polls_ended: watch::Sender::new(()),
+            seen_signals: Mutex::default(),
             inner: Mutex::new(inner),
         }))
     }
@@ -200,6 +213,7 @@ impl SimHeadOffice {
             process.disk.mark_dead();
             drop(process);
             self.device.apply_crash(crash_kind);
+            self.polls_ended.send_replace(());
         }
     }
 
@@ -223,10 +237,10 @@ impl SimHeadOffice {
             (inner.runs, inner.acknowledged.clone())
         };
         *self.process() = Some(Process::start(&self.device, run)?);
+        self.enroll_waiting_stores();
         let stores = self.query(async |store| store.stores().await);
         let stores = stores.map_err(|error| error.to_string())?;
-        let listed = self.query(async |store| store.publications().await);
-        let listed = listed.map_err(|error| error.to_string())?.publications;
+        let listed = self.publications().map_err(|error| error.to_string())?;
         self.lock().published = listed.last().map_or(0, |last| last.number);
         for (id, acknowledged) in acknowledged {
             let held = stores
@@ -241,6 +255,29 @@ impl SimHeadOffice {
             }
         }
         Ok(())
+    }
+
+    /// Enrolls a store. If head office is down, this happens when it restarts.
+    pub fn enroll(&self, store: StoreId) {
+        self.lock().unenrolled.push(store);
+        self.enroll_waiting_stores();
+    }
+
+    fn enroll_waiting_stores(&self) {
+        let mut waiting = std::mem::take(&mut self.lock().unenrolled);
+        waiting.retain(|store| {
+            let profile = wire::HqStoreProfile {
+                store: *store,
+                currency: String::new(),
+                time_zone: String::new(),
+                lanes: wire::HqLaneKeys::default(),
+            };
+            let name = format!("Store {}", store.short());
+            let enrolled =
+                self.try_query(async |db| db.enroll_directly(&name, "", profile, 0).await);
+            !matches!(enrolled, Some(Ok(())))
+        });
+        self.lock().unenrolled = waiting;
     }
 
     pub fn clock(&self) -> &SimClock {
@@ -304,12 +341,12 @@ impl SimHeadOffice {
     }
 
     /// Queries the database. Panics unless head office is running and survives the request.
-    pub fn query<T>(&self, query: impl AsyncFnOnce(&SqliteStore) -> T) -> T {
+    pub fn query<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> T {
         self.try_query(query).expect("head office is running")
     }
 
     /// Queries the database. Returns `None` if head office is down or crashes during the request.
-    fn try_query<T>(&self, query: impl AsyncFnOnce(&SqliteStore) -> T) -> Option<T> {
+    fn try_query<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> Option<T> {
         let (response, crash_kind) = {
             let process = self.process();
             let process = process.as_ref()?;
@@ -327,6 +364,9 @@ impl SimHeadOffice {
         let taken = self.try_query(async |store| store.ingest(batch, received_ms).await);
         let taken = taken.ok_or_else(not_running)?;
         let ack = taken.map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        // Compact as early as possible, so that crashes and forks meet merged segments.
+        let compacted = self.try_query(async |store| store.compact().await);
+        compacted.and_then(Result::ok).ok_or_else(not_running)?;
         let stores = self.try_query(async |store| store.stores().await);
         let stores = stores.and_then(Result::ok).ok_or_else(not_running)?;
         let mut inner = self.lock();
@@ -344,13 +384,21 @@ impl SimHeadOffice {
 impl SimHeadOffice {
     /// Publishes records and returns the publication number. The publication may be stored even if this
     /// fails.
-    pub fn publish(&self, publish: HqPublishRequest) -> Result<u64, HqLinkError> {
+    pub fn publish(&self, publish: PublishRequest) -> Result<u64, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let result = self.try_query(async |db| db.publish(publish, now_ms).await);
         let number = result.ok_or_else(not_running)?;
         let number = number.map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        let number = number.number.expect("every record is published");
         self.lock().published = number;
+        self.polls_ended.send_replace(());
         Ok(number)
+    }
+
+    /// Returns all publications. Head office must be running.
+    pub fn publications(&self) -> Result<Vec<PublicationSummary>, hq::HqError> {
+        let page = self.query(async |db| db.publications(None, 0, 1_000_000).await)?;
+        Ok(page.items)
     }
 
     /// Returns the number of the last publication that head office confirmed, or 0 if there is none.
@@ -363,7 +411,7 @@ impl SimHeadOffice {
         &self,
         store: StoreId,
         after: u64,
-    ) -> Result<Option<HqPublication>, HqLinkError> {
+    ) -> Result<Option<HqManifest>, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let result = self.try_query(async |db| db.next_publication(store, after, now_ms).await);
         let response = result.ok_or_else(not_running)?;
@@ -382,7 +430,8 @@ impl SimHeadOffice {
     }
 
     fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
-        let result = self.try_query(async |db| db.find_receipt(store, code).await);
+        let now_ms = self.clock.wall_ms();
+        let result = self.try_query(async |db| db.find_receipt(store, code, now_ms).await);
         let response = result.ok_or_else(not_running)?;
         response.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
@@ -396,10 +445,12 @@ impl SimHeadOffice {
         let result =
             self.try_query(async |db| db.handle_reservations(store, request, now_ms).await);
         let response = result.ok_or_else(not_running)?;
-        let (response, concerned) =
-            response.map_err(|error| HqLinkError::Refused(error.to_string()))?;
-        self.transfers_changed
-            .send_if_modified(|()| !concerned.is_empty());
+        let response = response.map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        let mut seen = self.seen_signals.lock().expect("polling does not panic");
+        let raised = self.try_query(async |db| db.poll_signals(&mut seen).await);
+        let is_quiet =
+            matches!(raised, Some(Ok(hq::RaisedSignals::Stores(stores))) if stores.is_empty());
+        self.transfers_changed.send_if_modified(|()| !is_quiet);
         Ok(response)
     }
 
@@ -541,8 +592,28 @@ fn encoded_len<T: Serialize>(message: &T) -> usize {
     wire::encode(message).map_or(wire::MESSAGE_BYTES_MAX, |bytes| bytes.len())
 }
 
+/// Connects a simulated lane to the only head office there is. Simulated stores are enrolled from the start.
+pub struct SimHqConnector(pub Arc<SimHqLink>);
+
+#[async_trait]
+impl lane::HqConnector for SimHqConnector {
+    fn connect(&self, _: &str) -> Result<Arc<dyn HqLink>, HqLinkError> {
+        Ok(self.0.clone())
+    }
+
+    async fn enroll(&self, _: lane::EnrollAttempt<'_>) -> Result<String, lane::EnrollError> {
+        let reason = "the simulated head office issues no codes";
+        Err(lane::EnrollError::Invalid(reason.to_owned()))
+    }
+}
+
 #[async_trait]
 impl HqLink for SimHqLink {
+    /// Simulated lanes have no keys, so there is nothing to endorse.
+    async fn report_lanes(&self, _: StoreId, _: wire::HqLaneKeys) -> Result<(), HqLinkError> {
+        Ok(())
+    }
+
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         let bytes = encoded_len(&batch);
         self.call(bytes, async { self.office.ingest(batch) }, encoded_len)
@@ -553,8 +624,28 @@ impl HqLink for SimHqLink {
         &self,
         store: StoreId,
         after: u64,
-    ) -> Result<Option<HqPublication>, HqLinkError> {
-        let handle = async { self.office.next_publication(store, after) };
+    ) -> Result<Option<HqManifest>, HqLinkError> {
+        let handle = async {
+            let mut ended = self.office.polls_ended.subscribe();
+            let until = Instant::now() + wire::HQ_LONG_POLL_TIMEOUT;
+            loop {
+                let next = self.office.next_publication(store, after)?;
+                if next.is_some() || timeout_at(until, ended.changed()).await.is_err() {
+                    return Ok(next);
+                }
+            }
+        };
+        self.call(0, handle, encoded_len).await
+    }
+
+    async fn fetch_chunk(&self, _: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError> {
+        let handle = async {
+            let result = self
+                .office
+                .try_query(async |db| db.publication_chunk(hash).await);
+            let response = result.ok_or_else(not_running)?;
+            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+        };
         self.call(0, handle, encoded_len).await
     }
 
@@ -586,9 +677,10 @@ impl HqLink for SimHqLink {
     ) -> Result<ledger::WitnessRecord, HqLinkError> {
         let bytes = encoded_len(&request);
         let handle = async {
-            let result = self
-                .office
-                .try_query(async |db| db.witness(store, request).await);
+            let result = self.office.try_query(async |db| {
+                db.witness(store, request, self.office.clock.wall_ms())
+                    .await
+            });
             let response = result.ok_or_else(not_running)?;
             response.map_err(|error| HqLinkError::Refused(error.to_string()))
         };

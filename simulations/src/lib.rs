@@ -56,6 +56,7 @@ mod wan;
 pub use accounts::Overpayment;
 pub use checks::{Check, JudgedCases};
 pub use cost::{CostIncident, CostMarks, HqLag, OutageCost, StoreRequest};
+pub use head_office::simulate_uploads;
 pub use simulation::{Options, RunReport, replay, simulate};
 pub use sweep::{COVERAGE_MARKS, Sweep, SweepReport, SweepRow, sweep};
 pub use timeline::{TimelineEvent, Violation};

@@ -126,6 +126,15 @@ enum Command {
         #[arg(long)]
         only: Option<Contest>,
     },
+    /// Upload journals to a head office that crashes, receives forged batches and is restored from backups.
+    Uploads {
+        /// The number of runs.
+        #[arg(long, default_value_t = 1000)]
+        runs: u64,
+        /// The first seed.
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
+    },
     /// Run scenarios with many seeds.
     Sweep {
         #[arg(long, default_value = "all")]
@@ -255,6 +264,7 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
         Command::Contests { runs, seed, only } => {
             run_contests(seed..seed.saturating_add(runs), only, json)
         }
+        Command::Uploads { runs, seed } => run_uploads(seed..seed.saturating_add(runs), json),
         Command::Failover { trials, seed } => failover::measure_failover(trials, seed, json),
         Command::Sweep {
             scenario,
@@ -579,6 +589,23 @@ fn print_failure(report: &RunReport) {
         eprintln!("  VIOLATION  {violation}");
     }
     eprintln!("  replay: {}", report.replay);
+}
+
+fn run_uploads(seeds: std::ops::Range<u64>, json: bool) -> anyhow::Result<bool> {
+    let (runs, mut shown) = (seeds.end - seeds.start, Instant::now());
+    for seed in seeds {
+        simulations::simulate_uploads(seed).with_context(|| format!("with --seed {seed}"))?;
+        if shown.elapsed() > PROGRESS_INTERVAL {
+            shown = Instant::now();
+            eprintln!("  seed {seed}");
+        }
+    }
+    if json {
+        println!("{}", serde_json::json!({ "ok": true, "runs": runs }));
+    } else {
+        println!("{runs} runs: head office ended with exactly the stores' journals and totals");
+    }
+    Ok(true)
 }
 
 fn run_contests(

@@ -23,7 +23,6 @@ use lane::{
 use ledger::{Edit, LaneId, Seq, StoreId};
 use model::Receipt;
 use providers::{Discovery, PeerId, Providers, SharedDisk};
-use sync::HqLink;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use wire::LaneContact;
@@ -219,6 +218,7 @@ impl Store {
         let announcements = Announcements::new(fabric.clone(), rng.fork("discovery"));
         let mut id = [0; 16];
         providers::Random::fill(&SimRandom::new(rng.fork("store id")), &mut id);
+        office.enroll(StoreId(id));
         Arc::new(Store {
             first_lane,
             timeline,
@@ -409,7 +409,7 @@ impl Store {
             lane_name: slot.name.clone(),
             number: 1,
             node: 1,
-            hq_url: None,
+            hq: Some(ledger::StoreEnrollment::after(None, "simulated".to_owned())),
             founding: true,
         };
         let setup_process = self.executor.new_process(|| {});
@@ -536,8 +536,7 @@ impl Store {
         let deps = LaneDeps {
             providers,
             discovery,
-            hq: Some(Arc::new(link) as Arc<dyn HqLink>),
-            hq_token: None,
+            hq: Arc::new(crate::head_office::SimHqConnector(Arc::new(link))),
             pin_check: Arc::new(|employee, pin| employee.pin_hash == pin.0),
             pin_hash: Arc::new(|pin, _| pin.0.clone()),
             release: "simulated".to_owned(),
@@ -803,8 +802,7 @@ impl Store {
             join(deps).await.map_err(|error| error.to_string())
         };
         match self.executor.run_in_process(world.id, joined).await {
-            Some(Ok(joined)) => {
-                let identity = joined.identity;
+            Some(Ok(identity)) => {
                 self.update_history(|history| {
                     history.record_admission(Admission {
                         requested_us,

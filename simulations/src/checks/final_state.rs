@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hq::{HqStore, PAGE_ENTRIES_MAX, TotalsFilter};
+use hq::{HeadOffice, PAGE_ENTRIES_MAX, TotalsFilter};
 use lane::Lane;
 use ledger::{
     DayTotal, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation, LaneId, Seq,
@@ -710,7 +710,8 @@ impl FinalChecker<'_> {
             Ok::<_, hq::HqError>((held, totals, stores, quarantined))
         });
         let (held, totals, stores, quarantined) = held?;
-        let count = stores.first().map_or(0, |store| store.entries);
+        let summary = stores.iter().find(|summary| summary.store == store);
+        let count = summary.map_or(0, |summary| summary.entries);
         let entries = lane.applied.entries.len();
         self.require(Name::Union, "hq", count == entries as u64, || {
             format!("it holds {count} entries, but the store applied {entries}")
@@ -749,7 +750,7 @@ impl FinalChecker<'_> {
 }
 
 async fn read_hq_journal(
-    db: &impl HqStore,
+    db: &HeadOffice,
     store: ledger::StoreId,
     lane: LaneId,
 ) -> Result<Vec<Entry>, hq::HqError> {

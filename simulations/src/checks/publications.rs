@@ -1,7 +1,7 @@
 //! Checks that head office stored every publication it acknowledged, and that every lane applied each one
 //! once and in order.
 
-use hq::{HqStore, PublicationSummary};
+use hq::PublicationSummary;
 use ledger::{ExceptionKind, StoreView};
 
 use super::{Check, History, PublishAttempt};
@@ -16,10 +16,7 @@ pub fn has_pending_publication(store: &Store, process: &SimProcess) -> bool {
 
 /// Checks the publications at head office and on every lane.
 pub fn check_publications(store: &Store) -> anyhow::Result<()> {
-    let listed = store
-        .office
-        .query(async |books| books.publications().await)?
-        .publications;
+    let listed = store.office.publications()?;
     let history = store.history();
     for attempt in history.publish_attempts() {
         let is_listed = |number| {

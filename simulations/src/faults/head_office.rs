@@ -2,7 +2,7 @@
 
 use tokio::time::{Instant, sleep_until};
 
-use wire::{HqPublishRequest, HqRecord};
+use hq::PublishRequest;
 
 use super::FaultDriver;
 use crate::checks::{Check, PublishAttempt};
@@ -82,11 +82,7 @@ impl FaultDriver {
         if has_unusable_record {
             records.insert(0, fixtures::foreign_currency_item());
         }
-        let publish = HqPublishRequest {
-            author: number.to_string(),
-            stores: None,
-            records: records.iter().flat_map(HqRecord::from_record).collect(),
-        };
+        let publish = PublishRequest::new(&number.to_string(), records);
         let fault_id = self.record_start(&[], Vec::new());
         let response = self.store.office.publish(publish);
         let message = match &response {
