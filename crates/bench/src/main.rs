@@ -6,6 +6,7 @@
 //! that a benchmark starts therefore need no separate build, and always match its sources and profile.
 
 mod failover;
+mod head_office;
 mod import;
 mod pending;
 mod promotions;
@@ -44,6 +45,8 @@ struct Cli {
 enum BenchCommand {
     /// Measure the time from killing the leader to the next commit.
     Failover(BenchFailoverArgs),
+    /// Measure head office: backlogs, live stores and storage, on SQLite or PostgreSQL.
+    Hq(head_office::BenchHqArgs),
     /// Measure importing a large catalog into three lanes while they keep selling.
     Import(import::BenchImportArgs),
     /// Measure pricing realistic baskets against 10 to 10,000 promotions.
@@ -71,6 +74,7 @@ fn main() -> ExitCode {
 fn run(command: BenchCommand) -> anyhow::Result<Report> {
     match command {
         BenchCommand::Failover(args) => node::runtime()?.block_on(failover::run(&args)),
+        BenchCommand::Hq(args) => node::runtime()?.block_on(head_office::run(&args)),
         BenchCommand::Promotions(args) => promotions::run(&args),
         BenchCommand::Import(args) => node::runtime()?.block_on(import::run(&args)),
         BenchCommand::Reservations(args) => node::runtime()?.block_on(reservations::run(&args)),

@@ -157,6 +157,7 @@ pub(super) struct BenchRegister<'a> {
     book: &'a CompiledBook,
     register: Register,
     now: LocalTime,
+    store: StoreId,
 }
 
 impl<'a> BenchRegister<'a> {
@@ -172,12 +173,28 @@ impl<'a> BenchRegister<'a> {
                 unix_ms: PRICING_TIME.unix_ms,
                 offset_minutes: PRICING_TIME.offset_minutes,
             },
+            store: StoreId([9; 16]),
         };
         register.submit(&Command::Session(SessionCommand::SignIn {
             employee: EmployeeId::from(CASHIER),
             pin: Pin(String::new()),
         }))?;
         Ok(register)
+    }
+
+    pub fn in_store(self, store: StoreId) -> BenchRegister<'a> {
+        BenchRegister { store, ..self }
+    }
+
+    /// Sells a basket for cash, and returns the events.
+    pub fn sell(&mut self, basket: &Basket) -> anyhow::Result<Vec<Event>> {
+        let inventory = self.inventory;
+        let scans = basket.lines.iter().map(|line| scan(inventory, line));
+        let mut events = Vec::new();
+        for command in scans.chain([Ok(SaleEnding::Paid.command())]) {
+            events.extend(self.submit_with_reservations(&command?, Reservations::UNCONTENDED)?);
+        }
+        Ok(events)
     }
 
     fn submit(&mut self, command: &Command) -> anyhow::Result<()> {
@@ -196,7 +213,7 @@ impl<'a> BenchRegister<'a> {
             latest_book: self.book,
             in_training: false,
             now: self.now,
-            store: StoreId([9; 16]),
+            store: self.store,
             lane: LaneId([1; 16]),
             lane_number: 1,
             lane_name: "Lane 1",
@@ -204,7 +221,7 @@ impl<'a> BenchRegister<'a> {
             lookups: None,
             reservations,
             terminal: None,
-            keyed_hash: &|_| 0,
+            keyed_hash: &|_| u64::from_be_bytes(std::array::from_fn(|index| self.store.0[index])),
             pin_matches: &|_, _| true,
         };
         let events: Vec<Event> = decide_without_fetching(&self.register, command, &context)

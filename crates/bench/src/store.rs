@@ -185,13 +185,7 @@ pub(super) async fn start_store(
     catalog: Option<&Path>,
 ) -> anyhow::Result<Vec<LaneProcess>> {
     let first = dir.join("lane-1");
-    create_store(
-        &first,
-        "Bench store".to_owned(),
-        "Lane 1".to_owned(),
-        None,
-        None,
-    )?;
+    create_store(&first, "Bench store".to_owned(), "Lane 1".to_owned())?;
     let mut lanes = vec![start_process(&first, &[]).await?];
     import(&lanes[0].client, catalog).await?;
     while lanes.len() < LANES {

@@ -106,13 +106,7 @@ pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
         .prefix("lanemesh-bench")
         .tempdir()?;
     let dir = temporary.path().join("lane-1");
-    create_store(
-        &dir,
-        "Bench store".to_owned(),
-        "Lane 1".to_owned(),
-        None,
-        None,
-    )?;
+    create_store(&dir, "Bench store".to_owned(), "Lane 1".to_owned())?;
     let running = runtime.block_on(start_lane(&dir, &LaneOptions::default()))?;
     print_stage(&format!(
         "{} items, {} promotions",

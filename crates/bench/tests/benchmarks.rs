@@ -83,7 +83,7 @@ fn every_benchmark_has_a_test() {
         .collect();
     assert_eq!(
         names.join(" "),
-        "failover import promotions reservations sale store ui"
+        "failover hq import promotions reservations sale store ui"
     );
 }
 
@@ -92,6 +92,18 @@ fn failover() {
     check(
         &mut bench("failover --trials 1"),
         &["leader killed (SIGKILL) → next fact committed through a survivor"],
+    );
+}
+
+#[test]
+fn hq() {
+    check(
+        &mut bench("hq --stores 2 --sales 3 --rounds 1 --live-stores 3 --live-sales 2"),
+        &[
+            "entries of a backlog",
+            "11-line sale at rest",
+            "live sale → durable at head office",
+        ],
     );
 }
 
