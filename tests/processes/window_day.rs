@@ -302,7 +302,7 @@ fn a_manager_continues_without_a_dead_register_from_the_window() {
     run("+Sign in, 301!, 1357!, +Nia, 20160!, G-1!, F12, F12, +Paid, 12*16328!, +12 items");
     runtime.block_on(store.wait_replicated());
     store.lanes[0].process.kill();
-    run("+Switch on Lane 1, [Registers], [Continue without a register], +per register per day");
+    run("+Switch on Lane 1, [Registers], [Work without a register], +per register per day");
     run("101!, 4071, [Accept the risk], +The store is working without Lane 1, +Nia");
     run("Insert, [Gift card], G-1!, +Gift card balance, +$25.00, 5!, +20.00 left, F12, +Paid");
 

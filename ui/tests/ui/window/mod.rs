@@ -293,7 +293,7 @@ fn all_four_lane_modes_are_shown() {
 
 #[test]
 fn a_manager_continues_without_an_absent_register_by_touch() {
-    const CONTINUE: &str = "Continue without a register";
+    const CONTINUE: &str = "Work without a register";
     let mut window = TestWindow::signed_in();
     window.scan_item("10001").touch("Registers");
     assert!(!window.visible_text().contains(CONTINUE));
