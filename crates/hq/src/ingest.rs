@@ -121,7 +121,7 @@ struct Journal {
     is_changed: bool,
 }
 
-/// What became of a batch's entries.
+/// The result of adding a batch's entries to their journals.
 #[derive(Default)]
 struct Placed {
     /// For each run, the index from which its entries were added to the main branch.

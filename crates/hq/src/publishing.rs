@@ -50,7 +50,7 @@ const RESTORE_NUMBERS_SKIPPED: u64 = 1_000_000;
 /// A request to publish records, which take effect together.
 #[derive(Clone, Debug)]
 pub struct PublishRequest {
-    /// Who makes the request, for the audit log.
+    /// The caller's name, for the audit log.
     pub actor: String,
     /// The name that stores show.
     pub author: String,
@@ -66,7 +66,7 @@ pub struct PublishRequest {
     pub idempotency: Option<(String, [u8; 32])>,
 }
 
-/// What a request does to one record.
+/// The effect of a request on one record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum RowOutcome {

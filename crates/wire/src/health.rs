@@ -27,7 +27,7 @@ pub struct HqHeartbeat {
     pub lanes: Vec<(u32, LanePresence)>,
 }
 
-/// What the syncing lane knows about one lane.
+/// One lane's health, as reported by the syncing lane.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LanePresence {
     #[serde(rename = "on")]

@@ -325,7 +325,7 @@ async fn a_scheduled_publication_waits_for_its_time_and_can_be_withdrawn() {
     withdraw(&office, 1).await.unwrap();
     assert_eq!(received(&office, ONE, 4).await, ["5: jam,1"]);
 
-    // The server starts a publication by itself.
+    // The server starts a scheduled publication automatically.
     let mut request = PublishRequest::new("Ada", rows(JAM));
     request.starts_at = Some("2020-01-01T00:00Z".to_owned());
     hq.publish(request, 0).await.unwrap();

@@ -128,7 +128,7 @@ impl Check {
             add(AlertCause::IncompleteDay { day }, now_ms, wait_ms, detail);
         }
         if let Some(&since_ms) = self.unapplied.get(&store) {
-            // A store that is switched off, or has just come back, has not had the chance.
+            // A store that is switched off or has just reconnected has not had time to apply it.
             let back_ms = contact_since(tx, store)?.max(since_ms);
             let wait_ms = back_ms.saturating_add(PATIENCE_MS) - since_ms;
             let wait_ms = facts.is_in_contact(now_ms).then_some(wait_ms);

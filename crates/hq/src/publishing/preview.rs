@@ -35,7 +35,7 @@ impl PreviewFinding {
     }
 }
 
-/// What a publication changes, compared with earlier publications. The stores' own edits are not considered.
+/// A publication's changes, compared with earlier publications. The stores' own edits are not considered.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PublicationPreview {
     /// The stores that receive the publication.

@@ -22,7 +22,7 @@ const PRICE_COLUMNS: [&str; 6] = [
     "sold_by",
 ];
 
-/// What the rows of a request describe.
+/// The kind of record in a request's rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SubmittedKind {
     Items,
