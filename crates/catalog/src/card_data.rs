@@ -35,8 +35,9 @@ pub(crate) const CODE_FIELDS: &[&str] = &[
     "phone",
     "Promotions",
 ];
-/// Fields that are not checked, because they are never stored or never typed in.
-const SKIPPED_FIELDS: [&str; 3] = ["pin", "pin_hash", "receipt_logo"];
+/// Fields that are not checked, because they are never stored or never typed in. A cart's id contains a random
+/// lane id, whose hexadecimal digits can form a valid card number by chance.
+const SKIPPED_FIELDS: [&str; 4] = ["cart", "pin", "pin_hash", "receipt_logo"];
 
 /// Returns whether `text` contains a card number or track data.
 pub fn contains_card_data(text: &str) -> bool {

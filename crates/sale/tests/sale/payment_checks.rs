@@ -292,3 +292,23 @@ fn external_tenders_are_reported_and_voided_by_name() {
         "standalone-card -1.00, custom:Venmo -1.15"
     );
 }
+
+/// A random lane id can contain digits that pass for a card number. Such a lane could take no payment
+/// that named its sale, and the window names the sale in every payment.
+#[test]
+fn a_lane_id_is_never_mistaken_for_a_card_number() {
+    let mut lane = Lane::after("in 101 7391 / scan yogurt");
+    let digits = format!("4{}", "1".repeat(15));
+    let cart = lane.register.cart.as_mut().unwrap();
+    cart.id.lane = format!("abcdefab{digits}abcdefab")
+        .parse::<model::LaneId>()
+        .unwrap();
+    let command = model::Command::Tender(model::TenderCommand::TenderCash {
+        amount: None,
+        expect: Some(model::ExpectedSale {
+            cart: cart.id,
+            due: crate::fixture::usd(100),
+        }),
+    });
+    sale::decide(&lane.register, &command, &lane.context()).unwrap();
+}
