@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A kind of record that can have a conflict rule. Quantities need no rule, because movements of stock,
-/// points and money are simply added up.
+/// A kind of record that can have a conflict rule. Quantities need no rule: points and money are added up,
+/// and published stock is a count.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
@@ -17,7 +17,6 @@ pub enum RecordKind {
     Taxes,
     Departments,
     Employees,
-    Customers,
     Recalls,
 }
 
@@ -48,7 +47,7 @@ impl ConflictRule {
 impl crate::Settings {
     pub fn conflict_rule(&self, kind: RecordKind) -> ConflictRule {
         self.conflicts.get(&kind).copied().unwrap_or(match kind {
-            RecordKind::Prices | RecordKind::Customers => ConflictRule::Newest,
+            RecordKind::Prices => ConflictRule::Newest,
             _ => ConflictRule::HeadOffice,
         })
     }

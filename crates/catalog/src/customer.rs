@@ -1,4 +1,4 @@
-//! Customer records. A customer's fields use the same text format in files, cashier input and journals.
+//! Customer records. A customer's fields use the same text format in files, cashier input and the directory.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -9,7 +9,7 @@ use strum::VariantArray;
 
 use crate::dates::{is_date, parse_month_and_day};
 use crate::item::text_id;
-use crate::matching::{name_matches, phone_matches};
+use crate::matching::{fold_text, name_matches, phone_matches};
 
 text_id!(
     /// A customer's number, as printed on the loyalty card.
@@ -22,6 +22,42 @@ const WORDS_MAX: usize = 20;
 const TEXT_CHARS_MAX: usize = 200;
 /// The maximum length of a phone number, in characters.
 const PHONE_CHARS_MAX: usize = 32;
+
+/// The number of digits at the end of a phone number that its national and international forms share.
+const PHONE_KEY_DIGITS: usize = 7;
+/// The text that stands for a personal detail in records that are kept permanently.
+pub const WITHHELD: &str = "(withheld)";
+
+/// The total spend at which customers are upgraded to each loyalty tier. It is net of returns and includes all
+/// stores of a chain.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct TierThresholds {
+    /// The spend for silver, in minor units. Omit it to assign silver only manually.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub silver_minor: Option<std::num::NonZeroU64>,
+    /// The spend for gold, in minor units. Omit it to assign gold only manually.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub gold_minor: Option<std::num::NonZeroU64>,
+}
+
+impl TierThresholds {
+    pub fn is_default(&self) -> bool {
+        *self == TierThresholds::default()
+    }
+
+    /// Returns the highest tier that this spend earns.
+    pub fn tier_for(&self, spent_minor: i64) -> Tier {
+        let spent = u64::try_from(spent_minor).unwrap_or(0);
+        let earned = [
+            (self.gold_minor, Tier::Gold),
+            (self.silver_minor, Tier::Silver),
+        ]
+        .into_iter()
+        .find(|(threshold, _)| threshold.is_some_and(|threshold| spent >= threshold.get()));
+        earned.map_or(Tier::Basic, |(_, tier)| tier)
+    }
+}
 
 /// A loyalty tier. The variants are ordered from lowest to highest.
 #[derive(
@@ -153,6 +189,11 @@ impl CustomerField {
     /// Returns the field's name in files, commands and journals.
     pub fn name(self) -> &'static str {
         self.into()
+    }
+
+    /// Returns whether the field can identify a person. Journals never hold such a value.
+    pub fn is_personal(self) -> bool {
+        !self.affects_payment() || self == CustomerField::Exemption
     }
 
     /// Returns whether the field affects how much the customer pays, or when.
@@ -287,6 +328,66 @@ impl Customer {
             || (words.contains('@') && email.to_lowercase() == words)
             || name_matches(&self.name, &words)
     }
+
+    /// Returns a key that all forms of the customer's phone number share, if the number is complete.
+    pub fn phone_key(&self) -> Option<String> {
+        let digits = (self.phone.as_ref()?).replace(|c: char| !c.is_ascii_digit(), "");
+        Some(digits[digits.len().checked_sub(PHONE_KEY_DIGITS)?..].to_owned())
+    }
+
+    pub fn email_key(&self) -> Option<String> {
+        self.detail.email.as_ref().map(|email| email.to_lowercase())
+    }
+
+    fn shares_contact_with(&self, other: &Customer) -> bool {
+        let phones = self.phone.as_ref().zip(other.phone.as_ref());
+        let is_same_phone = self.phone_key().is_some()
+            && other.phone_key().is_some()
+            && phones.is_some_and(|(own, other)| phone_matches(own, other));
+        is_same_phone || (self.detail.email.is_some() && self.email_key() == other.email_key())
+    }
+
+    /// Returns whether two customers with different numbers are probably one person: they share a phone number
+    /// or an email address, and a part of their name.
+    pub fn is_likely_duplicate(&self, other: &Customer) -> bool {
+        self.shares_contact_with(other)
+            && !name_words(&self.name).is_disjoint(&name_words(&other.name))
+    }
+
+    /// Returns whether two customers with the same number can be one person: they share a phone number or an
+    /// email address, or one name is part of the other.
+    pub fn may_be_same_person(&self, other: &Customer) -> bool {
+        let (own, others) = (name_words(&self.name), name_words(&other.name));
+        self.shares_contact_with(other) || own.is_subset(&others) || others.is_subset(&own)
+    }
+
+    /// Replaces the words of `text` that give away this customer's name, phone number or email address.
+    pub fn withhold_from(&self, text: &str) -> String {
+        let name = name_words(&self.name);
+        let phone =
+            (self.phone.iter()).flat_map(|phone| phone.chars().filter(char::is_ascii_digit));
+        let phone = String::from_iter(phone);
+        let words = text.split(' ').map(|word| {
+            let digits = word.replace(|c: char| !c.is_ascii_digit(), "");
+            let digits = digits.trim_start_matches('0');
+            let is_phone = digits.len() > 2
+                && (phone.contains(digits)
+                    || self.phone_key().is_some_and(|key| digits.ends_with(&key)));
+            let is_detail = word.contains('@') || is_phone || !name_words(word).is_disjoint(&name);
+            if is_detail { WITHHELD } else { word }
+        });
+        Vec::from_iter(words).join(" ")
+    }
+}
+
+/// Returns the words of a name without case, accents or initials.
+fn name_words(name: &str) -> BTreeSet<String> {
+    let folded = fold_text(name);
+    let words = folded.split(|c: char| !c.is_alphanumeric());
+    words
+        .filter(|word| word.len() > 1)
+        .map(str::to_owned)
+        .collect()
 }
 
 fn is_phone(text: &str) -> bool {
@@ -407,6 +508,36 @@ mod tests {
         }
         let many: Vec<String> = (0..21).map(|n| n.to_string()).collect();
         check(CustomerField::Groups, &many.join(" "), "write at most 20");
+    }
+
+    fn person(name: &str, phone: &str) -> Customer {
+        customer(&[(CustomerField::Name, name), (CustomerField::Phone, phone)])
+    }
+
+    #[test]
+    fn search_ignores_accents_and_finds_national_phone_numbers() {
+        let renee = person("Renée Müller", "+44 7700 900123");
+        assert!(renee.matches_search("renee muller"));
+        assert!(renee.matches_search("07700 900123"));
+        assert!(!renee.matches_search("07700 900124"));
+    }
+
+    #[test]
+    fn a_likely_duplicate_shares_a_contact_and_part_of_the_name() {
+        let renee = person("Renée Müller", "+44 7700 900123");
+        assert!(renee.is_likely_duplicate(&person("R. Muller", "07700 900123")));
+        assert!(!renee.is_likely_duplicate(&person("Renée Müller", "07701 900123")));
+        assert!(!renee.is_likely_duplicate(&person("Bo Lind", "07700 900123")));
+        assert!(!person("Ada", "").is_likely_duplicate(&person("Ada", "")));
+    }
+
+    #[test]
+    fn details_are_withheld_from_free_text() {
+        let renee = person("Renée Müller", "+44 7700 900123");
+        assert_eq!(
+            renee.withhold_from("Mrs Muller's request of May 12, from r@example.org, 07700 900123"),
+            "Mrs (withheld) request of May 12, from (withheld) (withheld) (withheld)"
+        );
     }
 
     #[test]

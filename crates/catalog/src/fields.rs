@@ -1,6 +1,6 @@
 //! The fields of a record that can be changed independently of each other.
 //!
-//! Items, employees, customers and settings have several fields. Every other record is changed as a whole,
+//! Items, employees and settings have several fields. Every other record is changed as a whole,
 //! because its values only make sense together.
 
 use std::borrow::Cow;
@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use crate::{CustomerField, Employee, Item, Record};
+use crate::{Employee, Item, Record};
 
 /// The name of a field of a [`Record`].
 pub type RecordField = Cow<'static, str>;
@@ -16,23 +16,23 @@ pub type RecordField = Cow<'static, str>;
 /// Defines the functions that compare and copy the fields of a struct. The pattern is exhaustive, so a new
 /// member cannot be forgotten.
 macro_rules! fields {
-    ($type:ident, $compare:ident, $copy:ident: $($field:ident $(+ $with:ident)?),*) => {
+    ($type:ident, $compare:ident, $copy:ident: $($field:ident $(+ $with:ident)*),*) => {
         fn $compare(one: &$type, other: &$type) -> Vec<(RecordField, bool)> {
-            let $type { id: _, $($field, $($with,)?)* } = one;
-            vec![$((stringify!($field).into(), *$field != other.$field $(|| *$with != other.$with)?)),*]
+            let $type { id: _, $($field, $($with,)*)* } = one;
+            vec![$((stringify!($field).into(), *$field != other.$field $(|| *$with != other.$with)*)),*]
         }
 
         fn $copy(to: &mut $type, from: &$type, field: &str) {
             $(if field == stringify!($field) {
                 to.$field.clone_from(&from.$field);
-                $(to.$with.clone_from(&from.$with);)?
+                $(to.$with.clone_from(&from.$with);)*
             })*
         }
     };
 }
 
 fields!(Item, compare_items, copy_item_field:
-    description, department, brand, price + sold_by, tax, age_min, deposit, codes, selling, archived);
+    description, department, brand, price + price_excess + sold_by, tax, age_min, deposit, codes, selling, archived);
 fields!(Employee, compare_employees, copy_employee_field: name, role, pin_hash, left);
 
 impl Record {
@@ -49,6 +49,9 @@ impl Record {
             "price_per_kg" | "price_per_lb" | "local_price" => Record::PRICE,
             "gtin" | "plu" => Record::CODES,
             "pin" => "pin_hash",
+            "active" => "archived",
+            "tax_flag" | "taxable" => "tax",
+            "first_name" | "last_name" => "name",
             same => same,
         }
     }
@@ -58,12 +61,6 @@ impl Record {
         match (self, other) {
             (Record::Item(one), Record::Item(other)) => compare_items(one, other),
             (Record::Employee(one), Record::Employee(other)) => compare_employees(one, other),
-            (Record::Customer(one), Record::Customer(other)) => {
-                let differs = |field| one.field_text(field) != other.field_text(field);
-                let all = CustomerField::ALL.into_iter();
-                all.map(|field| (field.name().into(), differs(field)))
-                    .collect()
-            }
             (Record::Settings(one), Record::Settings(other)) => {
                 let (one, other) = (json!(one), json!(other));
                 let objects = [&one, &other].into_iter().filter_map(|all| all.as_object());
@@ -80,13 +77,6 @@ impl Record {
         match (self, from) {
             (Record::Item(to), Record::Item(from)) => copy_item_field(to, from, field),
             (Record::Employee(to), Record::Employee(from)) => copy_employee_field(to, from, field),
-            (Record::Customer(to), Record::Customer(from)) => {
-                let mut all = CustomerField::ALL.into_iter();
-                if let Some(field) = all.find(|known| known.name() == field) {
-                    // An invalid value leaves the field unchanged.
-                    let _ = to.set_field(field, &from.field_text(field));
-                }
-            }
             (Record::Settings(to), Record::Settings(from)) => {
                 let mut merged = json!(to);
                 if let Some(all) = merged.as_object_mut() {

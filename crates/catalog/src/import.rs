@@ -11,7 +11,9 @@
 //! patch to the store's data. The steps are separate so that head office can translate the rows and each
 //! store can merge them. The user guide is `node/docs/operations/importing.md`.
 
+mod balances;
 mod header;
+mod languages;
 mod merge;
 mod patch;
 mod people;
@@ -33,6 +35,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{DepartmentId, Record, Reference, TaxCategory};
+pub use balances::{BalanceOwner, ImportedBalance, OPENING_BALANCE_MAX};
 use header::Header;
 pub use merge::{ImportSummary, Merger, merge_settings};
 pub use patch::RowPatch;
@@ -42,6 +45,8 @@ use text::PlainTextReader;
 
 /// The maximum number of variants that can be postponed until their parent product has been read.
 const POSTPONED_MAX: usize = 10_000;
+/// The maximum number of different start times in one file. Each becomes a change set or a publication.
+pub const START_TIMES_MAX: usize = 100;
 
 /// Maps column names to field names. A column mapped to an empty name is ignored. If a column is not in the
 /// map, its field is guessed from its name.
@@ -65,8 +70,8 @@ pub type PinHasher = Box<dyn FnMut(&str) -> String + Send>;
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::IntoStaticStr,
 )]
-#[serde(rename_all = "lowercase")]
-#[strum(serialize_all = "lowercase")]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum ImportKind {
     Items,
     Departments,
@@ -74,12 +79,15 @@ pub enum ImportKind {
     Employees,
     Customers,
     Recalls,
+    /// Opening balances of gift cards. They produce no records: see [`Import::take_balances`].
+    GiftCards,
 }
 
 impl ImportKind {
     /// All kinds, in the order in which they are matched against a header.
-    pub const ALL: [ImportKind; 6] = [
+    pub const ALL: [ImportKind; 7] = [
         ImportKind::Employees,
+        ImportKind::GiftCards,
         ImportKind::Customers,
         ImportKind::Taxes,
         ImportKind::Recalls,
@@ -194,6 +202,10 @@ pub struct Import<R: Read> {
     rows: std::iter::Peekable<Rows<PlainTextReader<R>>>,
     /// Variants that appear before their parent product. They are processed last.
     postponed: VecDeque<Row>,
+    /// The rows that have a `valid_from`, by that time.
+    dated: BTreeMap<String, VecDeque<RowPatch>>,
+    /// The remaining rows of the start time that is being read.
+    group: VecDeque<RowPatch>,
     header: Header,
     columns: Vec<ColumnMapping>,
     translator: Translator,
@@ -257,6 +269,8 @@ impl<R: Read> Import<R> {
             pending: header.problem.iter().cloned().map(Err).collect(),
             rows,
             postponed: VecDeque::new(),
+            dated: BTreeMap::new(),
+            group: VecDeque::new(),
             header,
             columns,
             translator,
@@ -293,6 +307,20 @@ impl<R: Read> Import<R> {
         self.merger.summary()
     }
 
+    /// Continues with the rows that have the next `valid_from`, and returns that local time. Such rows are held
+    /// back, so call this whenever the records run out, until it returns `None`.
+    pub fn next_start_time(&mut self) -> Option<String> {
+        let start;
+        (start, self.group) = self.dated.pop_first()?;
+        self.merger.start_next_group();
+        Some(start)
+    }
+
+    /// Removes and returns the opening balances in the rows read so far.
+    pub fn take_balances(&mut self) -> Vec<ImportedBalance> {
+        std::mem::take(&mut self.merger.balances)
+    }
+
     /// Returns the next record, merged with the existing data in `store`.
     pub fn next_merged_record(
         &mut self,
@@ -301,9 +329,30 @@ impl<R: Read> Import<R> {
         self.next_with(|merger, patch| merger.merge_row(patch, Some(store)))
     }
 
-    /// Returns the next [`Record::Row`], validated as far as possible without a store's data.
+    /// Returns the next [`Record::Row`], validated as far as possible without a store's data. Rows that have a
+    /// `valid_from` come last.
     pub fn next_row_record(&mut self) -> Option<Result<Record, ImportProblem>> {
-        self.next_with(|merger, patch| {
+        loop {
+            match self.next_row_of_start_time() {
+                None => drop(self.next_start_time()?),
+                next => return next,
+            }
+        }
+    }
+
+    fn next_row_of_start_time(&mut self) -> Option<Result<Record, ImportProblem>> {
+        self.next_with(|merger, mut patch| {
+            if patch.kind == ImportKind::GiftCards {
+                let hint =
+                    "a balance must exist in only one store: import gift cards there instead";
+                return Err(vec![ImportProblem::for_row(patch.row, hint)]);
+            }
+            let balances = ["points", "balance"].map(|field| patch.cells.remove(field));
+            if balances.iter().flatten().any(|text| !text.is_empty()) {
+                let note =
+                    "Points and balances are not published: import this file in one store too";
+                merger.add_note(patch.row, note);
+            }
             merger.validate(&patch)?;
             Ok(vec![Record::Row(Box::new(patch))])
         })
@@ -345,23 +394,41 @@ impl<R: Read> Import<R> {
         }
     }
 
+    /// Returns the next row of the current start time, and holds back the others.
+    fn next_patch(&mut self) -> Option<Result<RowPatch, ImportProblem>> {
+        if let Some(patch) = self.group.pop_front() {
+            return Some(Ok(patch));
+        }
+        loop {
+            let row = self.next_whole_row()?;
+            let line = row.as_ref().map_or(0, |row| row.line);
+            let translated = row.and_then(|row| self.translator.translate(&self.header, &row));
+            match translated.transpose() {
+                Some(Ok(patch)) if patch.has_field(RowPatch::VALID_FROM) => {
+                    let start = patch.get(RowPatch::VALID_FROM).to_owned();
+                    if self.dated.len() >= START_TIMES_MAX && !self.dated.contains_key(&start) {
+                        let hint =
+                            format!("a file may have {START_TIMES_MAX} different dates: split it");
+                        return Some(Err(patch.field_problem(RowPatch::VALID_FROM, hint)));
+                    }
+                    self.dated.entry(start).or_default().push_back(patch);
+                }
+                Some(patch) => return Some(patch),
+                None => {
+                    let note = "Skipped, because the row is an image or the parent of variants";
+                    self.merger.add_note(line, note);
+                }
+            }
+        }
+    }
+
     fn next_with(
         &mut self,
         make: impl Fn(&mut Merger, RowPatch) -> Result<Vec<Record>, Vec<ImportProblem>>,
     ) -> Option<Result<Record, ImportProblem>> {
         while self.pending.is_empty() && self.header.problem.is_none() {
-            let row = self.next_whole_row()?;
-            let line = row.as_ref().map_or(0, |row| row.line);
-            let made = match row.and_then(|row| self.translator.translate(&self.header, &row)) {
-                Ok(Some(patch)) => make(&mut self.merger, patch),
-                Ok(None) => {
-                    self.merger.add_note(
-                        line,
-                        "Skipped, because the row is archived, inactive, an image, or the \
-                     parent of variants",
-                    );
-                    continue;
-                }
+            let made = match self.next_patch()? {
+                Ok(patch) => make(&mut self.merger, patch),
                 Err(problem) => Err(vec![problem]),
             };
             match made {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use money::{Money, Rate, Unit};
+use money::{Money, Rate, Unit, UnitPrice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -75,7 +75,7 @@ pub struct TaxCategory {
     pub name: String,
     pub rate: Rate,
     pub included: bool,
-    /// Each authority's part, if several authorities tax the same sale. `rate` is then the sum of the parts,
+    /// Each authority's part, if several authorities tax the same sale. `rate` is then their combined rate,
     /// and is for display only.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<TaxPart>,
@@ -89,6 +89,15 @@ impl TaxCategory {
 impl TaxPart {
     /// The maximum number of holidays per authority.
     pub const HOLIDAYS_MAX: usize = 20;
+
+    /// Returns the tax of all `parts` as a rate of the price, rounded down, or `None` if it exceeds 100%.
+    pub fn combined_rate(parts: &[TaxPart]) -> Option<Rate> {
+        parts.iter().try_fold(Rate::ZERO, |earlier, part| {
+            let (earlier, rate) = (earlier.millionths(), part.rate.millionths());
+            let on_taxes = i64::from(part.compound) * earlier * rate / Rate::SCALE;
+            Rate::from_millionths(earlier + rate + on_taxes)
+        })
+    }
 }
 
 /// The tax levied by one authority, such as a state, county or city.
@@ -96,6 +105,9 @@ impl TaxPart {
 pub struct TaxPart {
     pub name: String,
     pub rate: Rate,
+    /// Whether this tax is also levied on the taxes that are listed before it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub compound: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub threshold: Option<TaxThreshold>,
     /// The periods in which this tax is not charged.
@@ -134,8 +146,11 @@ pub struct Item {
     pub brand: Option<String>,
     /// The unit that the price refers to.
     pub sold_by: Unit,
-    /// The regular price per piece, kilogram or pound.
+    /// The regular price per piece, kilogram or pound, rounded up to a whole minor unit.
     pub price: Money,
+    /// The hundredths of a minor unit by which `price` was rounded up: 50 for a price of 0.035.
+    #[serde(default, skip_serializing_if = "is_whole_price")]
+    pub price_excess: u8,
     pub tax: TaxId,
     /// The buyer's minimum age in years, for age-restricted items.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -192,6 +207,9 @@ pub struct SellingOptions {
     /// Stock is also tracked by lot, and the cashier is prompted for each unit's lot.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub by_lot: bool,
+    /// The stock level at which the item is running low, in thousandths of its unit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub min_stock_milli: Option<i64>,
 }
 
 impl SellingOptions {
@@ -229,7 +247,29 @@ impl KitChoice {
     pub const PIECES_MAX: u32 = 100;
 }
 
+fn is_whole_price(excess: &u8) -> bool {
+    *excess == 0
+}
+
 impl Item {
+    /// Returns the regular price, including any fraction of a minor unit.
+    pub fn exact_price(&self) -> UnitPrice {
+        UnitPrice {
+            ceiling: self.price,
+            excess: self.price_excess,
+        }
+    }
+
+    pub fn set_price(&mut self, price: UnitPrice) {
+        (self.price, self.price_excess) = (price.ceiling, price.excess);
+    }
+
+    /// Returns whether the price is valid. A gift card or a deposit is money, so its price must be whole.
+    pub fn has_valid_price(&self) -> bool {
+        let (price, how) = (self.exact_price(), &self.selling);
+        price.is_valid() && !(price.is_fractional() && (how.gift_card || how.is_deposit))
+    }
+
     /// Returns the currency of the first of the item's amounts that is not in `currency`, if any.
     pub fn currency_other_than(&self, currency: money::Currency) -> Option<money::Currency> {
         let amounts = [Some(self.price), self.deposit, self.selling.floor];

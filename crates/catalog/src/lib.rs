@@ -4,6 +4,7 @@
 //! settings. It is versioned, replicated and identical on every lane. This crate does no I/O and uses no
 //! clock or randomness.
 
+mod accounting;
 mod attributes;
 mod card_data;
 mod code;
@@ -28,6 +29,7 @@ mod settings;
 mod tender_rule;
 mod validation;
 
+pub use accounting::{AccountKey, AccountMapping, Accounting, DEFAULT_ACCOUNTS};
 pub use attributes::Attributes;
 pub use card_data::{code_contains_card_data, contains_card_data, value_contains_card_data};
 pub use code::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode};
@@ -35,13 +37,15 @@ pub use conflicts::{ConflictRule, RecordKind};
 pub use country::{Country, DrinkingAges, VatRates};
 pub use coupon::{MinimumPurchase, Purchase, PurchaseRule, Purchases};
 pub use customer::{
-    Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, is_email,
+    Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, TierThresholds,
+    WITHHELD, is_email,
 };
 pub use fields::RecordField;
 pub use i18n::{CountryCode, Language, Locale};
 pub use import::{
-    ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, Merger, PinHasher,
-    RowPatch, merge_settings,
+    BalanceOwner, ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary,
+    ImportedBalance, Merger, OPENING_BALANCE_MAX, PinHasher, RowPatch, START_TIMES_MAX,
+    merge_settings,
 };
 pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,
@@ -52,7 +56,7 @@ pub use matching::fold_text;
 pub use offline_policy::{OfflinePolicy, OfflineRule, ResourceKind};
 pub use people::{Employee, EmployeeId, Role, RoleLimits};
 pub use record::{BookVersion, Recall, Record, Reference};
-pub use restrictions::{ItemFilter, SalesBan};
+pub use restrictions::{ItemFilter, ReturnPeriod, SalesBan};
 pub use scan::{CodeRules, CouponCode, ScannedCode, ScannedItem, UnitDetails};
 pub use scanner::{keyboard_layout_candidates, possible_lots, truncation_candidates};
 pub use settings::{

@@ -61,8 +61,12 @@ pub struct OfflinePolicy {
     /// dollars.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub risk_max_minor: Option<u32>,
-    /// Whether to refuse a single-use coupon when head office cannot confirm that no other store has redeemed
-    /// it. By default the coupon is accepted and counted as a risk.
+    /// The rule for a return while the store that holds the receipt is unreachable. By default, a manager must
+    /// accept the risk.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub other_store_returns: Option<OfflineRule>,
+    /// Whether to refuse a single-use coupon or a voucher when head office cannot confirm that no other store
+    /// has redeemed it. By default it is accepted and counted as a risk.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub coupons_need_head_office: bool,
 }

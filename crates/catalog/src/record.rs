@@ -45,15 +45,20 @@ pub enum Record {
     Department(Department),
     Tax(TaxCategory),
     Employee(Employee),
+    /// A customer, who is written to the customer directory and never to a journal or a publication.
     Customer(Customer),
     /// All of the store's promotions, as the text of a promotion file.
     Promotions(String),
     Settings(Settings),
     Recall(Recall),
-    /// An item's stock on hand, in thousandths of its unit.
+    /// An item's imported stock and cost. The stock is applied like a count.
     Stock {
         item: ItemId,
-        milli: i64,
+        /// The stock on hand, in thousandths of the item's unit.
+        milli: Option<i64>,
+        /// Replaces the item's average cost.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        cost: Option<money::UnitCost>,
     },
     /// A row published by head office. Each store merges it with its own data and then journals the result.
     Row(Box<crate::RowPatch>),
@@ -104,8 +109,8 @@ pub trait Reference {
     fn settings(&self) -> Arc<Settings>;
 
     /// Returns an item's price at a price book version. The default is for data that never changes.
-    fn price_at(&self, item: &Item, _version: BookVersion) -> money::Money {
-        item.price
+    fn price_at(&self, item: &Item, _version: BookVersion) -> money::UnitPrice {
+        item.exact_price()
     }
 
     /// Returns the employee to whom the badge with this code was issued.

@@ -48,6 +48,17 @@ impl ItemFilter {
     }
 }
 
+/// The time during which some items can be returned with a receipt.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReturnPeriod {
+    /// The number of days after the business day of the sale. With 0, an item can be returned only that day.
+    pub days: u16,
+    /// The items that the period applies to. Omit it for all items.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub items: Option<ItemFilter>,
+}
+
 /// A period, in the store's local time, during which certain items cannot be sold.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -70,7 +70,7 @@ pub struct Settings {
     /// The maximum amounts that each role may handle in a single operation.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub role_limits: BTreeMap<Role, RoleLimits>,
-    /// The hour, from 0 to 23, at which a business day starts automatically if nobody has opened it manually.
+    /// The cutoff: the hour, from 0 to 23, at which one business day ends and the next one starts.
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(range(max = 23))]
     pub day_starts_at_hour: u8,
@@ -92,6 +92,9 @@ pub struct Settings {
     /// The store's number at head office. Promotions use it to refer to the store.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub store_number: String,
+    /// In a chain, the `store_number` or the id of the only store that may import opening balances.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub opening_balances_store: String,
     /// The store groups that this store belongs to, such as `north`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub store_groups: BTreeSet<String>,
@@ -102,6 +105,10 @@ pub struct Settings {
     #[serde(skip_serializing_if = "TaxRounding::is_by_line")]
     #[schemars(!skip_serializing_if)]
     pub tax_rounding: TaxRounding,
+    /// How a fraction of a minor unit of tax is rounded.
+    #[serde(skip_serializing_if = "is_half_up")]
+    #[schemars(!skip_serializing_if)]
+    pub tax_rounding_mode: money::Rounding,
     /// Whether an item's deposit is taxed at the same rate as the item.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deposits_taxed: bool,
@@ -145,6 +152,9 @@ pub struct Settings {
     /// other lanes.
     #[serde(skip_serializing_if = "OfflinePolicy::is_default")]
     pub offline: Box<OfflinePolicy>,
+    /// The account numbers and names for the accounting export.
+    #[serde(skip_serializing_if = "crate::Accounting::is_default")]
+    pub accounting: Box<crate::Accounting>,
     /// Which version wins when head office publishes a record that the store has also changed. By default,
     /// the newest version wins for prices and customers, and head office wins for everything else.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -152,6 +162,9 @@ pub struct Settings {
     /// The redemption value of loyalty points.
     #[serde(skip_serializing_if = "PointsValue::is_default")]
     pub points: PointsValue,
+    /// The spend at which customers are upgraded to each loyalty tier.
+    #[serde(skip_serializing_if = "crate::TierThresholds::is_default")]
+    pub tiers: crate::TierThresholds,
     /// The maximum amount that a customer may owe on account, in minor units. Omit it for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
@@ -160,6 +173,10 @@ pub struct Settings {
     #[serde(skip_serializing_if = "PartialReturns::is_default")]
     #[schemars(!skip_serializing_if)]
     pub partial_returns: PartialReturns,
+    /// How long items can be returned with a receipt. The first period that matches an item applies, and a later
+    /// return needs the `return-late` permission. An item that matches no period can be returned at any time.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub return_periods: Vec<crate::ReturnPeriod>,
     /// The limits on returns without a receipt.
     #[serde(skip_serializing_if = "UnreceiptedReturns::is_default")]
     pub unreceipted_returns: Box<UnreceiptedReturns>,
@@ -410,7 +427,11 @@ impl PastBestBefore {
     }
 }
 
-/// The level at which tax is rounded, half up, to the currency's minor unit.
+fn is_half_up(mode: &money::Rounding) -> bool {
+    *mode == money::Rounding::HalfUp
+}
+
+/// The level at which tax is rounded to the currency's minor unit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum TaxRounding {
@@ -511,14 +532,17 @@ impl Default for Settings {
             permissions: BTreeMap::new(),
             role_limits: BTreeMap::new(),
             day_starts_at_hour: 0,
+            return_periods: Vec::new(),
             drawer_per_cashier: false,
             lock_after_minutes: LOCK_AFTER_MINUTES,
             cash_rounding_minor: 0,
             foreign_cash: Vec::new(),
             store_number: String::new(),
+            opening_balances_store: String::new(),
             store_groups: BTreeSet::new(),
             self_checkout_lanes: BTreeSet::new(),
             tax_rounding: TaxRounding::Line,
+            tax_rounding_mode: money::Rounding::HalfUp,
             deposits_taxed: false,
             manufacturer_coupons_reduce_tax: false,
             past_best_before: PastBestBefore::Warn,
@@ -531,8 +555,10 @@ impl Default for Settings {
             custom_tenders: Vec::new(),
             offline_cards: OfflineCards::default(),
             offline: Box::default(),
+            accounting: Box::default(),
             conflicts: BTreeMap::new(),
             points: PointsValue::default(),
+            tiers: crate::TierThresholds::default(),
             account_limit_minor: None,
             partial_returns: PartialReturns::Prorated,
             unreceipted_returns: Box::default(),
@@ -664,6 +690,8 @@ pub enum Permission {
     ReportZ,
     /// Accept a return with a receipt.
     Return,
+    /// Accept a return after the item's return period has ended.
+    ReturnLate,
     /// Accept a return without a receipt.
     ReturnUnreceipted,
     /// Refund deposits for returned bottles.
@@ -748,6 +776,7 @@ impl Permission {
             | Permission::SetClock
             | Permission::AcceptRisk
             | Permission::ReportZ
+            | Permission::ReturnLate
             | Permission::ReturnUnreceipted
             | Permission::OverrideRefundMethod
             | Permission::EditCustomerTerms

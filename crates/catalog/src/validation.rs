@@ -54,7 +54,17 @@ impl Record {
         };
         InvalidData::unless(is_small, "a text or a list is too long")?;
         match self {
+            Record::Stock {
+                cost: Some(cost), ..
+            } => {
+                InvalidData::unless(cost.is_valid(), "its cost is out of range")?;
+                return Ok(Some(cost.currency));
+            }
             Record::Item(item) => {
+                InvalidData::unless(
+                    item.has_valid_price(),
+                    "its price has too many decimal places",
+                )?;
                 InvalidData::unless(has_few_parts(&item.selling), "it has too many components")
             }
             Record::Tax(tax) => InvalidData::unless(

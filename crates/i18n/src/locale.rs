@@ -7,7 +7,7 @@
 use std::fmt::{self, Display};
 use std::str::FromStr;
 
-use money::{Currency, Money};
+use money::{Currency, Money, UnitPrice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -162,7 +162,13 @@ impl Locale {
 
     /// Formats an amount with its currency symbol: `$1,850.88`, `1.850,88 €` or `CHF 1'850.88`.
     pub fn format_money(self, money: Money) -> String {
-        let (amount, symbol) = (self.format_amount(money), currency_symbol(money.currency()));
+        self.format_price(money.into())
+    }
+
+    /// Like [`Locale::format_money`], but keeps any fraction of a minor unit: `$0.035`.
+    pub fn format_price(self, price: UnitPrice) -> String {
+        let money = price.ceiling;
+        let (amount, symbol) = (self.format_amount(price), currency_symbol(money.currency()));
         let (sign, digits) = amount.split_at(usize::from(money.is_negative()));
         if self.decimal_separator() == ',' {
             format!("{amount} {symbol}")

@@ -34,9 +34,11 @@ pub enum MoneyError {
 }
 
 /// How a fraction of a minor unit is rounded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
 pub enum Rounding {
     /// Half away from zero: the usual rule for prices and sales tax.
+    #[default]
     HalfUp,
     /// Half to the nearest even number (banker's rounding).
     HalfEven,
@@ -152,7 +154,7 @@ impl Money {
     }
 }
 
-fn divide(product: i128, denominator: i128, rounding: Rounding) -> i64 {
+pub(crate) fn divide(product: i128, denominator: i128, rounding: Rounding) -> i64 {
     let quotient = product / denominator;
     let remainder = (product % denominator).abs();
     let away = if product < 0 { -1 } else { 1 };
@@ -255,6 +257,13 @@ impl Rate {
 
     pub fn from_percent(percent: u32) -> Rate {
         Rate(i64::from(percent.min(100)) * 10_000)
+    }
+
+    /// Creates a rate from millionths. Returns `None` unless they are from 0 to 1,000,000.
+    pub fn from_millionths(millionths: i64) -> Option<Rate> {
+        (0..=Self::SCALE)
+            .contains(&millionths)
+            .then_some(Rate(millionths))
     }
 
     /// Returns the rate in millionths, from 0 to 1,000,000.

@@ -6,12 +6,16 @@
 
 mod amount;
 mod apportion;
+mod cost;
 mod currency;
 mod quantity;
 mod survey;
+mod unit_price;
 
 pub use amount::{MINOR_INPUT_MAX, Money, MoneyError, Rate, Rounding};
 pub use apportion::apportion;
+pub use cost::UnitCost;
 pub use currency::Currency;
 pub use quantity::{MILLI_MAX, Quantity, QuantityError, Unit};
 pub use survey::{FieldName, InvalidData, ValueSurvey};
+pub use unit_price::UnitPrice;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use catalog::{Attributes, CustomerId, DepartmentId, Gtin, ItemId, Purchases, Role, Tier};
-use money::{Currency, Money, Quantity, Rate, Rounding};
+use money::{Currency, Money, Quantity, Rate, Rounding, UnitPrice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -40,8 +40,11 @@ pub struct BasketLine {
     /// Other attributes of the item, such as `size` = `1l`.
     pub attributes: Attributes,
     pub quantity: Quantity,
-    /// The price per piece or per kilogram, before any discount.
+    /// The price per piece or per kilogram, before any discount, rounded up to a whole minor unit.
     pub unit_price: Money,
+    /// The hundredths of a minor unit by which `unit_price` was rounded up.
+    #[serde(default)]
+    pub price_excess: u8,
     /// The line's price before any discount, without deposit. Discounts cannot exceed it.
     pub extended: Money,
     /// The minimum price per piece or kilogram after all discounts.
@@ -56,14 +59,28 @@ pub struct BasketLine {
 }
 
 impl BasketLine {
+    pub(crate) fn exact_price(&self) -> UnitPrice {
+        UnitPrice {
+            ceiling: self.unit_price,
+            excess: self.price_excess,
+        }
+    }
+
+    /// Returns the number of pieces if each can be discounted separately. Pieces that cost a fraction of a
+    /// minor unit cannot, so their line is discounted as a whole, like a weighed one.
+    pub(crate) fn separate_pieces(&self) -> Option<i64> {
+        self.quantity.pieces().filter(|_| self.price_excess == 0)
+    }
+
     /// Creates a plain line whose extended price is unit price × quantity.
     pub fn new(
         line: u32,
         item: ItemId,
         department: DepartmentId,
         quantity: Quantity,
-        unit_price: Money,
+        unit_price: impl Into<UnitPrice>,
     ) -> BasketLine {
+        let unit_price: UnitPrice = unit_price.into();
         BasketLine {
             line,
             item,
@@ -71,7 +88,8 @@ impl BasketLine {
             brand: None,
             attributes: Attributes::default(),
             quantity,
-            unit_price,
+            unit_price: unit_price.ceiling,
+            price_excess: unit_price.excess,
             extended: unit_price.for_quantity(quantity, Rounding::HalfUp),
             floor: None,
             tax: None,
@@ -143,6 +161,8 @@ pub struct ManualDiscount {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ManualDiscountValue {
     Percent(Rate),
+    /// A percentage that never exceeds an amount.
+    PercentUpTo(Rate, Money),
     Amount(Money),
 }
 
@@ -159,6 +179,9 @@ pub struct Shopper {
     pub purchases: Option<u64>,
     /// The customer's birthday, as (month, day).
     pub birthday: Option<(u8, u8)>,
+    /// Stands in for `birthday` if the date must not be recorded. See [`crate::CompiledBook::birthday_window`].
+    #[serde(default)]
+    pub birthday_within_days: Option<u16>,
     /// The customer's total past spending, in minor units of the store's currency.
     pub spent_minor: i64,
     /// The number of pieces previously bought, by item.
@@ -217,6 +240,9 @@ pub struct Points {
     pub points: i64,
     /// How many times the points were awarded: once, or once for each multiple of the required spend.
     pub times: u32,
+    /// The lines that earned the points. Empty if all lines did.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lines: Vec<u32>,
 }
 
 /// A coupon issued for a future purchase.

@@ -54,7 +54,8 @@ pub struct CompiledBook {
     coupons: BTreeMap<String, bool>,
     depends_on_tenders: bool,
     has_cross_basket_limits: bool,
-    depends_on_birthdays: bool,
+    /// The distinct values of `birthday_days`.
+    birthday_windows: std::collections::BTreeSet<u16>,
     depends_on_months: bool,
     depends_on_history: bool,
     /// The codes of coupons that are valid only if a register printed them.
@@ -428,6 +429,13 @@ impl CompiledBook {
         self.depends_on_history
     }
 
+    /// Returns the smallest `birthday_days` of any promotion that a birthday (month and day) matches. This is
+    /// all that pricing needs to know about the birthday.
+    pub fn birthday_window(&self, birthday: (u8, u8), at: Instant) -> Option<u16> {
+        let mut windows = self.birthday_windows.iter().copied();
+        windows.find(|days| crate::conditions::is_within(birthday, *days, at))
+    }
+
     /// Whether any promotion depends on [`crate::Shopper::months`].
     pub fn depends_on_months(&self) -> bool {
         self.depends_on_months
@@ -474,7 +482,7 @@ impl CompiledBook {
     pub fn may_change_between(&self, then: Instant, now: Instant) -> bool {
         let changes = |schedule: &Schedule| schedule.is_active(then) != schedule.is_active(now);
         then != now
-            && (self.depends_on_birthdays
+            && (!self.birthday_windows.is_empty()
                 || self.depends_on_months
                 || self.schedules.len() > SCHEDULES_MAX
                 || self.schedules.iter().any(changes))

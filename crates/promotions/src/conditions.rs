@@ -135,9 +135,15 @@ fn matches_audience(audience: &CompiledAudience, customer: &Shopper, at: Instant
 /// Whether the customer's birthday is at most `days` days away. In non-leap years, a February 29 birthday
 /// falls on February 28.
 fn is_birthday(customer: &Shopper, days: u16, at: Instant) -> bool {
-    let Some((month, day)) = customer.birthday else {
-        return false;
-    };
+    customer
+        .birthday_within_days
+        .is_some_and(|window| window <= days)
+        || customer
+            .birthday
+            .is_some_and(|birthday| is_within(birthday, days, at))
+}
+
+pub(crate) fn is_within((month, day): (u8, u8), days: u16, at: Instant) -> bool {
     let today = at.local_day();
     let year = today.to_date().year();
     let near = (year - 1..=year + 1).filter_map(|year| {

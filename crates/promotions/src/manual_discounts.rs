@@ -61,11 +61,13 @@ pub(crate) fn apply(
         });
         let is_selected: Vec<bool> = is_selected.collect();
         let now = cost(state, &is_selected);
+        let share = |rate| {
+            let now = Money::from_minor(now, basket.currency);
+            now.share(rate, Rounding::HalfUp).minor()
+        };
         let off = match manual.off {
-            ManualDiscountValue::Percent(rate) => {
-                let now = Money::from_minor(now, basket.currency);
-                now.share(rate, Rounding::HalfUp).minor()
-            }
+            ManualDiscountValue::Percent(rate) => share(rate),
+            ManualDiscountValue::PercentUpTo(rate, max) => share(rate).min(max.minor()),
             ManualDiscountValue::Amount(amount) => amount.minor(),
         };
         let rate = book.manual_max.get(&manual.role);

@@ -436,7 +436,12 @@ fn unit_discount_slow(
                 .item
                 .and_then(|item| prices.get(&item));
             let same = |other: &&Cell| state.line_keys(other).item == state.line_keys(cell).item;
-            let units = state.cells.iter().filter(same).map(|cell| cell.count).sum();
+            let units = state
+                .cells
+                .iter()
+                .filter(same)
+                .map(|cell| state.pieces(cell))
+                .sum();
             let breaks = breaks.map_or(&[][..], Vec::as_slice);
             let price = breaks
                 .iter()

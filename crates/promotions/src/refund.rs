@@ -88,7 +88,7 @@ pub fn reprice(
             (Some(pieces), Some(sold)) => {
                 line.quantity = Quantity::each(i64::from(*pieces).min(sold));
                 line.extended = line
-                    .unit_price
+                    .exact_price()
                     .for_quantity(line.quantity, Rounding::HalfUp);
                 true
             }

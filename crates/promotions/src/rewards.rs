@@ -70,11 +70,53 @@ pub(crate) fn rewards(
         name: book.promotion(index).name.clone(),
         points,
         times: u32::try_from(times).unwrap_or(u32::MAX),
+        lines: earning_lines(book.promotion(index), index, state, &earned),
     });
     let coupons = earned
         .iter()
         .filter_map(|(action, index, most)| coupon(state, book.promotion(*index), action, *most));
     (named.collect(), coupons.collect())
+}
+
+/// Returns the lines that earned the points of the promotion at `index`, or nothing if all lines did.
+fn earning_lines(
+    promotion: &CompiledPromotion,
+    index: usize,
+    state: &State<'_>,
+    earned: &[Earned<'_>],
+) -> Vec<u32> {
+    let mut selects: Vec<&CompiledSelector> = Vec::new();
+    for (action, ..) in earned.iter().filter(|one| one.1 == index) {
+        match &action.kind {
+            ActionKind::PointsPer { select, .. }
+            | ActionKind::PointsTimes {
+                select: Some(select),
+                ..
+            } => selects.push(select),
+            ActionKind::PointsTimes { select: None, .. } => {
+                selects.extend(earned.iter().filter_map(|(base, ..)| match &base.kind {
+                    ActionKind::PointsPer { select, .. } => Some(select),
+                    _ => None,
+                }));
+            }
+            ActionKind::Points(_) => {
+                let needs = promotion.needs.iter().chain(&action.needs);
+                let met = needs.filter_map(|need| first_met_alternative(state, need));
+                selects.extend(met.map(|need| &need.select));
+            }
+            _ => {}
+        }
+    }
+    let cells = selects
+        .iter()
+        .flat_map(|select| state.matching_cells(select));
+    let mut lines = Vec::from_iter(cells.map(|cell| state.line(cell).line));
+    lines.sort_unstable();
+    lines.dedup();
+    if lines.len() == state.lines.len() {
+        lines.clear();
+    }
+    lines
 }
 
 /// Returns the points that an action awards and how many times it awards them. If `only` is set, counts only

@@ -238,7 +238,23 @@ impl<'b> State<'b> {
 
     /// Returns the number of pieces that the selector matches. A weighed line counts as one.
     pub fn unit_count(&self, select: &CompiledSelector) -> i64 {
-        self.matching_cells(select).map(|cell| cell.count).sum()
+        self.matching_cells(select)
+            .map(|cell| self.pieces(cell))
+            .sum()
+    }
+
+    /// Returns the number of pieces in a cell. A weighed line counts as one.
+    pub fn pieces(&self, cell: &Cell) -> i64 {
+        cell.count * self.pieces_per_unit(cell)
+    }
+
+    /// Returns the number of pieces in one unit of a cell, which exceeds one if its line cannot be divided.
+    pub fn pieces_per_unit(&self, cell: &Cell) -> i64 {
+        if cell.is_piece {
+            1
+        } else {
+            self.line(cell).quantity.pieces().unwrap_or(1)
+        }
     }
 
     pub fn distinct_item_count(&self, select: &CompiledSelector) -> i64 {
@@ -342,9 +358,9 @@ impl<'b> State<'b> {
 /// Adds the units of a line to `cells`. If the line's price is not divisible by its number of pieces, some
 /// pieces cost one minor unit more and get a separate `Cell`.
 fn add_cells(at: usize, line: &BasketLine, cells: &mut Vec<Cell>) {
-    let count = line.quantity.pieces().unwrap_or(1).max(1);
+    let count = line.separate_pieces().unwrap_or(1).max(1);
     let (each, more) = (line.extended.minor() / count, line.extended.minor() % count);
-    let floor = line.floor.map_or(0, |floor| match line.quantity.pieces() {
+    let floor = line.floor.map_or(0, |floor| match line.separate_pieces() {
         Some(_) => floor.minor(),
         None => floor.for_quantity(line.quantity, Rounding::Up).minor(),
     });
@@ -359,7 +375,7 @@ fn add_cells(at: usize, line: &BasketLine, cells: &mut Vec<Cell>) {
                 start: value,
                 floor: floor.max(0),
                 discounts: SmallVec::new(),
-                is_piece: line.quantity.pieces().is_some(),
+                is_piece: line.separate_pieces().is_some(),
                 closed: false,
             });
         }

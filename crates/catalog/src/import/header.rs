@@ -11,19 +11,21 @@ use super::{ColumnMap, ImportKind, ImportProblem};
 /// describes the fields.
 const ITEM_COLUMNS: &[&str] = &[
     "item_id product_id sku variant_sku custom_sku default_code internal_reference item_number item_no item_code \
-     product_code artikelnummer art_nr référence referencia",
-    "gtin upc ean barcode barcodes variant_barcode* gtin_upc* ean13 ean_13 isbn strichcode code_barres código_de_barras",
-    "description name item_name product_name title item product bezeichnung artikel nom désignation nombre",
-    "department reporting_category category categories type product_category* categ_id* pos_categ* warengruppe \
-     kategorie catégorie rayon categoría",
+     product_code",
+    "gtin upc ean barcode barcodes variant_barcode* gtin_upc* ean13 ean_13 isbn",
+    "description name item_name product_name title item product bezeichnung artikel designation articulo producto",
+    "department reporting_category category categories type product_category* categ_id* pos_categ*",
     "price regular_price variant_price retail_price list_price lst_price sales_price selling_price unit_price \
-     default_price preis verkaufspreis vk prix prix_de_vente precio",
+     default_price",
     "tax tax_name tax_class taxes taxes_id* customer_taxes* sales_taxes* outlet_tax* vat vat_rate tax_rate mwst \
      mwst_satz ust tva iva",
-    "sold_by unit_and_precision unit_of_measure uom_id* unit einheit",
-    "brand brand_name brands vendor marke marque marca",
+    "sold_by unit_and_precision unit_of_measure uom_id* unit",
+    "brand brand_name brands vendor",
     "stock current_quantity* variant_inventory_qty inventory_quantity in_stock* qty_available quantity_on_hand \
-     on_hand qty quantity inventory_* bestand",
+     on_hand qty quantity inventory_*",
+    "cost default_unit_cost cost_per_item unit_cost cost_price supply_price default_cost standard_price \
+     einkaufspreis ek kosten coût prix_d_achat coste costo",
+    "min_stock stock_alert_count* low_stock* reorder_point* minimum_stock mindestbestand stock_minimum stock_mínimo",
     "other_id token system_id id",
     "group handle url_handle",
     "option variation_name option1_value option2_value option3_value option_1_value option_2_value option_3_value \
@@ -36,7 +38,8 @@ const ITEM_COLUMNS: &[&str] = &[
     "sale_price",
     "tax_flag",
     "archived",
-    "active",
+    "active available_for_sale*",
+    "valid_from effective_date",
     "parent",
     "row_type",
     "plu",
@@ -62,11 +65,15 @@ const ITEM_COLUMNS: &[&str] = &[
     "by_lot",
 ];
 const CUSTOMER_COLUMNS: &[&str] = &[
-    "customer_id",
-    "name",
+    "customer_id customer_number customer_no square_customer_id",
+    "name customer_name full_name",
+    "first_name given_name",
+    "last_name surname family_name",
+    "points points_balance loyalty_points",
+    "balance account_balance",
     "tier",
-    "phone",
-    "email e_mail",
+    "phone phone_number",
+    "email e_mail email_address",
     "on_account",
     "groups",
     "contracts",
@@ -90,8 +97,27 @@ fn columns(kind: ImportKind) -> &'static [&'static str] {
     match kind {
         ImportKind::Items => ITEM_COLUMNS,
         ImportKind::Departments => &["department_id", "name"],
-        ImportKind::Taxes => &["tax_id", "name", "rate", "included", "parts"],
-        ImportKind::Employees => &["employee_id", "name", "role", "pin", "left"],
+        ImportKind::Taxes => &[
+            "tax_id",
+            "name",
+            "rate",
+            "included",
+            "parts",
+            "valid_from effective_date",
+        ],
+        ImportKind::Employees => &[
+            "employee_id",
+            "name",
+            "first_name given_name",
+            "last_name surname family_name",
+            "role",
+            "pin",
+            "left",
+        ],
+        ImportKind::GiftCards => &[
+            "gift_card_number gift_card gift_card_code card_number number code",
+            "balance current_balance remaining_balance",
+        ],
         ImportKind::Customers => CUSTOMER_COLUMNS,
         ImportKind::Recalls => &["item_id product_id sku", "recalled_lots", "reason"],
     }
@@ -107,6 +133,8 @@ pub(super) struct Header {
     pub kind: ImportKind,
     /// The column names as they appear in the file.
     pub names: Vec<String>,
+    /// The column names in English.
+    pub english: Vec<String>,
     /// The field that each column maps to.
     pub fields: Vec<Option<&'static str>>,
     /// Whether the file was exported by another system. If so, empty cells follow that system's conventions.
@@ -154,7 +182,8 @@ impl Header {
     }
 
     fn guess(kind: ImportKind, names: &[String], map: &ColumnMap) -> Header {
-        let mut plain: Vec<String> = names
+        let english = super::languages::english_names(names);
+        let mut plain: Vec<String> = english
             .iter()
             .map(|name| normalize_column_name(name))
             .collect();
@@ -170,9 +199,9 @@ impl Header {
         );
         let (has_handle, has_description) =
             (has("handle") || has("url_handle"), has("description"));
-        for (plain, name) in plain.iter_mut().zip(names) {
+        for ((plain, name), original) in plain.iter_mut().zip(&english).zip(names) {
             match plain.as_str() {
-                _ if map.contains_key(name) => plain.clear(),
+                _ if map.contains_key(original) => plain.clear(),
                 // If there is also a name column, the description is long-form text for a web page.
                 "description" if has_name => plain.clear(),
                 "item" if has_description && !has_name && !is_lightspeed_r => {
@@ -197,6 +226,7 @@ impl Header {
         Header {
             kind,
             names: names.to_vec(),
+            english,
             fields: mapped,
             is_foreign,
             problem: None,
@@ -243,11 +273,21 @@ impl Header {
     /// Returns the index of the tax column if the file was exported by Odoo.
     pub fn odoo_tax_column(&self) -> Option<usize> {
         self.column_index("tax").filter(|place| {
-            let name = normalize_column_name(&self.names[*place]);
+            let name = normalize_column_name(&self.english[*place]);
             ["taxes_id", "customer_taxes", "sales_taxes"]
                 .iter()
                 .any(|start| name.starts_with(start))
         })
+    }
+
+    /// Returns whether the file has yes-or-no columns for the taxes of different authorities.
+    pub fn has_several_authorities(&self) -> bool {
+        let columns = self.fields.iter().zip(&self.english);
+        let flags = columns.filter(|(field, _)| **field == Some("tax_flag"));
+        let mut names = flags.map(|(_, name)| name.replace(|c: char| !c.is_alphabetic(), ""));
+        names
+            .next()
+            .is_some_and(|first| names.any(|name| name != first))
     }
 
     /// Returns the first required field that has no column.
@@ -266,6 +306,7 @@ impl Header {
             ImportKind::Taxes => &["tax_id"],
             ImportKind::Employees => &["employee_id"],
             ImportKind::Customers => &["customer_id"],
+            ImportKind::GiftCards => &["gift_card_number", "balance"],
             ImportKind::Recalls => &["item_id", "recalled_lots", "reason"],
         };
         needed.iter().copied().find(|field| !has(field))
@@ -320,8 +361,12 @@ fn may_be_tax(column: &str, has_tax: bool) -> bool {
         let bare = name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '_');
         return bare == "tax" || TAX_WORDS.contains(&bare);
     }
-    name.split('_')
-        .any(|word| TAX_WORDS.contains(&word) || word.contains("tax") || word.contains("steuer"))
+    name.split('_').any(|word| {
+        TAX_WORDS.contains(&word)
+            || word.contains("tax")
+            || word.contains("steuer")
+            || word.starts_with("impuesto")
+    })
 }
 
 fn delimiter(line: &[u8]) -> u8 {
@@ -331,8 +376,8 @@ fn delimiter(line: &[u8]) -> u8 {
 }
 
 /// Normalizes a column name for comparison: `Price per kg` becomes `price_per_kg`.
-fn normalize_column_name(name: &str) -> String {
-    super::words::slugify(name).replace('-', "_")
+pub(super) fn normalize_column_name(name: &str) -> String {
+    super::words::slugify(&crate::fold_text(name)).replace('-', "_")
 }
 
 /// Builds the error for an unusable header, including the list of valid fields.

@@ -2,16 +2,19 @@
 //! empty cell clears it.
 
 mod codes;
+mod named_taxes;
 mod tax_names;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use money::{Currency, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::balances::{self, ImportedBalance};
 use super::patch::TEXT_CHARS_MAX;
+use super::text::unambiguous_price;
 use super::words::slugify;
 use super::{ImportKind, ImportProblem, Problems, RowPatch, SeenKeys, people, reference};
 use crate::code::INTERNAL_CHARS_MAX;
@@ -49,6 +52,9 @@ pub struct Merger {
     notes: BTreeMap<String, (u64, u64)>,
     /// Whether an earlier row of the file had a UPC without its check digit.
     lacks_check_digits: bool,
+    /// The hashes of the barcodes that were inferred instead of written out.
+    inferred_codes: BTreeSet<u64>,
+    pub(super) balances: Vec<ImportedBalance>,
 }
 
 type Store<'a> = Option<&'a dyn Reference>;
@@ -74,6 +80,11 @@ impl Merger {
             notes: notes.collect(),
             ..self.summary.clone()
         }
+    }
+
+    /// Forgets the ids and codes seen so far, because a record may have one row for each start time.
+    pub(super) fn start_next_group(&mut self) {
+        self.seen = SeenKeys::default();
     }
 
     pub(super) fn add_note(&mut self, line: u64, note: &str) {
@@ -121,36 +132,16 @@ impl Merger {
             assign_item_id(&mut patch, store);
         }
         let old = store.and_then(|store| existing_record(&patch, store));
+        if patch.kind == ImportKind::Items && patch.get("archived") == "yes" {
+            return Ok(self.archive(&patch, old));
+        }
+        if let Some(Record::Tax(old)) = &old {
+            tax_names::rename_after_rate(&mut patch, old);
+        }
         let before = old.as_ref().map(fields);
-        let stated: Vec<_> = before
-            .iter()
-            .flat_map(|_| patch.cells.keys().cloned())
-            .collect();
-        let is_stated = |field: &str| stated.iter().any(|name| name == field);
-        for (field, text) in before.iter().flatten() {
-            let is_replaced = match *field {
-                "price" => PRICE_FIELDS.into_iter().any(is_stated),
-                "sold_by" => {
-                    PRICE_FIELDS[1..]
-                        .iter()
-                        .any(|field| !patch.get(field).is_empty())
-                        || (is_stated("weighed")
-                            && patch.parse_flag("weighed") == Ok(false)
-                            && matches!(text.as_str(), "kg" | "lb"))
-                }
-                // Other systems have no `open_price` column and mark an open price in the price column
-                // instead. A nonzero price therefore replaces the old flag.
-                "open_price" => {
-                    patch.is_foreign
-                        && !matches!(patch.get("price"), "" | "0")
-                        && is_stated("price")
-                }
-                "description" => is_stated("product_type") && !patch.is_foreign,
-                _ => false,
-            };
-            if !is_stated(field) && !is_replaced {
-                patch.set(field, text);
-            }
+        let has_parts = patch.has_field("parts");
+        if let Some(before) = &before {
+            keep_unstated_fields(&mut patch, before);
         }
         let made = match (patch.kind, &old) {
             (ImportKind::Items, Some(Record::Item(old))) => {
@@ -158,12 +149,13 @@ impl Merger {
             }
             (ImportKind::Items, _) => self.merge_item(&mut patch, None, store),
             (ImportKind::Departments, _) => reference::department(&patch, &mut self.seen),
-            (ImportKind::Taxes, Some(Record::Tax(old))) if !is_stated("parts") => {
+            (ImportKind::Taxes, Some(Record::Tax(old))) if !has_parts => {
                 self.tax_with_old_parts(&mut patch, old)
             }
             (ImportKind::Taxes, _) => self.merge_tax(&mut patch),
             (ImportKind::Employees, _) => people::parse_employee(&patch, &mut self.seen),
-            (ImportKind::Customers, _) => people::customer(&patch, &mut self.seen),
+            (ImportKind::Customers, _) => self.merge_customer(&patch),
+            (ImportKind::GiftCards, _) => self.merge_gift_card(&patch),
             (ImportKind::Recalls, _) => self.merge_recall(&mut patch, store),
         };
         let records = made.map_err(|Problems(problems)| problems)?;
@@ -175,6 +167,48 @@ impl Merger {
             }
         }
         Ok(records)
+    }
+
+    /// Archives the row's item and changes nothing else, so that an invalid cell cannot keep it on sale. An item
+    /// that the store lacks, or that another row of the file sells, is skipped.
+    fn archive(&mut self, patch: &RowPatch, old: Option<Record>) -> Vec<Record> {
+        let key = ItemCode::Internal(patch.get("item_id").to_owned()).key();
+        match old.filter(|_| !self.seen.rows.contains_key(&super::hash(&key))) {
+            Some(Record::Item(old)) => {
+                let new = Record::Item(Item {
+                    archived: true,
+                    ..old.clone()
+                });
+                self.summary.count(&item_fields(&old), &fields(&new));
+                vec![new]
+            }
+            _ => {
+                self.add_note(
+                    patch.row,
+                    "Skipped, because the row is archived or inactive",
+                );
+                Vec::new()
+            }
+        }
+    }
+
+    fn merge_customer(&mut self, patch: &RowPatch) -> Result<Vec<Record>, Problems> {
+        let balances = balances::of_customer(patch);
+        let (records, balances) = super::both(people::customer(patch, &mut self.seen), balances)?;
+        if balances.iter().any(ImportedBalance::is_debt) {
+            let note = "The balance is what the customer owes on account; write a credit with a minus sign";
+            self.add_note(patch.row, note);
+        }
+        self.balances.extend(balances);
+        Ok(records)
+    }
+
+    fn merge_gift_card(&mut self, patch: &RowPatch) -> Result<Vec<Record>, Problems> {
+        match balances::of_gift_card(patch, &mut self.seen)? {
+            Some(balance) => self.balances.push(balance),
+            None => self.add_note(patch.row, "Skipped, because the gift card is empty"),
+        }
+        Ok(Vec::new())
     }
 
     /// Reads a recall row. Recall notices identify an item by barcode as often as by item number, so both are
@@ -222,6 +256,23 @@ impl Merger {
         Ok(records)
     }
 
+    /// Returns the record that sets the item's stock and cost, if the row has either.
+    fn stock_record(&mut self, patch: &RowPatch, milli: Option<i64>) -> Option<Record> {
+        if milli.is_some() {
+            self.add_note(patch.row, "Stock on hand is set to the file's number");
+        }
+        let cost = money::UnitCost::parse(patch.get("cost"), patch.currency);
+        if cost.is_none() && !patch.get("cost").is_empty() {
+            let note =
+                "The cost is not understood and is left unchanged: write a number such as 0.85";
+            self.add_note(patch.row, note);
+        }
+        // Other systems export a missing cost as zero.
+        let cost = cost.filter(|cost| cost.scaled > 0);
+        let item = patch.get("item_id").into();
+        (milli.is_some() || cost.is_some()).then_some(Record::Stock { item, milli, cost })
+    }
+
     /// Returns the row's stock on hand, in thousandths of a unit.
     fn stock_milli(&mut self, patch: &RowPatch) -> Option<i64> {
         let text = patch.get("stock");
@@ -265,6 +316,11 @@ impl Merger {
                 ),
             );
         }
+        if patch.has_field(RowPatch::VALID_FROM)
+            && patch.cells.remove("stock").is_some_and(|it| !it.is_empty())
+        {
+            self.add_note(patch.row, "Stock is ignored in a row with valid_from");
+        }
         if !patch.get("sale_price").is_empty() {
             self.add_note(
                 patch.row,
@@ -297,18 +353,18 @@ impl Merger {
         self.fill_defaults(patch)?;
         self.note_lookalike(patch, store.filter(|_| old.is_none()));
         let stock = self.stock_milli(patch);
-        let new_tax = match store {
+        let changed_taxes = match store {
             Some(_) => self.resolve_tax(patch, old)?,
-            None => None,
+            None => Vec::new(),
         };
         let mut records = reference::item(patch, patch.currency, &mut self.seen)?;
         if let Some(Record::Item(item)) = records.last_mut()
-            && old.is_some_and(|old| old.archived)
+            && patch.get("archived") == "yes"
         {
             item.archived = true;
             self.add_note(
                 patch.row,
-                "The item is archived and stays archived: restore it at a register to sell it",
+                "The item is archived and stays archived: restore it at a register, or with archived = no",
             );
         }
         let is_counted =
@@ -325,27 +381,28 @@ impl Merger {
             (Record::Tax(new), Some(store)) => store.tax(&new.id).is_none(),
             _ => true,
         });
-        if let Some(tax) = new_tax {
-            let how = if tax.included {
-                "included in"
-            } else {
-                "added to"
-            };
-            self.add_note(
-                patch.row,
-                &format!("New tax category {}: {}, {how} prices", tax.id, tax.rate),
-            );
-            self.taxes.push(tax.clone());
+        for tax in changed_taxes {
+            self.add_tax(patch.row, &tax);
             records.insert(0, Record::Tax(tax));
         }
-        if let Some(milli) = stock {
-            self.add_note(patch.row, "Stock on hand is set to the file's number");
-            records.push(Record::Stock {
-                item: patch.get("item_id").into(),
-                milli,
-            });
-        }
+        records.extend(self.stock_record(patch, stock));
         Ok(records)
+    }
+
+    fn add_tax(&mut self, line: u64, tax: &TaxCategory) {
+        if let Some(known) = self.taxes.iter_mut().find(|known| known.id == tax.id) {
+            return known.clone_from(tax);
+        }
+        let how = if tax.included {
+            "included in"
+        } else {
+            "added to"
+        };
+        self.add_note(
+            line,
+            &format!("New tax category {}: {}, {how} prices", tax.id, tax.rate),
+        );
+        self.taxes.push(tax.clone());
     }
 
     /// Warns if a new item looks like a duplicate of an item that was imported earlier under the row's
@@ -408,6 +465,36 @@ impl ImportSummary {
     }
 }
 
+/// Adds the fields of the existing record that the row neither states nor replaces.
+fn keep_unstated_fields(patch: &mut RowPatch, before: &Fields) {
+    let stated = Vec::from_iter(patch.cells.keys().cloned());
+    let is_stated = |field: &str| stated.iter().any(|name| name == field);
+    for (field, text) in before {
+        let is_replaced = match *field {
+            "price" => PRICE_FIELDS.into_iter().any(is_stated),
+            "sold_by" => {
+                PRICE_FIELDS[1..]
+                    .iter()
+                    .any(|field| !patch.get(field).is_empty())
+                    || (is_stated("weighed")
+                        && patch.parse_flag("weighed") == Ok(false)
+                        && matches!(text.as_str(), "kg" | "lb"))
+            }
+            // Other systems have no `open_price` column and mark an open price in the price column
+            // instead. A nonzero price therefore replaces the old flag.
+            "open_price" => {
+                patch.is_foreign && !matches!(patch.get("price"), "" | "0") && is_stated("price")
+            }
+            "rate" => !patch.get("parts").is_empty(),
+            "description" => is_stated("product_type") && !patch.is_foreign,
+            _ => false,
+        };
+        if !is_stated(field) && !is_replaced {
+            patch.set(field, text);
+        }
+    }
+}
+
 /// Assigns an item number to a row that has none. If an existing item has the same barcode, its number is
 /// reused. Otherwise, the number comes from the row's `other_id`, barcode or name, in that order.
 fn assign_item_id(patch: &mut RowPatch, store: Store<'_>) {
@@ -462,7 +549,7 @@ fn existing_record(patch: &RowPatch, store: &dyn Reference) -> Option<Record> {
         ImportKind::Customers => store
             .customer(&patch.get("customer_id").into())
             .map(Record::Customer),
-        ImportKind::Recalls => None,
+        ImportKind::Recalls | ImportKind::GiftCards => None,
     }
 }
 
@@ -497,22 +584,30 @@ fn fields(record: &Record) -> Fields {
     }
 }
 
+fn format_milli(milli: i64) -> String {
+    let number = format!("{}.{:03}", milli / 1000, milli % 1000);
+    number
+        .trim_end_matches('0')
+        .trim_end_matches('.')
+        .to_owned()
+}
+
+/// Returns the item's codes that belong in the column `field`.
+fn codes_text(item: &Item, field: &str) -> String {
+    let all = item.codes.iter().map(|code| match code {
+        ItemCode::Gtin(gtin) => ("gtin", gtin.to_string()),
+        ItemCode::Plu(plu) => ("plu", plu.to_string()),
+        other => ("codes", other.key()),
+    });
+    joined(
+        all.filter(|(of, _)| *of == field).map(|(_, text)| text),
+        ";",
+    )
+}
+
 fn item_fields(item: &Item) -> Fields {
     let how = &item.selling;
-    let codes = |field: &'static str| {
-        let all = item.codes.iter().map(|code| match code {
-            ItemCode::Gtin(gtin) => ("gtin", gtin.to_string()),
-            ItemCode::Plu(plu) => ("plu", plu.to_string()),
-            other => ("codes", other.key()),
-        });
-        (
-            field,
-            joined(
-                all.filter(|(of, _)| *of == field).map(|(_, text)| text),
-                ";",
-            ),
-        )
-    };
+    let codes = |field| (field, codes_text(item, field));
     let kit = how.kit.iter().map(|part| {
         format!(
             "{} x {}.{:03}",
@@ -538,7 +633,11 @@ fn item_fields(item: &Item) -> Fields {
         ("description", item.description.clone()),
         ("department", item.department.0.clone()),
         ("brand", joined(&item.brand, "")),
-        ("price", item.price.to_string()),
+        ("price", unambiguous_price(item.exact_price().to_string())),
+        (
+            "archived",
+            if item.archived { "yes" } else { "no" }.to_owned(),
+        ),
         ("sold_by", unit.to_owned()),
         ("tax", joined(tax, "")),
         ("age_min", joined(item.age_min, "")),
@@ -553,6 +652,10 @@ fn item_fields(item: &Item) -> Fields {
         ("kit", joined(kit, ";")),
         ("choose", joined(choices, ";")),
         ("tare", how.tare_grams.to_string()),
+        (
+            "min_stock",
+            joined(how.min_stock_milli.map(format_milli), ""),
+        ),
         ("floor", joined(how.floor, "")),
         ("gift_card", format_bool(how.gift_card)),
         ("attributes", joined(attributes, " ")),

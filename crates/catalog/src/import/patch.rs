@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::header::Header;
 use super::rows::Row;
-use super::text::{decode_cell, normalize_amount, normalize_number, parse_yes_no};
+use super::text::{decode_cell, normalize_amount, normalize_number, normalize_price, parse_yes_no};
 use super::{ImportKind, ImportProblem, PinHasher};
 use crate::Employee;
 use crate::card_data::{CODE_FIELDS, code_contains_card_data, contains_card_data};
@@ -30,6 +30,9 @@ const INHERITED_FIELDS: [&str; 9] = [
     "weighed",
 ];
 
+/// The field that marks the rows of a file whose taxes are levied by different authorities.
+pub(super) const BY_AUTHORITY: &str = "taxes_by_authority";
+
 pub(super) type CellTexts = BTreeMap<Cow<'static, str>, String>;
 
 /// The changes that one row makes to a record. A missing field is left unchanged, and an empty field is
@@ -47,6 +50,10 @@ pub struct RowPatch {
 }
 
 impl RowPatch {
+    /// The field that holds the local time at which a row takes effect, such as `2027-03-01T00:00`. Rows that
+    /// take effect immediately lack it.
+    pub const VALID_FROM: &str = "valid_from";
+
     /// Returns the names of the columns that the row has.
     pub fn columns(&self) -> impl Iterator<Item = &str> {
         self.cells.keys().map(|name| &**name)
@@ -110,12 +117,16 @@ impl RowPatch {
     }
 
     /// Builds an error for a field. For employee files, the error omits any cell that contains a digit,
-    /// because a missing comma could have shifted the PIN into that cell.
+    /// because a missing comma could have shifted the PIN into that cell. Gift card files are never quoted.
     pub(super) fn field_problem(&self, field: &str, message: impl Into<String>) -> ImportProblem {
         let text = self.get(field);
         let is_secret = self.kind == ImportKind::Employees
             && text.chars().any(|c| !c.is_alphabetic() && c != ' ');
-        let shown = if is_secret { 0 } else { SHOWN_CHARS_MAX };
+        let shown = if is_secret || self.kind == ImportKind::GiftCards {
+            0
+        } else {
+            SHOWN_CHARS_MAX
+        };
         ImportProblem {
             row: self.row,
             column: Some(field.to_owned()),
@@ -135,8 +146,8 @@ pub(super) struct Translator {
 }
 
 impl Translator {
-    /// Translates a row. Returns `None` for rows that are not sellable items, such as images, parent products
-    /// and archived items.
+    /// Translates a row. Returns `None` for rows that are not sellable items, such as images and parent
+    /// products.
     pub fn translate(
         &mut self,
         header: &Header,
@@ -163,10 +174,10 @@ impl Translator {
             is_foreign: header.is_foreign,
             cells: CellTexts::new(),
         };
-        for ((field, name), cell) in header.fields.iter().zip(&header.names).zip(&row.cells) {
+        for ((field, name), cell) in header.fields.iter().zip(&header.english).zip(&row.cells) {
             let Some(field) = *field else { continue };
             let text = self.normalize(field, name, decode_cell(cell));
-            let contains_card = if CODE_FIELDS.contains(&field) {
+            let contains_card = if CODE_FIELDS.contains(&field) || field == "gift_card_number" {
                 code_contains_card_data
             } else {
                 contains_card_data
@@ -183,7 +194,9 @@ impl Translator {
             }
             all.push_str(&text);
         }
+        normalize_start(&mut patch)?;
         if header.kind != ImportKind::Items {
+            join_names(&mut patch);
             return Ok(Some(patch));
         }
         let is_image = patch.has_field("group")
@@ -191,12 +204,16 @@ impl Translator {
                 .iter()
                 .all(|field| patch.get(field).is_empty());
         self.inherit(&mut patch);
-        if is_image
-            || matches!(patch.get("row_type"), "variable" | "grouped")
-            || patch.parse_flag("archived")?
-            || is_inactive(patch.get("active"))
-        {
+        if is_image || matches!(patch.get("row_type"), "variable" | "grouped") {
             return Ok(None);
+        }
+        let status = patch.cells.remove("active").unwrap_or_default();
+        if patch.has_field("archived") || !status.is_empty() {
+            let is_archived = patch.parse_flag("archived")? || is_inactive(&status);
+            patch.set("archived", if is_archived { "yes" } else { "no" });
+        }
+        if header.has_several_authorities() {
+            patch.set(BY_AUTHORITY, "yes");
         }
         convert_foreign_fields(&mut patch)?;
         Ok(Some(patch))
@@ -219,17 +236,26 @@ impl Translator {
     fn normalize(&mut self, field: &str, column: &str, text: String) -> String {
         let comma_is_decimal = self.delimiter != b',';
         match field {
-            "price" | "local_price" | "price_per_kg" | "price_per_lb" | "deposit" | "floor" => {
+            "price" | "local_price" | "price_per_kg" | "price_per_lb" => {
+                normalize_price(text, self.currency, comma_is_decimal)
+            }
+            "balance" | "deposit" | "floor" => {
                 normalize_amount(&text, self.currency, comma_is_decimal).unwrap_or(text)
             }
-            "stock"
+            "cost" => {
+                let text = normalize_price(text, self.currency, comma_is_decimal);
+                normalize_number(&text).unwrap_or(text)
+            }
+            "stock" | "min_stock"
                 if !comma_is_decimal
                     && !text.starts_with("0,")
                     && text.split(',').nth(1).is_some_and(|group| group.len() == 3) =>
             {
                 text.replace(',', "")
             }
-            "rate" | "stock" => normalize_number(text.trim_end_matches(['%', ' '])).unwrap_or(text),
+            "rate" | "stock" | "min_stock" => {
+                normalize_number(text.trim_end_matches(['%', ' '])).unwrap_or(text)
+            }
             "pin" if Employee::is_valid_pin(&text) && !Employee::is_weak_pin(&text) => {
                 (self.map_pin)(&text)
             }
@@ -290,9 +316,49 @@ impl Translator {
     }
 }
 
+/// Rewrites `valid_from` in a form that sorts by time, or removes it if it is empty.
+fn normalize_start(patch: &mut RowPatch) -> Result<(), ImportProblem> {
+    let text = match Vec::from_iter(patch.get(RowPatch::VALID_FROM).split('.'))[..] {
+        [""] => {
+            patch.cells.remove(RowPatch::VALID_FROM);
+            return Ok(());
+        }
+        [day, month, year] => format!("{year}-{month:0>2}-{day:0>2}"),
+        _ => patch.get(RowPatch::VALID_FROM).to_owned(),
+    };
+    // The parser would ignore an offset, so allow no text that is long enough to have one.
+    let time = text.parse::<jiff::civil::DateTime>().ok();
+    let Some(time) = time.filter(|_| text.len() <= "2027-03-01T00:00:00".len()) else {
+        let hint = "write a local date such as 2027-03-01, or a time such as 2027-03-01T06:00";
+        return Err(patch.field_problem(RowPatch::VALID_FROM, hint));
+    };
+    let text = format!("{}T{:02}:{:02}", time.date(), time.hour(), time.minute());
+    patch.set(RowPatch::VALID_FROM, text);
+    Ok(())
+}
+
+/// Combines a person's first and last names. If only one of them has a column, `name` is the other one, as in
+/// `Prénom,Nom` or `Nombre,Apellidos`.
+fn join_names(patch: &mut RowPatch) {
+    let [first, last] = ["first_name", "last_name"].map(|field| patch.cells.remove(field));
+    let name = patch.get("name").to_owned();
+    if (first.is_none() && last.is_none())
+        || (first.is_some() && last.is_some() && !name.is_empty())
+    {
+        return;
+    }
+    let parts = [first, Some(name), last].into_iter().flatten();
+    patch.set(
+        "name",
+        Vec::from_iter(parts.filter(|part| !part.is_empty())).join(" "),
+    );
+}
+
 fn is_inactive(status: &str) -> bool {
-    matches!(status.to_lowercase().as_str(), "archived" | "draft")
-        || (!status.is_empty() && parse_yes_no(status) == Some(false))
+    matches!(
+        status.to_lowercase().as_str(),
+        "archived" | "draft" | "inactive" | "discontinued"
+    ) || (!status.is_empty() && parse_yes_no(status) == Some(false))
 }
 
 /// Converts the fields that only other systems have into Lanemesh's fields.

@@ -1,6 +1,6 @@
 //! Imports item, department and recall rows.
 
-use money::{Currency, Money, Rate, Unit};
+use money::{Currency, Money, Rate, Unit, UnitPrice};
 
 use super::RowPatch;
 use super::selling::selling;
@@ -29,7 +29,7 @@ pub(super) fn item(
     let details = both(cells.text("brand"), both(cells.text("tax"), age_min(cells)));
     let sold = selling(cells).and_then(|selling| {
         let priced = priced(cells, selling.open_price, currency)?;
-        let floor = floor(cells, priced.price, currency)?;
+        let floor = floor(cells, priced.price.ceiling, currency)?;
         if selling.gift_card && priced.sold_by.is_measured() {
             let hint = "a gift card must be sold by the piece";
             return Err(cells.field_problem("gift_card", hint).into());
@@ -58,14 +58,19 @@ pub(super) fn item(
         department: department.id.clone(),
         brand: Some(brand.to_owned()).filter(|brand| !brand.is_empty()),
         sold_by,
-        price,
+        price: price.ceiling,
         tax,
         age_min,
         deposit,
         codes: codes.iter().map(|(_, code)| code.clone()).collect(),
         selling,
         archived: false,
+        price_excess: price.excess,
     };
+    if !item.has_valid_price() {
+        let hint = "a gift card or a deposit cannot cost a fraction of a cent";
+        return Err(cells.field_problem("price", hint).into());
+    }
     let mut keys = vec![("item_id", ItemCode::Internal(own.to_owned()).key())];
     keys.extend(codes.iter().map(|(field, code)| (*field, code.key())));
     seen.insert_unique(cells, &keys)?;
@@ -105,7 +110,7 @@ pub(super) fn parse_code(text: &str) -> Result<ItemCode, CodeError> {
 /// The codes and amounts of a row, which are validated together.
 struct PricedFields {
     codes: Vec<(&'static str, ItemCode)>,
-    price: Money,
+    price: UnitPrice,
     sold_by: Unit,
     deposit: Option<Money>,
 }
@@ -118,7 +123,7 @@ fn priced(
     let costs = both(price(cells, currency), deposit(cells, currency));
     let (codes, ((field, price, sold_by), deposit)) = both(codes(cells), costs)?;
     let is_embedded = |(_, code): &(_, ItemCode)| matches!(code, ItemCode::Embedded(_));
-    if price.is_zero() && !open_price && !codes.iter().any(is_embedded) {
+    if price.ceiling.is_zero() && !open_price && !codes.iter().any(is_embedded) {
         let hint = "a price of 0 would give it away; only items with an e: code or an open price may have it";
         return Err(cells.field_problem(field, hint).into());
     }
@@ -260,7 +265,7 @@ fn code_error_hint(error: &CodeError) -> String {
 fn price(
     cells: &RowPatch,
     currency: Currency,
-) -> Result<(&'static str, Money, Unit), ImportProblem> {
+) -> Result<(&'static str, UnitPrice, Unit), ImportProblem> {
     let stated = match cells.text("sold_by")? {
         "" => None,
         text => Some(parse_unit(text).ok_or_else(|| {
@@ -291,7 +296,33 @@ fn price(
             format!("the price is in {field}: leave sold_by out, or write the price there");
         return Err(cells.field_problem("sold_by", message));
     }
-    Ok((field, amount(cells, field, currency)?, sold_by))
+    Ok((field, unit_price(cells, field, sold_by, currency)?, sold_by))
+}
+
+/// Parses a non-negative price, which may include a fraction of a minor unit.
+fn unit_price(
+    cells: &RowPatch,
+    field: &str,
+    sold_by: Unit,
+    currency: Currency,
+) -> Result<UnitPrice, ImportProblem> {
+    let text = cells.get(field).replace(',', ".");
+    let Some(price) = UnitPrice::parse(&text, currency)
+        .ok()
+        .filter(|it| it.is_fractional())
+    else {
+        return amount(cells, field, currency).map(UnitPrice::from);
+    };
+    // A liter of fuel costs 1.759, but a sofa costs 1,759.
+    if text
+        .split_once('.')
+        .is_some_and(|(_, decimals)| decimals.len() == 3)
+        && !sold_by.is_measured()
+    {
+        let hint = "the separator may mark thousands: write it without one, or with four decimals";
+        return Err(cells.field_problem(field, hint));
+    }
+    Ok(price)
 }
 
 /// Parses a non-negative amount.

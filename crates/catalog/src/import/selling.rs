@@ -3,6 +3,7 @@
 //! - `linked`: item numbers separated by `;`;
 //! - `kit`: components, such as `4711 x 2; 4712 x 0.5`;
 //! - `choose`: the buyer's choices for a kit, such as `6 of 4801 4802 4803; 1 of 4901 4902`;
+//! - `min_stock`: the stock level at which the item is running low;
 //! - `tare`: a weight in grams;
 //! - `attributes`: pairs such as `organic=yes size=xl`.
 
@@ -54,6 +55,7 @@ pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
         fee: fee || is_deposit,
         is_deposit,
         by_lot,
+        min_stock_milli: min_stock_milli(cells)?,
     })
 }
 
@@ -94,6 +96,17 @@ fn choices(cells: &RowPatch) -> Result<Vec<KitChoice>, ImportProblem> {
     match items.find(|id| !seen.insert(*id)) {
         Some(twice) => Err(cells.field_problem("choose", format!("{twice} appears twice"))),
         None => Ok(choices),
+    }
+}
+
+fn min_stock_milli(cells: &RowPatch) -> Result<Option<i64>, ImportProblem> {
+    match cells.text("min_stock")? {
+        "" => Ok(None),
+        "0" => Ok(Some(0)),
+        text => match Quantity::parse(text, Unit::Kilogram) {
+            Ok(quantity) => Ok(Some(quantity.milli())),
+            Err(_) => Err(cells.field_problem("min_stock", "write a number such as 12 or 2.5")),
+        },
     }
 }
 

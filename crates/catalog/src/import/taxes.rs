@@ -5,6 +5,7 @@
 //!
 //! - The authority's name.
 //! - Its rate, as a percentage.
+//! - The word `compound`, if the tax is also levied on the taxes before it.
 //! - A threshold, written as `exempt-below` or `only-above` followed by a unit price.
 //! - Any number of tax holidays. `up-to` sets the maximum unit price that a holiday covers.
 
@@ -32,10 +33,15 @@ pub(super) fn tax(
             none if none.is_empty() => Err(cells.field_problem(field, "it has no letter or digit")),
             id => Ok((text, id)),
         });
-    let rate = cells.required_text("rate").and_then(|text| {
-        let hint = "write a percentage from 0 to 100, such as 8.25";
-        rate(text).ok_or_else(|| cells.field_problem("rate", hint))
-    });
+    let rate = match cells.get("rate") {
+        "" if !cells.get("parts").is_empty() => Ok(None),
+        _ => cells.required_text("rate").and_then(|text| {
+            let hint = "write a percentage from 0 to 100, such as 8.25";
+            rate(text)
+                .map(Some)
+                .ok_or_else(|| cells.field_problem("rate", hint))
+        }),
+    };
     let rates = both(
         rate,
         both(cells.parse_flag("included"), parts(cells, currency)),
@@ -46,14 +52,13 @@ pub(super) fn tax(
         "" => display_name(text),
         name => name.to_owned(),
     };
+    let rate = match rate {
+        Some(rate) if parts.is_empty() => rate,
+        stated => combined_rate(cells, &parts, stated)?,
+    };
     if id == NO_TAX && rate != Rate::ZERO {
         let hint = "'none' is reserved for untaxed items: its rate must be 0";
         return Err(cells.field_problem(field, hint).into());
-    }
-    let sum: i64 = parts.iter().map(|part| part.rate.millionths()).sum();
-    if !parts.is_empty() && sum != rate.millionths() {
-        let hint = "the rates of the parts do not add up to the rate";
-        return Err(cells.field_problem("parts", hint).into());
     }
     seen.insert_unique(cells, &[(field, id.clone())])?;
     Ok(vec![Record::Tax(TaxCategory {
@@ -63,6 +68,22 @@ pub(super) fn tax(
         included,
         parts,
     })])
+}
+
+/// Returns the rate of all parts together. A stated rate must be that rate, or the sum of the parts' rates.
+fn combined_rate(
+    cells: &RowPatch,
+    parts: &[TaxPart],
+    stated: Option<Rate>,
+) -> Result<Rate, ImportProblem> {
+    let sum: i64 = parts.iter().map(|part| part.rate.millionths()).sum();
+    match TaxPart::combined_rate(parts) {
+        Some(rate) if stated.is_none_or(|it| it == rate || it.millionths() == sum) => Ok(rate),
+        Some(_) => {
+            Err(cells.field_problem("parts", "the rates of the parts do not add up to the rate"))
+        }
+        None => Err(cells.field_problem("parts", "the parts add up to more than 100%")),
+    }
 }
 
 fn rate(text: &str) -> Option<Rate> {
@@ -78,7 +99,7 @@ fn part(text: &str, currency: Currency) -> Option<TaxPart> {
     let words: Vec<&str> = text.split_whitespace().collect();
     // A name may contain digits, so find the rate by position. It is the last word before any threshold or
     // holiday.
-    let clauses = ["exempt-below", "only-above", "holiday"];
+    let clauses = ["compound", "exempt-below", "only-above", "holiday"];
     let end = words.iter().position(|word| clauses.contains(word));
     let at = end
         .unwrap_or(words.len())
@@ -89,6 +110,7 @@ fn part(text: &str, currency: Currency) -> Option<TaxPart> {
         rate: rate(words[at])?,
         threshold: None,
         holidays: Vec::new(),
+        compound: false,
     };
     let mut rest = &words[at + 1..];
     while !rest.is_empty() {
@@ -108,6 +130,10 @@ fn clause<'w, 't>(
         (price.minor() > 0).then_some(price)
     };
     match words {
+        ["compound", rest @ ..] => {
+            part.compound = true;
+            Some(rest)
+        }
         ["exempt-below", text, rest @ ..] if part.threshold.is_none() => {
             part.threshold = Some(TaxThreshold::ExemptBelow(price(text)?));
             Some(rest)

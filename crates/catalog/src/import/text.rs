@@ -138,13 +138,11 @@ pub(super) fn normalize_amount(
         .iter()
         .find_map(|end| bare.strip_suffix(end))
         .unwrap_or(bare);
-    let groups_by_comma =
-        !"EUR CHF BRL PLN SEK NOK DKK CZK RON TRY RUB UAH".contains(currency.code());
     match bare.split_once(['.', ',']) {
         Some((whole, rest)) if rest.len() == 3 && whole.len() <= 3 && whole != "0" => {
             match currency.minor_digits() {
                 0 => normalize_number(&format!("{whole}{rest}")),
-                _ if bare.contains(',') && !comma_is_decimal && groups_by_comma => {
+                _ if bare.contains(',') && !comma_is_decimal && groups_by_comma(currency) => {
                     normalize_number(&format!("{whole}{rest}"))
                 }
                 3 => normalize_number(bare),
@@ -153,6 +151,37 @@ pub(super) fn normalize_amount(
         }
         _ => normalize_number(bare).map(without_float_noise),
     }
+}
+
+/// Like [`normalize_amount`], for a unit price, which may have a fraction of a minor unit.
+///
+/// `1.759` is a fraction only where a point cannot mark thousands, and likewise for a comma. Other such prices
+/// are returned as they are, because their meaning depends on the item's unit.
+pub(super) fn normalize_price(text: String, currency: Currency, comma_is_decimal: bool) -> String {
+    let separator = match (groups_by_comma(currency), comma_is_decimal) {
+        (true, false) => Some('.'),
+        (false, true) => Some(','),
+        _ => None,
+    };
+    let fraction = || {
+        let is_fraction = separator.is_some_and(|it| text.contains(it)) && !text.ends_with('0');
+        normalize_number(&text).filter(|_| is_fraction)
+    };
+    let price = normalize_amount(&text, currency, comma_is_decimal).or_else(fraction);
+    price.map_or(text, unambiguous_price)
+}
+
+/// Appends a zero to a price with three decimal places, so that its point cannot be taken to mark thousands.
+pub(super) fn unambiguous_price(price: String) -> String {
+    match price.split_once('.') {
+        Some((_, decimals)) if decimals.len() == 3 => price + "0",
+        _ => price,
+    }
+}
+
+/// Returns whether the countries that use this currency usually separate thousands with a comma.
+fn groups_by_comma(currency: Currency) -> bool {
+    !"EUR CHF BRL PLN SEK NOK DKK CZK RON TRY RUB UAH ARS COP IDR HUF".contains(currency.code())
 }
 
 /// Removes floating-point noise. Programs that store amounts as floats may write 2.3 as `2.3000000000000003`.
@@ -201,8 +230,11 @@ pub(super) fn normalize_number(text: &str) -> Option<String> {
 
 pub(super) fn parse_yes_no(text: &str) -> Option<bool> {
     match text.to_lowercase().as_str() {
-        "yes" | "y" | "true" | "1" | "ja" | "oui" | "sí" => Some(true),
-        "" | "no" | "n" | "false" | "0" | "nein" | "non" => Some(false),
+        "yes" | "y" | "true" | "1" | "ja" | "j" | "wahr" | "oui" | "o" | "vrai" | "sí" | "si"
+        | "s" | "verdadero" => Some(true),
+        "" | "no" | "n" | "false" | "0" | "nein" | "falsch" | "non" | "faux" | "falso" => {
+            Some(false)
+        }
         _ => None,
     }
 }

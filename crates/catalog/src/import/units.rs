@@ -14,11 +14,14 @@ const UNITS: [(Unit, &str); 6] = [
         "each ea piece pc unit item pack package box boxes bottle can bag case pair set roll dozen stück stk stck st \
          packung flasche dose glas beutel karton kiste paar rolle pièce unité unidad unidades pieza",
     ),
-    (Unit::Kilogram, "kg kilo kilogram kilogramm"),
+    (
+        Unit::Kilogram,
+        "kg kilo kilogram kilogramm kilogramme kilogramo",
+    ),
     (Unit::Pound, "lb pound"),
-    (Unit::Meter, "m metre meter"),
-    (Unit::Liter, "l litre liter"),
-    (Unit::Hour, "h hour"),
+    (Unit::Meter, "m metre meter mètre metro"),
+    (Unit::Liter, "l litre liter litro"),
+    (Unit::Hour, "h hour stunde heure hora"),
 ];
 
 /// Parses a unit from text such as `Pound (0.01)` or `Boxes`. Rejects text such as `case/kg`, which names two

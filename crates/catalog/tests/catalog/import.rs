@@ -247,8 +247,8 @@ fn reports_an_invalid_row_and_keeps_the_others() {
     );
     check("2,,,,B,x,-1,,,,", "line 3, price '-1': it is below zero");
     check(
-        "2,,,,B,x,1.999,,,,",
-        "line 3, price '1.999': write an amount in USD, such as 12.34",
+        "2,,,,B,x,1.99999,,,,",
+        "line 3, price '1.99999': write an amount in USD, such as 12.34",
     );
     check(
         "2,,,,B,x,1,2,,,",
@@ -337,6 +337,25 @@ fn imports_selling_options() {
             "line 6, tare 'much': write whole grams",
         ],
     );
+}
+
+#[test]
+fn imports_cost_and_minimum_stock_but_no_cost_of_zero() {
+    let file = "SKU;Name;Price;Cost;Low stock [A];In stock [A]\n1;Tea;2,00;0,8525;6;\n2;Rice;1,00;0,00;;4\n";
+    let found = import(file.as_bytes(), None).filter_map(|record| match record.unwrap() {
+        Record::Item(item) => Some(format!("minimum {:?}", item.selling.min_stock_milli)),
+        Record::Stock { milli, cost, .. } => {
+            Some(format!("{milli:?} at {:?}", cost.map(|it| it.scaled)))
+        }
+        _ => None,
+    });
+    let expected = [
+        "minimum Some(6000)",
+        "None at Some(8525)",
+        "minimum None",
+        "Some(4000) at None",
+    ];
+    assert_eq!(Vec::from_iter(found), expected);
 }
 
 #[test]
@@ -653,4 +672,123 @@ fn imports_files_exported_by_spreadsheets() {
     row("1,A,x,1,0003600029145", "codes g:00036000291452");
     row("1,A,x,1,36000291452", "codes g:00036000291452");
     row(&format!("1,{}tail,x,1", "é".repeat(200)), "éé' in x");
+}
+
+/// Returns the rows of a file in euros as head office would publish them.
+fn cells(file: &str) -> Vec<String> {
+    let mut rows = Import::new(file.as_bytes(), None, Currency::EUR, pin_hasher());
+    let rows = std::iter::from_fn(|| rows.next_row_record()).map(|row| match row {
+        Ok(Record::Row(row)) => {
+            let cells = row.cells.iter().filter(|(_, text)| !text.is_empty());
+            Vec::from_iter(cells.map(|(field, text)| format!("{field}={text}"))).join(" ")
+        }
+        other => render(other),
+    });
+    rows.collect()
+}
+
+#[test]
+fn reads_exports_in_german_french_and_spanish() {
+    let loyverse = "archived=no department=Horno description=Pan group=pan item_id=10001 price=1.2 stock=8 \
+                    tax=IVA (10%) weighed=N";
+    for header in [
+        "Handle,SKU,Name,Category,Sold by weight,Barcode,Available for sale [C],Price [C],In stock [C],\"Tax - \"\"IVA\"\" (10%)\"",
+        "Handle,REF,Nombre,Categoria,Vendido por peso,Codigo de barras,Disponibles para la venta [C],Precio [C],En inventario [C],\"impuesto - \"\"IVA\"\" (10%)\"",
+        "Handle,Artikelnummer,Name,Kategorie,Verkauf nach Gewicht,Strichcode,Zum Verkauf verfügbar [C],Preis [C],Auf Lager [C],\"Steuer - \"\"IVA\"\" (10%)\"",
+        "Handle,UGS,Nom,Catégorie,Vendu au poids,Code-barres,Disponible à la vente [C],Prix [C],En stock [C],\"Taxe - \"\"IVA\"\" (10%)\"",
+    ] {
+        for yes in ["Y", "Sí", "J", "Oui", "WAHR"] {
+            let file = format!("{header}\npan,10001,Pan,Horno,N,,{yes},1.20,8,{yes}");
+            assert_eq!(cells(&file), [loyverse], "{file}");
+        }
+    }
+    for header in [
+        "Typ,Artikelnummer,Name,Beschreibung,Steuerstatus,Steuerklasse,Vorrätig?,Lager,Regulärer Preis,Kategorien,Übergeordnetes Produkt",
+        "Type,UGS,Nom,Description,État de la TVA,Classe de TVA,En stock ?,Stock,Tarif régulier,Catégories,Parent",
+        "Tipo,SKU,Nombre,Descripción,Estado del impuesto,Clase de impuesto,¿En inventario?,Inventario,Precio normal,Categorías,Superior",
+    ] {
+        assert_eq!(
+            cells(&format!(
+                "{header}\nsimple,R1,Riz,Long text,taxable,,1,12,\"2,50\",Food,"
+            )),
+            [
+                "department=Food description=Riz item_id=R1 price=2.5 row_type=simple stock=12 tax=standard taxable=taxable"
+            ],
+            "{header}"
+        );
+    }
+}
+
+#[test]
+fn joins_first_and_last_names() {
+    for header in [
+        "Customer ID,First Name,Last Name,Email",
+        "Kundennummer,Vorname,Nachname,E-Mail",
+        "ID client,Prénom,Nom,Courriel",
+        "ID del cliente,Nombre,Apellidos,Correo electrónico",
+    ] {
+        check(
+            format!("{header}\n6001,Ida,Example,ida@example.com"),
+            &["customer 6001 Ida Example Basic None [] false None <ida@example.com>"],
+        );
+    }
+}
+
+#[test]
+fn a_fraction_of_a_cent_is_never_guessed() {
+    let check = |currency, row: &str, expected: &str| {
+        let header = if row.contains(';') {
+            "name;price;unit"
+        } else {
+            "name,price,unit"
+        };
+        let file = format!("{header}\n{row}");
+        let got = match Import::new(file.as_bytes(), None, currency, pin_hasher()).last() {
+            Some(Ok(Record::Item(item))) => item.exact_price().to_string(),
+            other => other.map(render).unwrap_or_default(),
+        };
+        assert!(got.contains(expected), "{row}: {got}");
+    };
+    check(Currency::USD, "Screw,0.035,", "0.035");
+    check(Currency::USD, "Bolt,1.759,", "1.759");
+    check(Currency::USD, "Sofa,\"1,759\",", "1759.00");
+    check(Currency::EUR, "Diesel,1.759,l", "1.759");
+    check(Currency::EUR, "Bolzen;1,759;", "1.759");
+    check(Currency::EUR, "Bolzen,1.7590,", "1.759");
+    check(Currency::EUR, "Sofa;1.759;", "may mark thousands");
+    check(Currency::EUR, "Sofa,1.759,", "may mark thousands");
+}
+
+#[test]
+fn an_item_may_have_one_row_for_each_date() {
+    assert_eq!(
+        cells(
+            "item_id,price,valid_from\n1,5,1.4.2027\n1,4,2027-03-01\n1,3,\n1,6,2027-03-01\n2,1,03/01/2027"
+        ),
+        [
+            "item_id=1 price=3",
+            "line 6, valid_from '03/01/2027': write a local date such as 2027-03-01, or a time such as 2027-03-01T06:00",
+            "item_id=1 price=4 valid_from=2027-03-01T00:00",
+            "line 5, item_id '1': duplicate of line 3: change one of the two",
+            "item_id=1 price=5 valid_from=2027-04-01T00:00",
+        ]
+    );
+}
+
+#[test]
+fn gift_card_numbers_are_never_quoted() {
+    let file =
+        "Gift card number,Balance\nsecret-1,25.00\nSECRET-1,5\nsecret 2!,5\n7,secret\n8,-1\n9,0";
+    let mut rows = import(file.as_bytes(), None);
+    let problems = Vec::from_iter(rows.by_ref().map(render));
+    let balances = rows.take_balances();
+    assert_eq!(
+        (problems.len(), balances.len(), balances[0].amount),
+        (4, 1, 2500)
+    );
+    assert!(
+        !format!("{problems:?} {balances:?}")
+            .to_lowercase()
+            .contains("secret")
+    );
 }

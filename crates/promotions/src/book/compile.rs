@@ -97,7 +97,8 @@ impl CompiledBook {
             || audience.every_purchases.is_some();
         self.depends_on_tenders |= compiled.tender.is_some();
         self.has_cross_basket_limits |= compiled.limits.spans_baskets();
-        self.depends_on_birthdays |= compiled.audience.birthday_days.is_some();
+        self.birthday_windows
+            .extend(compiled.audience.birthday_days);
         let when = &compiled.schedule.when;
         if *when != Validity::default()
             && self.schedules.len() <= SCHEDULES_MAX

@@ -86,7 +86,10 @@ impl VolumeDiscount<'_> {
     }
 
     fn units(&self, state: &State<'_>) -> i64 {
-        self.cells.iter().map(|cell| state.cells[*cell].count).sum()
+        self.cells
+            .iter()
+            .map(|cell| state.pieces(&state.cells[*cell]))
+            .sum()
     }
 
     /// Whether the solver can pick the discount's units individually.
@@ -232,7 +235,8 @@ impl Pool<'_> {
                 - standalone[cell].sum();
             let count = self.state.cells[cell].count;
             if gain >= 0 {
-                (sum, missing) = (sum + gain * count, missing - count)
+                let pieces = self.state.pieces(&self.state.cells[cell]);
+                (sum, missing) = (sum + gain * count, missing - pieces)
             } else {
                 losses.push(Reverse((-gain, count)))
             }
@@ -308,7 +312,7 @@ impl Pool<'_> {
             let own = plan.standalone[cell].includes(promotion);
             given |= own && unassigned[cell] > 0;
             if own || offs.is_empty() {
-                units += unassigned[cell];
+                units += unassigned[cell] * self.state.pieces_per_unit(&self.state.cells[cell]);
             }
         }
         if given {

@@ -4,7 +4,7 @@ use super::{Merger, RowPatch, Store};
 use crate::import::hash;
 use crate::import::reference::is_item_number;
 use crate::scan::parse_isbn_10;
-use crate::{EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode, Record};
+use crate::{EmbeddedLayout, EmbeddedValueKind, Gtin, Item, ItemCode, Record};
 
 impl Merger {
     /// Rewrites a row's barcodes as the codes that a scanner will send.
@@ -32,6 +32,7 @@ impl Merger {
         let (mut codes, mut is_weighed) = (Vec::new(), false);
         for text in texts {
             let code = self.normalize_barcode(text, patch.row);
+            let code = self.prefer_written_codes(text, &code, patch, store);
             codes.push(match parse_scale_label(text, &code, store) {
                 Some((item, embeds)) => {
                     self.add_note(patch.row, "The barcode is read as the number on a scale's labels, by the setting embedded_codes");
@@ -50,6 +51,54 @@ impl Merger {
         if is_weighed && units.iter().all(|field| patch.get(field).is_empty()) {
             patch.set("weighed", "yes");
         }
+    }
+
+    /// Gives a code that is written out precedence over one that is inferred from another number, in any order
+    /// of rows and files. Returns the `codes` for the barcode `text`, without those that belong to other items.
+    fn prefer_written_codes(
+        &mut self,
+        text: &str,
+        codes: &str,
+        patch: &RowPatch,
+        store: Store<'_>,
+    ) -> String {
+        let mut kept = Vec::new();
+        for listed in codes.split(';') {
+            let Ok(gtin) = Gtin::parse(listed) else {
+                kept.push(listed);
+                continue;
+            };
+            let is_written = text.parse() == Ok(gtin.0);
+            let code = ItemCode::Gtin(gtin);
+            let key = hash(&code.key());
+            let is_taken = || {
+                let (id, as_written) = (patch.get("item_id"), ItemCode::Internal(text.to_owned()));
+                let holder = store.and_then(|store| store.item_by_code(&code));
+                // An item that has the same incomplete barcode loses both forms to this row.
+                let is_other = |item: Item| item.id.0 != id && !item.codes.contains(&as_written);
+                self.seen.rows.contains_key(&key)
+                    || (!id.is_empty() && holder.is_some_and(is_other))
+            };
+            if !is_written && is_taken() {
+                let note = format!(
+                    "Barcode {text} scans only as written, because {listed} belongs to another item"
+                );
+                self.add_note(patch.row, &note);
+                continue;
+            }
+            if !is_written {
+                self.inferred_codes.insert(key);
+            } else if self.inferred_codes.remove(&key)
+                && let Some(line) = self.seen.rows.remove(&key)
+            {
+                let note = format!(
+                    "Barcode {text} belongs to this item, and not to the one in line {line}"
+                );
+                self.add_note(patch.row, &note);
+            }
+            kept.push(listed);
+        }
+        kept.join(";")
     }
 
     fn normalize_barcode(&mut self, text: &str, line: u64) -> String {

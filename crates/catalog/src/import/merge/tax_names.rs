@@ -2,15 +2,19 @@
 
 use money::Rate;
 
+use super::named_taxes::{is_same_tax, parse_tax, parts_of, split_taxes, stated_rate};
 use super::{Merger, Problems, RowPatch};
+use crate::import::patch::BY_AUTHORITY;
 use crate::import::reference::NO_TAX;
 use crate::import::taxes;
 use crate::import::text::normalize_number;
 use crate::import::words::slugify;
-use crate::{ImportProblem, Item, Record, TaxCategory, TaxId};
+use crate::{ImportProblem, Item, Record, TaxCategory, TaxId, TaxPart};
 
-const NO_TAX_NAMES: [&str; 10] = [
+const NO_TAX_NAMES: [&str; 12] = [
     "",
+    "nein",
+    "non",
     "none",
     "no",
     "n",
@@ -20,6 +24,17 @@ const NO_TAX_NAMES: [&str; 10] = [
     "exempt",
     "zero",
     "0",
+];
+const TAXED_NAMES: [&str; 9] = [
+    "yes",
+    "y",
+    "true",
+    "ja",
+    "oui",
+    "sí",
+    "si",
+    "default-tax",
+    "taxable",
 ];
 const STANDARD: &str = "standard";
 
@@ -45,19 +60,44 @@ impl Merger {
         Ok(records)
     }
 
-    /// Returns the sum of the rates in text such as `GST (5%);Liquor tax`. Returns `None` if one of the taxes
-    /// has no rate in the text and is unknown to the store.
-    fn total_rate(&self, text: &str) -> Option<Rate> {
-        // Odoo separates taxes with commas.
-        let text = text.replace("%,", "%;").replace("%),", "%);");
-        if !text.contains(';') {
-            return parse_total_rate(&text);
-        }
-        let millionths = text.split(';').map(|part| {
-            let named = || self.find_by_name(&slugify(part)).map(|tax| tax.rate);
-            Some(parse_total_rate(part.trim()).or_else(named)?.millionths())
+    /// Returns the taxes in text such as `GST (5%);Liquor tax`. Returns `None` if there are none, or if one of
+    /// them has no rate in the text and is unknown to the store.
+    fn listed_taxes(&self, text: &str) -> Option<Vec<TaxPart>> {
+        let pieces = split_taxes(text);
+        let taxes = pieces.iter().map(|piece| {
+            let named = || {
+                self.find_by_name(&slugify(piece))
+                    .filter(|_| pieces.len() > 1)
+            };
+            parse_tax(piece)
+                .map(|part| vec![part])
+                .or_else(|| named().map(parts_of))
         });
-        rate_from_millionths(millionths.sum::<Option<_>>()?)
+        let taxes = taxes.collect::<Option<Vec<_>>>()?.concat();
+        (1..=TaxCategory::PARTS_MAX)
+            .contains(&taxes.len())
+            .then_some(taxes)
+    }
+
+    /// Returns whether these taxes are reported by authority, because there are several or because other items
+    /// pay one of them together with another.
+    fn is_by_authority(&self, patch: &RowPatch, taxes: &[TaxPart]) -> bool {
+        let mut known = self.taxes.iter().flat_map(|tax| &tax.parts);
+        taxes.len() > 1
+            || patch.has_field(BY_AUTHORITY)
+            || known.any(|part| taxes.iter().any(|tax| is_same_tax(part, tax)))
+    }
+
+    /// Returns the categories that consist of just one of `taxes`, changed so that reports add them to that
+    /// authority's total.
+    fn categories_of_authorities(&self, taxes: &[TaxPart]) -> Vec<TaxCategory> {
+        let plain = self.taxes.iter().filter(|tax| tax.parts.is_empty());
+        let changed = plain.map(|tax| TaxCategory {
+            parts: parts_of(tax),
+            ..tax.clone()
+        });
+        let is_listed = |own: &TaxCategory| taxes.iter().any(|tax| is_same_tax(&own.parts[0], tax));
+        changed.filter(is_listed).collect()
     }
 
     /// Finds a category by id, or else by name.
@@ -69,21 +109,25 @@ impl Merger {
             .or_else(by_name)
     }
 
-    /// Replaces the row's tax with a category id. Returns the category if it is new.
+    /// Replaces the row's tax with a category id. Returns the categories that this adds or changes.
     pub(super) fn resolve_tax(
         &mut self,
         patch: &mut RowPatch,
         old: Option<&Item>,
-    ) -> Result<Option<TaxCategory>, ImportProblem> {
+    ) -> Result<Vec<TaxCategory>, ImportProblem> {
         if !patch.has_field("tax") {
             self.assume_tax(patch);
-            return Ok(None);
+            return Ok(Vec::new());
         }
         let text = patch.text("tax")?.to_owned();
         if text.is_empty() && old.is_none() && self.default_tax.is_some() {
             self.add_note(patch.row, "No tax is given: new items are sold without tax");
         }
-        let (name, rate) = (tax_id_from_row(patch)?, self.total_rate(&text));
+        let (name, listed) = (tax_id_from_row(patch)?, self.listed_taxes(&text));
+        let rate = listed.as_deref().and_then(TaxPart::combined_rate);
+        let parts = listed
+            .filter(|taxes| self.is_by_authority(patch, taxes))
+            .unwrap_or_default();
         let named = self
             .find_by_name(&name)
             .filter(|tax| tax.id.0 == name || rate.is_none());
@@ -94,30 +138,28 @@ impl Merger {
         // included in prices. If it does, a plain `19%` must not match it.
         let fits = |tax: &TaxCategory| {
             Some(tax.rate) == rate
+                && has_parts(tax, &parts)
                 && (tax.included == included || stated.or(inclusion_from_name(&tax.id.0)).is_none())
         };
         let same_rate = self.best_match(fits, current.as_ref());
+        let usual = || self.default_tax.clone().unwrap_or(STANDARD.to_owned());
         let id = match (named.or(same_rate), name.trim_end_matches("-rate")) {
             (Some(tax), _) => tax.id.0.clone(),
             (_, name) if NO_TAX_NAMES.contains(&name) => NO_TAX.to_owned(),
-            (_, "yes" | "y" | "true" | "default-tax" | "taxable") => current
-                .clone()
-                .or_else(|| self.default_tax.clone())
-                .unwrap_or(STANDARD.to_owned()),
-            (_, STANDARD) if patch.is_foreign => {
-                self.default_tax.clone().unwrap_or(STANDARD.to_owned())
-            }
+            (_, name) if TAXED_NAMES.contains(&name) => current.clone().unwrap_or_else(usual),
+            (_, STANDARD) if patch.is_foreign => usual(),
             (_, name) => name.to_owned(),
         };
         let is_known = id == NO_TAX || self.taxes.iter().any(|tax| tax.id.0 == id);
-        let new = match rate {
+        let mut changed = self.categories_of_authorities(&parts);
+        changed.extend(match rate {
             _ if is_known => None,
             Some(rate) => Some(TaxCategory {
                 id: TaxId(id.clone()),
-                name: text.replace(';', " + "),
+                name: category_name(&text),
                 rate,
                 included,
-                parts: Vec::new(),
+                parts,
             }),
             None if old.is_some() && current.as_ref() != Some(&id) => {
                 return Err(patch.field_problem(
@@ -130,9 +172,9 @@ impl Merger {
                  file gives its rate"));
                 None
             }
-        };
+        });
         patch.set("tax", id);
-        Ok(new)
+        Ok(changed)
     }
 
     /// Picks the best of the matching categories. The item's current category is preferred, then the standard
@@ -184,7 +226,7 @@ fn tax_id_from_row(patch: &RowPatch) -> Result<String, ImportProblem> {
     let text = patch.get("tax");
     match normalize_number(text) {
         Some(zero) if zero == "0" => Ok(zero),
-        Some(number) if number.contains('.') && parse_total_rate(text).is_none() => {
+        Some(number) if number.contains('.') && stated_rate(text).is_none() => {
             Err(patch.field_problem("tax", "write the rate with its percent sign, such as 7%"))
         }
         _ => Ok(slugify(text)),
@@ -193,10 +235,10 @@ fn tax_id_from_row(patch: &RowPatch) -> Result<String, ImportProblem> {
 
 /// Returns whether a tax is included in the price, based on a name such as `19-excl`. Returns `None` if the
 /// name does not say.
-fn inclusion_from_name(name: &str) -> Option<bool> {
+pub(super) fn inclusion_from_name(name: &str) -> Option<bool> {
     name.split('-').find_map(|word| match word {
-        "inc" | "incl" | "included" | "inclusive" | "inkl" => Some(true),
-        "exc" | "excl" | "excluded" | "exclusive" | "exkl" | "zzgl" => Some(false),
+        "inc" | "incl" | "included" | "inclusive" | "inkl" | "ttc" | "incluido" => Some(true),
+        "exc" | "excl" | "excluded" | "exclusive" | "exkl" | "zzgl" | "ht" => Some(false),
         _ => None,
     })
 }
@@ -209,25 +251,34 @@ pub(super) fn default_tax(taxes: &[TaxCategory]) -> Option<String> {
     standard.or(only).map(|tax| tax.id.0.clone())
 }
 
-/// Returns the sum of the percentages in text such as `GST 5% + PST 7%`. A number without a percent sign
-/// counts as a percentage only if it is at least 4. Smaller numbers are ambiguous: `1` could be a tax class,
-/// and `0.2` could mean 20%.
-fn parse_total_rate(text: &str) -> Option<Rate> {
-    let percent = |number: &str| Rate::parse_percent(&normalize_number(number)?).ok();
-    let Some((rates, _)) = text.rsplit_once('%') else {
-        return percent(text).filter(|rate| rate.millionths() >= 40_000);
-    };
-    let numbers = rates.split('%').map(|part| {
-        part.trim_end()
-            .rsplit(|c: char| !c.is_ascii_digit() && !".,".contains(c))
-            .next()
-    });
-    let sum: i64 = numbers
-        .map(|number| Some(percent(number?.trim_start_matches(','))?.millionths()))
-        .sum::<Option<_>>()?;
-    rate_from_millionths(sum)
+/// Returns whether a category levies exactly these taxes. Any category does if none are specified.
+fn has_parts(tax: &TaxCategory, wanted: &[TaxPart]) -> bool {
+    if wanted.is_empty() {
+        return true;
+    }
+    let own = parts_of(tax);
+    own.len() == wanted.len()
+        && wanted
+            .iter()
+            .all(|part| own.iter().any(|it| is_same_tax(it, part)))
 }
 
-fn rate_from_millionths(rate: i64) -> Option<Rate> {
-    Rate::parse_percent(&format!("{}.{:04}", rate / 10_000, rate % 10_000)).ok()
+/// Names a category after its taxes. A rate that is written twice, as in `GST 5% (5%)`, is kept once.
+fn category_name(text: &str) -> String {
+    let names = text.split(';').map(|name| match name.rsplit_once(" (") {
+        Some((start, _)) if start.contains('%') && stated_rate(start) == stated_rate(name) => start,
+        _ => name,
+    });
+    Vec::from_iter(names).join(" + ")
+}
+
+/// Renames a category whose name is only its rate, if the row changes that rate and states no name.
+pub(super) fn rename_after_rate(patch: &mut RowPatch, old: &TaxCategory) {
+    let is_only_rate = old.name.contains('%') && !old.name.contains(char::is_alphabetic);
+    let new = Rate::parse_percent(patch.get("rate"))
+        .ok()
+        .filter(|rate| *rate != old.rate);
+    if let Some(rate) = new.filter(|_| is_only_rate && !patch.has_field("name")) {
+        patch.set("name", rate.to_string());
+    }
 }

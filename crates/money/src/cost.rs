@@ -1,0 +1,110 @@
+//! The cost of one unit of an item, with four decimal places.
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::Currency;
+
+const DECIMALS: usize = 4;
+const SCALE: i64 = 10_000;
+
+/// The cost of one piece, kilogram or other unit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct UnitCost {
+    /// Ten-thousandths of the currency's major unit, so 12500 is $1.25.
+    pub scaled: i64,
+    pub currency: Currency,
+}
+
+/// Divides by a positive number, rounding half away from zero and saturating.
+fn divide(dividend: i128, divisor: i128) -> i64 {
+    let rounded = dividend.saturating_add(dividend.signum() * (divisor / 2)) / divisor;
+    i64::try_from(rounded).unwrap_or(if rounded < 0 { -i64::MAX } else { i64::MAX })
+}
+
+impl UnitCost {
+    const SCALED_MAX: i64 = 10_000_000_000 * SCALE;
+
+    /// Parses a number such as `1.25`. Digits after the fourth decimal place are rounded. Returns `None` if
+    /// the text is not a number, or is negative or above ten billion.
+    pub fn parse(text: &str, currency: Currency) -> Option<UnitCost> {
+        let text = text.trim();
+        let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
+        let mut digits = whole.bytes().chain(decimals.bytes()).peekable();
+        if digits.peek().is_none() || !digits.all(|digit| digit.is_ascii_digit()) {
+            return None;
+        }
+        let finer: i64 = format!("{whole}{decimals:0<5.5}").parse().ok()?;
+        let scaled = divide(finer.into(), 10);
+        Some(UnitCost { scaled, currency }).filter(|cost| cost.is_valid())
+    }
+
+    /// Returns whether [`UnitCost::parse`] would accept this cost.
+    pub fn is_valid(self) -> bool {
+        (0..=UnitCost::SCALED_MAX).contains(&self.scaled)
+    }
+
+    /// Returns the value of `milli` thousandths of a unit in minor units, rounded half away from zero.
+    pub fn value_minor(self, milli: i64) -> i64 {
+        let exact = i128::from(self.scaled) * i128::from(milli);
+        let minor_per_major = 10_i128.pow(self.currency.minor_digits());
+        divide(
+            exact.saturating_mul(minor_per_major),
+            i128::from(SCALE) * 1000,
+        )
+    }
+
+    /// Returns the weighted average of `own_milli` at this cost and `milli` at the cost `other`. If either
+    /// quantity is not positive, the result is `other`.
+    #[must_use]
+    pub fn average(self, own_milli: i64, other: UnitCost, milli: i64) -> UnitCost {
+        if own_milli <= 0 || milli <= 0 {
+            return other;
+        }
+        let (own_milli, milli) = (i128::from(own_milli), i128::from(milli));
+        let own = i128::from(self.scaled) * own_milli;
+        let sum = own.saturating_add(i128::from(other.scaled) * milli);
+        let scaled = divide(sum, own_milli + milli);
+        UnitCost { scaled, ..other }
+    }
+
+    /// Multiplies by `numerator / denominator`. A denominator below one counts as one.
+    #[must_use]
+    pub fn mul_ratio(self, numerator: i128, denominator: i128) -> UnitCost {
+        let product = i128::from(self.scaled).saturating_mul(numerator);
+        let scaled = divide(product, denominator.max(1));
+        UnitCost { scaled, ..self }
+    }
+}
+
+impl fmt::Display for UnitCost {
+    /// Formats the cost as `1.2500`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (whole, decimals) = (self.scaled / SCALE, (self.scaled % SCALE).abs());
+        write!(f, "{whole}.{decimals:0DECIMALS$}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_averages_and_values() {
+        let cost = |text| UnitCost::parse(text, Currency::USD);
+        let shown = |text| cost(text).map(|cost| cost.to_string());
+        assert_eq!(shown("1.25").as_deref(), Some("1.2500"));
+        assert_eq!(shown(".33335").as_deref(), Some("0.3334"));
+        for invalid in ["", ".", "-1", "1e3", "1,5", "99999999999"] {
+            assert_eq!(shown(invalid), None, "{invalid}");
+        }
+        let (one, two) = (cost("1").unwrap(), cost("2").unwrap());
+        let average = one.average(2000, two, 1000);
+        assert_eq!(average.to_string(), "1.3333");
+        assert_eq!(average.value_minor(3000), 400);
+        assert_eq!(average.value_minor(-500), -67);
+        assert_eq!(one.average(-2000, two, 1000), two);
+    }
+}
