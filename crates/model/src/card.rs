@@ -51,7 +51,13 @@ pub enum CardOperation {
         /// The tip and surcharge to refund.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         tip: Option<Money>,
-        source: CardTenderRef,
+        /// The original tender, if it is on a receipt.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        source: Option<CardTenderRef>,
+        /// The charge's 1-based position among the open sale's tenders, if this refund pays back a
+        /// prepayment that could not be reversed.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        tender: Option<u32>,
         original: CardTransaction,
         /// The terminal that made the original charge, if it differs from this one.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -104,8 +110,11 @@ pub struct CardRequest {
 /// The details of a transaction that the terminal approved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CardApproval {
-    /// The total amount charged or refunded, including the tip.
+    /// The total amount charged or refunded, including the tip and cash back.
     pub amount: Money,
+    /// The cash that the cardholder asked for at the terminal, which the cashier hands over.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cash_back: Option<Money>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tip: Option<Money>,
     pub transaction: CardTransaction,
@@ -149,6 +158,14 @@ impl CardApproval {
             .tip
             .filter(|tip| !tip.is_negative() && *tip < self.amount);
         self.tip = tip.filter(|tip| !tip.is_zero());
+        // Never pay out cash that the card was not charged for.
+        let charged = self
+            .amount
+            .minor()
+            .saturating_sub(self.tip.map_or(0, Money::minor));
+        self.cash_back = self
+            .cash_back
+            .filter(|cash| (1..=charged).contains(&cash.minor()));
         self.last_four = self.last_four.filter(|digits| {
             digits.chars().count() == 4 && digits.bytes().all(|b| b.is_ascii_digit())
         });

@@ -392,7 +392,8 @@ by_topic! {
 
         /// Inventory.
         Stock(StockCommand) {
-            /// Records a stock movement other than a sale: a delivery, a count, an adjustment or a transfer.
+            /// Records a delivery, a count or an adjustment. A kit, such as a case, is received and adjusted
+            /// through its components.
             Stock {
                 code: String,
                 /// The quantity in pieces or kilograms. It may be negative only for an adjustment, and zero only for
@@ -402,6 +403,16 @@ by_topic! {
                 /// The lot number, for lot-tracked items whose code does not include it.
                 #[serde(default)]
                 lot: Option<String>,
+                /// The cost of one unit of a delivery, with up to four decimal places.
+                #[serde(default)]
+                cost: Option<String>,
+            },
+            /// Requests, ships or receives a transfer of stock between two stores.
+            Transfer {
+                action: crate::StockTransferAction,
+                /// The items. The default is the lines that were requested or shipped.
+                #[serde(default)]
+                lines: Option<Vec<crate::EnteredStockLine>>,
             },
         }
     }

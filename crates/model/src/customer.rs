@@ -1,8 +1,12 @@
-//! Customer accounts.
+//! Customer accounts, and the parts of a customer that journals may hold.
 
-use catalog::CustomerId;
+use std::collections::BTreeMap;
 
-use crate::{CustomerEvent, Event, Line, Receipt, Tender};
+use catalog::{CustomerField, CustomerId, WITHHELD};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize, Serializer};
+
+use crate::{Event, Line};
 
 /// Distinguishes account keys from store credit numbers, which never start with this prefix.
 const KEY_PREFIX: &str = "account:";
@@ -16,19 +20,9 @@ pub fn account_balance_key(customer: &CustomerId) -> String {
     format!("{KEY_PREFIX}{customer}")
 }
 
-impl Receipt {
-    /// Returns the changes this receipt makes to customers' debts, in minor units. Payments are negative.
-    pub fn account_changes(&self) -> impl Iterator<Item = (&CustomerId, i64)> {
-        let bought = self.tenders.iter().filter_map(|tender| match tender {
-            Tender::Account { customer, amount } => Some((customer, amount.minor())),
-            _ => None,
-        });
-        let paid = self.lines.iter().filter_map(|line| {
-            let customer = line.detail.account.as_ref()?;
-            Some((customer, line.loaded_minor().saturating_neg()))
-        });
-        bought.chain(paid)
-    }
+/// Returns the customer id in a key created by [`account_balance_key`].
+pub fn parse_account_balance_key(key: &str) -> Option<&str> {
+    key.strip_prefix(KEY_PREFIX)
 }
 
 impl Line {
@@ -55,14 +49,31 @@ impl Line {
     }
 }
 
+/// A reason to review a customer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CustomerConcern {
+    /// This other customer is probably the same person.
+    DuplicateOf(CustomerId),
+    /// The rest of the chain uses the number for someone else, so the customer is valid only in this store.
+    NumberTaken,
+}
+
+/// Serializes a customer's fields without the personal details. Doing this here means that no code path can
+/// write them to a journal.
+pub(crate) fn withhold_details<S: Serializer>(
+    fields: &BTreeMap<CustomerField, String>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.collect_map(fields.iter().map(|(field, text)| {
+        let is_withheld = field.is_personal() && !text.is_empty();
+        (field, if is_withheld { WITHHELD } else { text })
+    }))
+}
+
 impl Event {
     /// Whether this event changes customer data, which every lane needs.
     pub fn changes_customers(&self) -> bool {
-        matches!(
-            self,
-            Event::Customer(CustomerEvent::CustomerSaved { .. })
-                | Event::Customer(CustomerEvent::CustomersMerged { .. })
-                | Event::Customer(CustomerEvent::CustomerErased { .. })
-        )
+        matches!(self, Event::Customer(_))
     }
 }

@@ -9,7 +9,7 @@ use catalog::{
     Attributes, BookVersion, CustomerField, CustomerId, DepartmentId, EmployeeId, ItemId, KitPart,
     Role, TaxCategory, TaxId, TaxPart, Tier, UnitDetails,
 };
-use money::{Money, Quantity, Rate};
+use money::{Money, Quantity, Rate, UnitPrice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -71,7 +71,7 @@ pub struct LineData {
     pub department: DepartmentId,
     pub brand: Option<String>,
     pub quantity: Quantity,
-    /// The price per piece or per kilogram.
+    /// The price per piece or per kilogram, rounded up to a whole minor unit. See `detail.price_excess`.
     pub unit_price: Money,
     /// The deposit per piece, charged on top of the price.
     pub deposit: Option<Money>,
@@ -105,6 +105,19 @@ impl DerefMut for Line {
 }
 
 impl Line {
+    /// Returns the unit price, including any fraction of a minor unit.
+    pub fn exact_price(&self) -> UnitPrice {
+        UnitPrice {
+            ceiling: self.unit_price,
+            excess: self.detail.price_excess,
+        }
+    }
+
+    pub fn set_price(&mut self, price: UnitPrice) {
+        self.unit_price = price.ceiling;
+        self.detail.price_excess = price.excess;
+    }
+
     /// Returns the item's best-before date if it is earlier than `day`.
     pub fn past_best_before_date(&self, day: &BusinessDay) -> Option<&str> {
         let best_before = self.detail.marks.best_before.as_deref()?;
@@ -120,6 +133,9 @@ pub struct LineDetail {
     /// The lot, dates and serial number read from the barcode.
     pub marks: UnitDetails,
     pub notes: Vec<String>,
+    /// The hundredths of a minor unit by which the unit price was rounded up: 50 for a price of 0.035.
+    #[serde(skip_serializing_if = "is_default")]
+    pub price_excess: u8,
     /// Whether a promotion added this line as a free gift.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub free_gift: bool,
@@ -135,6 +151,12 @@ pub struct LineDetail {
     /// itself.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub kit: Vec<KitPart>,
+    /// The taxes of a kit whose components are taxed differently. The line's own tax is then the first of them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub kit_taxes: Vec<crate::KitTax>,
+    /// The items that a kit's serial numbers belong to. `marks` lists the numbers, separated by commas.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub serial_items: Vec<ItemId>,
     /// The packaging weight, which is subtracted from the gross weight.
     #[serde(skip_serializing_if = "is_default")]
     pub tare_grams: i64,
@@ -169,7 +191,19 @@ impl LineDetail {
 }
 
 /// A payment or refund.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::IntoStaticStr)]
+#[derive(
+    Clone,
+    Debug,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    strum::IntoStaticStr,
+    strum::EnumDiscriminants,
+)]
+#[strum_discriminants(name(TenderKind), derive(strum::IntoStaticStr))]
+#[strum_discriminants(strum(serialize_all = "kebab-case"))]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum Tender {
@@ -263,7 +297,24 @@ impl Tender {
         }
     }
 
-    /// Returns the amount a terminal charged on top of the tender amount and tip. Negative for a refund.
+    /// Returns the cash that the cardholder receives from the drawer. It is negative if the charge is voided,
+    /// because the cardholder then hands that cash back.
+    pub fn cash_back(&self) -> Option<Money> {
+        let Tender::Card { amount, card } = self else {
+            return None;
+        };
+        let (cash, sign) = (
+            card.approval.cash_back?,
+            if amount.is_negative() { -1 } else { 1 },
+        );
+        Some(Money::from_minor(
+            cash.minor().saturating_mul(sign),
+            cash.currency(),
+        ))
+    }
+
+    /// Returns the amount a terminal charged on top of the tender amount, tip and cash back. Negative for a
+    /// refund.
     pub fn surcharge(&self) -> Option<Money> {
         let Tender::Card { amount, card } = self else {
             return None;
@@ -271,7 +322,8 @@ impl Tender {
         let known = amount
             .minor()
             .saturating_abs()
-            .saturating_add(card.tip().map_or(0, Money::minor));
+            .saturating_add(card.tip().map_or(0, Money::minor))
+            .saturating_add(card.approval.cash_back.map_or(0, Money::minor));
         let extra = card.approval.amount.minor().saturating_sub(known);
         (extra > 0).then(|| Money::from_minor(extra * amount.minor().signum(), amount.currency()))
     }
@@ -426,7 +478,6 @@ by_topic! {
             CustomerSet {
                 cart: CartId,
                 customer: CustomerId,
-                name: String,
                 tier: Tier,
                 #[serde(default, skip_serializing_if = "is_default")]
                 customer_snapshot: Box<CustomerSnapshot>,
@@ -453,14 +504,19 @@ by_topic! {
                 cart: CartId,
                 book: BookVersion,
                 /// The new prices, by line.
-                prices: BTreeMap<u32, Money>,
+                prices: BTreeMap<u32, UnitPrice>,
                 /// The total before repricing. `due` is the new total.
                 before: Money,
                 due: Money,
                 /// The time at which promotions are now evaluated.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 as_of: Option<LocalTime>,
+                /// The discounts that keep the lines at their earlier prices.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                kept: Option<Box<crate::KeptPrices>>,
             },
+            /// The open sale now belongs to another business day, because its own day has ended.
+            DayChanged { cart: CartId, day: BusinessDay },
             /// The sale's copy of the remaining promotion limits was updated.
             LimitsUpdated {
                 cart: CartId,
@@ -488,6 +544,9 @@ by_topic! {
             },
             /// The open sale may be refunded to a tender other than the original one.
             RefundMethodOverridden { cart: CartId, reason: OverrideReason },
+            /// These return lines were valued again, because other returns have changed what remains of their
+            /// receipts. Each pair is a line number and its new details.
+            ReturnsValued { cart: CartId, lines: Vec<(u32, ReturnOrigin)> },
             /// Payment began, which fixes the prices.
             TenderStarted {
                 cart: CartId,
@@ -541,6 +600,10 @@ by_topic! {
             CardCharged {
                 payment: Box<OfflineCardPayment>,
                 response: CardResponse,
+                /// The business day on which any amount that was not charged is written off. Several lanes
+                /// may report the result, so only the lane that accepted the payment sets this.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                write_off_on: Option<BusinessDay>,
                 at: LocalTime,
             },
         }
@@ -562,10 +625,13 @@ by_topic! {
                 lanes: Vec<LaneAtClose>,
                 /// The number of this lane's receipts that the store had not applied yet.
                 unreplicated_receipts: u64,
+                /// The day's entry for the accounting export.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                books: Option<Box<crate::ClosedBooks>>,
                 by: EmployeeId,
                 at: LocalTime,
             },
-            DrawerOpened { float: Money, by: EmployeeId, at: LocalTime },
+            DrawerOpened { float: Money, day: BusinessDay, by: EmployeeId, at: LocalTime },
             DrawerAssigned { employee: EmployeeId, by: EmployeeId, at: LocalTime },
             NoSale { reason: String, by: EmployeeId, at: LocalTime },
             CashMoved {
@@ -573,6 +639,7 @@ by_topic! {
                 /// Always positive.
                 amount: Money,
                 reason: String,
+                day: BusinessDay,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -582,6 +649,7 @@ by_topic! {
                 kind: String,
                 /// Always positive.
                 amount: Money,
+                day: BusinessDay,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -605,6 +673,16 @@ by_topic! {
                 /// currency code for foreign cash.
                 #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
                 others: BTreeMap<String, DrawerCount>,
+                day: BusinessDay,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// Balances were imported from a previous system. An event without any asks the store to make this
+            /// lane the one that imports them.
+            BalancesOpened {
+                balances: Vec<crate::OpeningBalance>,
+                currency: money::Currency,
+                day: BusinessDay,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -620,7 +698,7 @@ by_topic! {
 
         /// Inventory.
         Stock(StockEvent) {
-            /// Stock changed for a reason other than a sale.
+            /// Stock was delivered or adjusted.
             StockMoved {
                 item: ItemId,
                 /// The code that was scanned or typed.
@@ -634,6 +712,30 @@ by_topic! {
                 /// for this lot only.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 lot: Option<String>,
+                /// The cost of one delivered unit, if it was entered.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                cost: Option<money::UnitCost>,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// An item or one of its lots was counted.
+            StockCounted {
+                item: ItemId,
+                /// The code that was scanned or typed.
+                code: String,
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                lot: Option<String>,
+                count: crate::ShelfCount,
+                /// The stock that the lane expected, in thousandths. Late sales can make the real variance differ.
+                before_milli: Option<i64>,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// This store took the latest step of a transfer.
+            TransferRecorded {
+                transfer: Box<crate::StockTransfer>,
+                /// Whether this lane has just issued the transfer's number.
+                is_new: bool,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -646,11 +748,12 @@ by_topic! {
                 customer: CustomerId,
                 /// Whether the customer was new, as far as the lane knew.
                 created: bool,
-                /// The changed fields. An empty string clears a field.
+                /// The changed fields. An empty string clears a field. Personal details read `(withheld)`.
+                #[serde(serialize_with = "crate::customer::withhold_details")]
                 fields: BTreeMap<CustomerField, String>,
-                /// The previous values of the changed fields, as the lane knew them.
+                /// When each changed field was last written as far as the lane knew, in Unix milliseconds.
                 #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-                base: BTreeMap<CustomerField, String>,
+                base: BTreeMap<CustomerField, u64>,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -665,6 +768,8 @@ by_topic! {
             },
             /// A customer's data was erased at their request.
             CustomerErased { customer: CustomerId, reason: String, by: EmployeeId, at: LocalTime },
+            /// A customer needs a manager's review.
+            CustomerFlagged { customer: CustomerId, concern: crate::CustomerConcern },
         }
 
         /// Training mode.
@@ -691,6 +796,10 @@ pub struct LaneAtClose {
     pub number: u32,
     pub name: String,
     pub status: LaneDayStatus,
+    /// The lane's totals for the day, as the closing lane knew them. They make up the store's Z report, so
+    /// entries that arrive later cannot change it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub totals: Option<Box<Tally>>,
 }
 
 /// The status of a lane for a business day.
@@ -718,6 +827,9 @@ impl Event {
     /// Whether this event opens the cash drawer. The drawer never opens in training mode.
     pub fn opens_drawer(&self) -> bool {
         match self {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                (receipt.tenders.iter()).any(|tender| tender.cash_back().is_some())
+            }
             Event::Cart(CartEvent::Tendered { tender, .. }) => matches!(
                 tender,
                 Tender::Cash { .. }
@@ -759,9 +871,11 @@ impl CartEvent {
             | CartEvent::DiscountVoided { cart, .. }
             | CartEvent::TenderQuoted { cart, .. }
             | CartEvent::Repriced { cart, .. }
+            | CartEvent::DayChanged { cart, .. }
             | CartEvent::LimitsUpdated { cart, .. }
             | CartEvent::ReservationsHeld { cart, .. }
             | CartEvent::RefundMethodOverridden { cart, .. }
+            | CartEvent::ReturnsValued { cart, .. }
             | CartEvent::ScanRefused { cart, .. }
             | CartEvent::ScanDismissed { cart, .. }
             | CartEvent::TendersCanceled { cart } => *cart,

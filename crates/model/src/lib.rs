@@ -5,17 +5,20 @@
 
 mod approval;
 mod bearer_code;
-mod breakdown;
+mod books;
 mod card;
 mod command;
 mod customer;
 mod day_reports;
 mod event;
+mod funding;
 mod history;
 mod ids;
 mod masking;
+mod opening_balance;
 mod pin_attempts;
 mod points;
+mod posting;
 mod price;
 mod receipt;
 mod receipt_code;
@@ -23,6 +26,7 @@ mod refund;
 mod refusal;
 mod refused_scan;
 mod register;
+mod report_sales;
 mod reservation;
 mod returns;
 mod signing;
@@ -31,6 +35,7 @@ mod stock;
 mod stored_value;
 mod suspend;
 mod tender;
+mod tender_kinds;
 mod terms;
 mod text;
 mod time;
@@ -43,7 +48,7 @@ pub use approval::{
     ApprovalItem, ApprovalOutcome, ApprovalRequest, ApprovalSummary, Approver, ClosedApproval,
 };
 pub use bearer_code::BearerCode;
-pub use breakdown::{Breakdown, ReturnTotals, Sales};
+pub use books::{AccountChange, AccountChanges, BookSettings, ClosedBooks};
 pub use card::{
     CardApproval, CardOperation, CardPayment, CardRequest, CardResponse, CardState, CardTenderRef,
     CardTransaction, DEFERRED_CARDS_MAX, OfflineCardPayment, PendingCardRequest,
@@ -53,8 +58,11 @@ pub use command::{
     ReturnCommand, SessionCommand, StockCommand, TenderCommand,
 };
 pub use command::{Command, CountedCash, Pin, ReturnedLine};
-pub use customer::{ACCOUNT_PAYMENT_ID, account_balance_key};
+pub use customer::{
+    ACCOUNT_PAYMENT_ID, CustomerConcern, account_balance_key, parse_account_balance_key,
+};
 pub use day_reports::{CashierActivity, ItemSales};
+pub use event::TenderKind;
 pub use event::{
     CardEvent, CartEvent, CustomerEvent, DrawerEvent, FiscalEvent, SaleEvent, SessionEvent,
     StockEvent, TrainingEvent,
@@ -63,11 +71,19 @@ pub use event::{
     CashMovement, Event, LaneAtClose, LaneDayStatus, Line, LineData, LineDetail, LineTax,
     OverrideReason, Tender,
 };
+pub use funding::{
+    CardCharge, Fund, FundOrigin, LinePortion, Portion, ReturnFunding, portions_taken, proportion,
+};
 pub use history::{PurchaseHistory, ReturnedQuantities, unreturned_pieces};
 pub use ids::{CartId, IdError, LaneId, ReceiptId, StoreId};
 pub use masking::MaskCodes;
+pub use opening_balance::OpeningBalance;
 pub use pin_attempts::{PinAttempts, WrongPins, placeholder_employee_id, recovery_attempt_id};
 pub use points::{parse_points_key, points_key};
+pub use posting::{
+    Account, AccountClass, AccountGroup, AccountKind, AccountUnit, DatedPostings, Posting,
+    PostingSum, PostingSums,
+};
 pub use price::{
     LineTotal, PointsTotal, PriceCheck, PromotionTotal, TaxDetail, TaxPartTotal, TaxRules,
     TaxTotal, Totals,
@@ -77,23 +93,28 @@ pub use promotions::{
 };
 pub use receipt::{Receipt, ReceiptDetail};
 pub use receipt_code::{BASE32_ALPHABET, ReceiptCode, STORE_CREDIT_PREFIX, is_receipt_or_ticket};
-pub use refund::{Refund, RefundMethod, RefundOption, RefundableTender};
+pub use refund::{RefundMethod, RefundOption};
 pub use refusal::{Reason, Refusal};
 pub use refused_scan::{REFUSED_SCANS_MAX, RefusedScan};
 pub use register::{
     CART_LINES_MAX, Cart, CartPhase, Cashier, Drawer, LockReason, Register, Training,
     UncountedTakings,
 };
+pub use report_sales::{ReturnTotals, Sales};
 pub use reservation::{
     DayRisk, Demand, LimitedResource, Reservation, Risk, Share, ShareId, Shortage,
 };
 pub use returns::{
-    ReturnBasis, ReturnOrigin, ReturnedQuantity, Returner, SoldReceipt, UnreceiptedReturn,
-    unreceipted_refund,
+    ReturnBasis, ReturnOrigin, Returner, SoldReceipt, UnreceiptedReturn, unreceipted_refund,
 };
 pub use signing::{Signature, SignatureChain, SignatureLink, SigningEvent, SigningInput};
 pub use status_change::{LaneCondition, ModeKind, PeerLink, StatusChange};
-pub use stock::{CUSTOM_AMOUNT_ID, StockMove, StockOperation};
+pub use stock::{
+    COUNT_LANES_MAX, CUSTOM_AMOUNT_ID, ChainStore, DeliveryNoteScans, EnteredStockLine, KitTax,
+    ShelfCount, StockDayTotals, StockInStore, StockMove, StockOperation, StockTransfer,
+    StockTransferAction, StockTransferDifference, StockTransferLine, StockTransferStage,
+    StockTransferStep, format_milli,
+};
 pub use stored_value::{gift_card_key, parse_gift_card_key, parse_voucher_key, voucher_key};
 pub use suspend::{
     DocumentKind, InheritedCardRequest, OpenSale, SYSTEM_EMPLOYEE_ID, SavedDocument, StrayCharge,
@@ -103,12 +124,13 @@ pub use tender::{
     EBT_TENDER_KIND, ExpectedSale, PaymentMethod, custom_tender_kind, custom_tender_name,
     localize_tender_kind,
 };
+pub use tender_kinds::{TenderLocation, TenderProperties};
 pub use terms::{
     COUPON_SERIAL_SEPARATOR, COUPONS_MAX, CartDiscount, CustomerSnapshot, DISCOUNTS_MAX,
-    DiscountValue, PresentedCoupon, PrintedCoupon, PromotionUses, SaleSite, Terms,
+    DiscountValue, KeptPrices, PresentedCoupon, PrintedCoupon, PromotionUses, SaleSite, Terms,
     UnavailablePromotion, UnavailableReason,
 };
 pub use text::truncate_text;
 pub use time::{BusinessDay, BusinessDayError, LocalTime};
-pub use totals::{DrawerCount, DrawerCountTotals, Sum, Sums, Tally, drawer_cash_change};
+pub use totals::{DrawerCount, DrawerCountTotals, Sum, Sums, Tally};
 pub use void::{DuplicateReceipt, PostVoid};

@@ -187,6 +187,9 @@ impl MaskCodes for Event {
                     .for_each(|share| share.reservation.mask_codes());
                 risk.iter_mut().for_each(|risk| risk.taken.mask_codes());
             }
+            Event::Drawer(crate::DrawerEvent::BalancesOpened { balances, .. }) => {
+                balances.mask_codes()
+            }
             Event::Training(TrainingEvent::Training { event }) => event.mask_codes(),
             _ => {}
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::{BookVersion, ItemId, Settings, TaxId, TaxRounding};
-use money::{Money, Quantity, Rate};
+use money::{Money, Quantity, Rate, Rounding};
 use promotions::{Hint, PricedUnits};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -63,6 +63,9 @@ pub struct PointsTotal {
     pub promotion: String,
     pub name: String,
     pub points: i64,
+    /// The lines that earned the points. Empty if all items did.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lines: Vec<u32>,
 }
 
 /// The total tax for one tax category.
@@ -142,7 +145,8 @@ pub struct PriceCheck {
     pub description: String,
     /// The quantity that was priced: the quantity encoded in the barcode, or else one piece or one kilogram.
     pub quantity: Quantity,
-    /// The price per piece or per kilogram, before promotions.
+    /// The price per piece or per kilogram, before promotions, rounded up to a whole minor unit. The first of
+    /// `lines` has the exact price.
     pub unit_price: Money,
     /// The amount the customer would pay after promotions, including deposit, added tax and linked items.
     pub total: Money,
@@ -154,6 +158,9 @@ pub struct PriceCheck {
     /// The stock level in thousandths, as far as this lane knows. `None` if the item has no stock movements.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stock_milli: Option<i64>,
+    /// The stock in other stores of the chain, from head office's latest answer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_stores: Vec<crate::StockInStore>,
     /// The item and its linked items.
     pub lines: Vec<Line>,
     /// The totals for `lines`, including each promotion that applies.
@@ -170,6 +177,8 @@ pub struct PriceCheck {
 pub struct TaxRules {
     #[serde(skip_serializing_if = "is_default")]
     pub rounding: TaxRounding,
+    #[serde(skip_serializing_if = "is_default")]
+    pub rounding_mode: Rounding,
     /// Whether a deposit is taxed at the same rate as its item.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deposits_taxed: bool,
@@ -188,6 +197,7 @@ impl TaxRules {
             deposits_taxed: settings.deposits_taxed,
             manufacturer_coupons_reduce_tax: settings.manufacturer_coupons_reduce_tax,
             exempt_from_included: settings.exempt_from_included,
+            rounding_mode: settings.tax_rounding_mode,
         }
     }
 }
@@ -224,6 +234,9 @@ pub struct TaxDetail {
     /// The part of the line that was paid with EBT and is therefore not taxed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ebt_paid: Option<Money>,
+    /// The amounts for each tax, if the line is a kit whose components are taxed differently.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub split: Vec<TaxTotal>,
 }
 
 impl TaxDetail {
@@ -235,6 +248,10 @@ impl TaxDetail {
 impl LineTotal {
     /// Returns the taxable amount, even if no tax is charged on it.
     pub fn taxable_amount(&self) -> Money {
+        let split = self.tax_detail.split.iter().map(|tax| tax.taxable);
+        if let Some(sum) = split.reduce(Money::saturating_add) {
+            return sum;
+        }
         let base = self.tax_base();
         match self.tax_detail.ebt_paid {
             None => base,

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::terms::is_default;
 use crate::{
-    BusinessDay, CartId, Line, LocalTime, OverrideReason, PostVoid, PresentedCoupon, PrintedCoupon,
-    ReceiptId, Refund, Signature, Tender, Terms, Totals,
+    BusinessDay, CartId, Fund, Line, LocalTime, OverrideReason, PostVoid, PresentedCoupon,
+    PrintedCoupon, ReceiptId, Signature, Tender, Terms, Totals,
 };
 
 /// A self-contained receipt that can be printed without the catalog.
@@ -79,12 +79,11 @@ pub struct ReceiptDetail {
     /// The stamp cards and allowances that this receipt counts toward.
     #[serde(skip_serializing_if = "is_default")]
     pub tracked: TrackedPromotions,
-    /// Refunds made to non-card tenders on earlier receipts. A card refund is recorded in its
-    /// [`Tender::Card`] instead.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub refunds: Vec<Refund>,
-    /// The points deducted from each customer for returning items bought in another store. For items bought
-    /// in this store, the deduction is derived from the original receipt instead.
+    /// The funds that paid for the sold lines, unless they are simply the receipt's own payments. Read them
+    /// with [`Receipt::funding`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub funding: Option<Vec<Fund>>,
+    /// The points that the returned items had earned, by the customer who earned them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub points_lost: Vec<(CustomerId, i64)>,
     /// Set if someone allowed a refund to a tender other than the original one.

@@ -57,7 +57,8 @@ pub struct Cart {
     pub opened_at: LocalTime,
     pub reference: Option<String>,
     pub lines: Vec<Line>,
-    pub customer: Option<(CustomerId, String, Tier)>,
+    /// The customer and their tier. A cart is journaled, so it has no personal details.
+    pub customer: Option<(CustomerId, Tier)>,
     /// The age in years that the customer was confirmed to have reached, or 0 if their age was not checked.
     pub age_confirmed: u8,
     pub phase: CartPhase,
@@ -134,12 +135,13 @@ impl Cart {
         }
     }
 
-    /// Switches to another price book version and updates the prices of the given lines.
-    pub fn reprice(&mut self, book: BookVersion, prices: &BTreeMap<u32, Money>) {
+    /// Switches to another price book version and updates the prices of the given lines. This ends any kept prices.
+    pub fn reprice(&mut self, book: BookVersion, prices: &BTreeMap<u32, money::UnitPrice>) {
         self.book = book;
+        self.terms.kept_prices = None;
         for line in &mut self.lines {
             if let Some(price) = prices.get(&line.number) {
-                line.unit_price = *price;
+                line.set_price(*price);
             }
         }
     }
@@ -170,7 +172,7 @@ pub struct Register {
     /// Wrong PINs since the last correct one, by employee number.
     #[serde(default, skip_serializing_if = "WrongPins::is_empty")]
     pub wrong_pins: WrongPins,
-    /// The explicitly opened business day. `None` if business days follow the calendar.
+    /// The business day that was opened explicitly and has not been closed. It still ends at the store's cutoff.
     #[serde(default)]
     pub day: Option<BusinessDay>,
     #[serde(default)]
@@ -196,6 +198,9 @@ pub struct Register {
     pub tickets: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub risked: Option<crate::DayRisk>,
+    /// The number of stock transfers that this lane has numbered.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub transfers: u64,
     /// Number of customers created at this lane.
     #[serde(default, skip_serializing_if = "is_default")]
     pub customers: u64,

@@ -149,6 +149,28 @@ impl LimitedResource {
         }
     }
 
+    /// Whether both name the same resource. An offer's limit is ignored, because it can change during a sale,
+    /// for example when the sale fills another stamp card.
+    pub fn is_same_as(&self, other: &LimitedResource) -> bool {
+        match (self, other) {
+            (
+                LimitedResource::Offer {
+                    promotion,
+                    day,
+                    customer,
+                    ..
+                },
+                LimitedResource::Offer {
+                    promotion: id,
+                    day: on,
+                    customer: of,
+                    ..
+                },
+            ) => (promotion, day, customer) == (id, on, of),
+            _ => self == other,
+        }
+    }
+
     /// Returns a human-readable name that does not reveal any spendable code.
     pub fn display_name(&self) -> Note {
         match self {
@@ -220,18 +242,22 @@ impl Demand {
 }
 
 impl Line {
-    /// Returns the serial-numbered item that this line sells or returns, if any.
-    pub fn serialized_item(&self) -> Option<LimitedResource> {
-        let serial = self
-            .detail
-            .marks
-            .serial
-            .as_ref()
-            .filter(|_| !self.is_non_merchandise())?
-            .to_ascii_uppercase();
-        Some(LimitedResource::Serial {
-            item: self.item.clone(),
-            serial,
-        })
+    /// Returns the serial-numbered items that this line sells or returns. Only a kit can have several.
+    pub fn serialized_items(&self) -> Vec<LimitedResource> {
+        let (marks, kit) = (&self.detail.marks, &self.detail.serial_items);
+        let Some(serials) = marks.serial.as_ref().filter(|_| !self.is_non_merchandise()) else {
+            return Vec::new();
+        };
+        let items = if kit.is_empty() {
+            std::slice::from_ref(&self.item)
+        } else {
+            kit
+        };
+        let units = items.iter().zip(serials.splitn(items.len(), ','));
+        let units = units.map(|(item, serial)| LimitedResource::Serial {
+            item: item.clone(),
+            serial: serial.to_ascii_uppercase(),
+        });
+        units.collect()
     }
 }

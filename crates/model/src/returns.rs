@@ -6,17 +6,7 @@ use catalog::{CustomerId, EmployeeId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Line, LineTotal, Receipt, ReceiptId};
-
-/// A quantity being returned from one line of a receipt.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReturnedQuantity {
-    /// The receipt's number with its store mark. See [`crate::ReceiptCode::to_full_code`].
-    pub receipt: String,
-    pub line: u32,
-    /// The quantity in thousandths, or `i64::MAX` for everything not yet returned.
-    pub milli: i64,
-}
+use crate::{Line, LineTotal, Portion, Receipt, ReceiptId, ReturnFunding};
 
 /// A receipt and the returns made against it, as recorded by the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,9 +14,8 @@ pub struct SoldReceipt {
     pub receipt: Receipt,
     /// The quantity returned so far from each line, in thousandths, as far as this lane knows.
     pub returned_milli: BTreeMap<u32, i64>,
-    /// The amount refunded so far in minor units, by 1-based tender position. All cash is attributed to the
-    /// first cash tender.
-    pub refunded_minor: BTreeMap<u32, i64>,
+    /// The units that can still be returned, with their amounts, points and funding.
+    pub remainder: Portion,
     /// Whether another store in the chain issued the receipt.
     pub is_from_other_store: bool,
 }
@@ -35,10 +24,19 @@ impl SoldReceipt {
     /// Wraps a receipt that has no returns yet.
     pub fn new(receipt: Receipt) -> SoldReceipt {
         SoldReceipt {
+            remainder: receipt.whole_portion(),
             receipt,
             returned_milli: BTreeMap::new(),
-            refunded_minor: BTreeMap::new(),
             is_from_other_store: false,
+        }
+    }
+
+    /// Records that a portion of the receipt was returned.
+    pub fn record_return(&mut self, taken: &Portion) {
+        self.remainder.subtract(taken);
+        for line in &taken.lines {
+            let sum = self.returned_milli.entry(line.line).or_default();
+            *sum = sum.saturating_add(line.milli);
         }
     }
 
@@ -56,16 +54,9 @@ impl SoldReceipt {
         self.returned_milli.get(&line).copied().unwrap_or(0)
     }
 
-    /// Whether a line's units have different prices and must be returned in a fixed order.
-    pub fn has_mixed_prices(&self, line: u32) -> bool {
-        let mut totals = self.receipt.totals.lines.iter();
-        totals.any(|total| total.line == line && !total.units.is_empty())
-    }
-
     /// Returns the quantity of a line that can still be returned, in thousandths.
     pub fn returnable_milli(&self, line: &Line) -> i64 {
-        let left = line.quantity.milli() - self.returned_milli(line.number);
-        left.max(0)
+        self.remainder.milli(line.number).max(0)
     }
 }
 
@@ -73,14 +64,14 @@ impl SoldReceipt {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ReturnOrigin {
     pub basis: ReturnBasis,
-    /// The quantity previously returned from the original line, in thousandths.
-    pub before_milli: i64,
+    #[serde(default, skip_serializing_if = "crate::terms::is_default")]
+    pub funding: ReturnFunding,
     /// The amounts to refund. These are the original amounts, negated.
     pub cost: LineTotal,
     pub reason: String,
     /// Whether the items go back into stock.
     pub restock: bool,
-    /// Whether a gift receipt was presented, in which case the refund is store credit.
+    /// Whether a gift receipt was presented, in which case everything but EBT is refunded as store credit.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub gift: bool,
 }
@@ -133,7 +124,8 @@ pub enum Returner {
     },
     /// A person who showed an identity document.
     Document {
-        /// A description of the document, such as `passport C01X0006H`. Never a card number.
+        /// The last four characters of the document's number and a checksum, such as `006H/3F`. The whole
+        /// number is never journaled.
         note: String,
     },
     /// Anyone returning bottles. Deposits are refunded without limits.

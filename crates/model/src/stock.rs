@@ -1,16 +1,26 @@
-//! Stock movements.
+//! Stock movements, counts and their value.
+
+mod delivery_note;
+mod transfer;
 
 use catalog::{ItemId, Permission};
-use money::Quantity;
+use money::{InvalidData, Quantity, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Event, Line, Receipt, SaleEvent, StockEvent};
+use crate::{Event, LaneId, Line, LineTax, LocalTime, Receipt, SaleEvent, StockEvent};
+pub use delivery_note::DeliveryNoteScans;
+pub use transfer::{
+    ChainStore, StockInStore, StockTransfer, StockTransferDifference, StockTransferLine,
+    StockTransferStage, StockTransferStep,
+};
 
 /// The item id of lines that were sold as a custom amount.
 pub const CUSTOM_AMOUNT_ID: &str = "custom-amount";
+/// The maximum number of lanes that a count lists as seen.
+pub const COUNT_LANES_MAX: usize = 1000;
 
-/// A stock movement other than a sale.
+/// A change to one item's stock, other than a sale or a transfer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum StockOperation {
@@ -20,18 +30,10 @@ pub enum StockOperation {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reference: Option<String>,
     },
-    /// A physical count. The quantity is the total on hand, and may be 0.
+    /// A physical count. The quantity is the total on the shelf, and may be 0.
     Count,
     /// A manual adjustment. A negative quantity reduces stock.
     Adjust { reason: String },
-    TransferIn {
-        /// The store that sent the items.
-        from: String,
-    },
-    TransferOut {
-        /// The store that receives the items.
-        to: String,
-    },
 }
 
 impl StockOperation {
@@ -40,11 +42,94 @@ impl StockOperation {
             StockOperation::Receive { .. } => Permission::ReceiveStock,
             StockOperation::Count => Permission::CountStock,
             StockOperation::Adjust { .. } => Permission::AdjustStock,
-            StockOperation::TransferIn { .. } | StockOperation::TransferOut { .. } => {
-                Permission::TransferStock
-            }
         }
     }
+}
+
+/// A step of a transfer that a store takes. Stores are given by name or id.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum StockTransferAction {
+    /// Asks another store for the lines.
+    Request { from: String },
+    /// Ships the lines without a request.
+    Ship { to: String },
+    /// Ships the lines for a request. An empty list declines it.
+    Fulfill { number: String },
+    /// Receives a shipment that head office has announced.
+    Receive { number: String },
+    /// Receives a shipment, given all QR codes on its delivery note. This works offline.
+    ReceiveNote { codes: Vec<String> },
+}
+
+/// A quantity of an item, as entered for a transfer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EnteredStockLine {
+    pub code: String,
+    pub quantity: String,
+    /// The lot number, for lot-tracked items whose code does not include it.
+    #[serde(default)]
+    pub lot: Option<String>,
+}
+
+/// The quantity that someone found on the shelf, and what their lane knew at that moment.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ShelfCount {
+    /// The quantity in thousandths of the item's unit.
+    pub milli: i64,
+    /// The next sequence number of each journal that the lane held. Earlier entries precede the count,
+    /// whatever their timestamps say.
+    pub seen: Vec<(LaneId, u64)>,
+    /// The rank of the latest count that the lane knew of, or 0. This count outranks it.
+    pub replaces_ms: u64,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_clock_in_doubt: bool,
+}
+
+/// The changes in the value of a store's stock on one business day, at cost and in minor units.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct StockDayTotals {
+    /// The cost of the items sold, less those that were returned to stock.
+    pub cost_of_sales: i64,
+    /// Losses found by counts, adjustments and short transfers. Gains are negative.
+    pub shrinkage: i64,
+    /// Corrections to earlier costs, such as after a delivery into negative stock.
+    pub cost_adjustments: i64,
+    /// Deliveries from suppliers.
+    pub received: i64,
+    /// Stock that was counted or given a cost for the first time.
+    pub opening: i64,
+    pub transferred_in: i64,
+    pub transferred_out: i64,
+    /// The number of sold or returned lines that are missing from `cost_of_sales`, because their item has no
+    /// cost.
+    pub uncosted_lines: u64,
+}
+
+impl StockDayTotals {
+    /// Returns how much the value of the stock grew.
+    pub fn inventory_change(&self) -> i64 {
+        let gains = [self.received, self.opening, self.transferred_in];
+        let losses = [
+            self.transferred_out,
+            self.cost_of_sales,
+            self.shrinkage,
+            self.cost_adjustments,
+        ];
+        let gained = gains.into_iter().fold(0, i64::saturating_add);
+        losses.into_iter().fold(gained, i64::saturating_sub)
+    }
+}
+
+/// One of the taxes of a kit whose components are taxed differently.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KitTax {
+    pub tax: LineTax,
+    /// The regular price of the components with this tax, in minor units. The kit's price is divided in
+    /// proportion to it.
+    pub weight: u64,
 }
 
 /// A change in an item's stock.
@@ -55,6 +140,16 @@ pub struct StockMove<'a> {
     pub lot: Option<&'a str>,
     /// The change in thousandths of the item's unit. Negative if stock decreases.
     pub milli: i128,
+}
+
+/// Formats thousandths of a unit as a plain number, such as `12` or `-0.25`.
+pub fn format_milli(milli: i64) -> String {
+    let (sign, milli) = (if milli < 0 { "-" } else { "" }, milli.unsigned_abs());
+    let number = format!("{sign}{}.{:03}", milli / 1000, milli % 1000);
+    number
+        .trim_end_matches('0')
+        .trim_end_matches('.')
+        .to_owned()
 }
 
 impl Line {
@@ -77,17 +172,18 @@ impl Line {
         };
         let held_milli = detail.package_quantity.map_or(1000, Quantity::milli);
         let milli = i128::from(self.quantity.milli()) * i128::from(held_milli) / 1000 * sign;
+        let lot = detail.marks.lot.as_deref().filter(|_| detail.by_lot);
         match detail.kit.as_slice() {
             [] => vec![StockMove {
                 item: &self.item,
-                lot: detail.marks.lot.as_deref().filter(|_| detail.by_lot),
+                lot,
                 milli,
             }],
             parts => parts
                 .iter()
                 .map(|part| StockMove {
                     item: &part.item,
-                    lot: None,
+                    lot,
                     milli: milli * i128::from(part.milli) / 1000,
                 })
                 .collect(),
@@ -102,6 +198,7 @@ impl Receipt {
 }
 
 impl Event {
+    /// Returns the event's stock movements. A count has none, because its effect depends on other entries.
     pub fn stock_moves(&self) -> Vec<StockMove<'_>> {
         match self {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => receipt.stock_moves().collect(),
@@ -112,7 +209,45 @@ impl Event {
                 lot: lot.as_deref(),
                 milli: i128::from(*milli),
             }],
+            Event::Stock(StockEvent::TransferRecorded { transfer, .. }) => {
+                let sign = match transfer.stage() {
+                    StockTransferStage::Requested | StockTransferStage::Declined => {
+                        return Vec::new();
+                    }
+                    StockTransferStage::Shipped => -1,
+                    StockTransferStage::Received => 1,
+                };
+                let moves = transfer.lines().iter().map(|line| StockMove {
+                    item: &line.item,
+                    lot: line.lot.as_deref(),
+                    milli: i128::from(line.quantity.milli()) * sign,
+                });
+                moves.collect()
+            }
             _ => Vec::new(),
+        }
+    }
+}
+
+impl StockEvent {
+    pub fn at(&self) -> LocalTime {
+        let (StockEvent::StockMoved { at, .. }
+        | StockEvent::StockCounted { at, .. }
+        | StockEvent::TransferRecorded { at, .. }) = self;
+        *at
+    }
+
+    pub(crate) fn validate(&self) -> Result<(), InvalidData> {
+        match self {
+            StockEvent::StockMoved { cost, .. } => InvalidData::unless(
+                cost.is_none_or(UnitCost::is_valid),
+                "a cost is out of range",
+            ),
+            StockEvent::StockCounted { count, .. } => InvalidData::unless(
+                count.milli >= 0 && count.seen.len() <= COUNT_LANES_MAX,
+                "a count is out of range",
+            ),
+            StockEvent::TransferRecorded { transfer, .. } => transfer.validate(),
         }
     }
 }

@@ -17,29 +17,6 @@ pub fn parse_gift_card_key(key: &str) -> Option<&str> {
     key.strip_prefix(GIFT_CARD_PREFIX)
 }
 
-impl Receipt {
-    /// Returns the changes to store credit and gift card balances in minor units, keyed by store credit
-    /// number or gift card key.
-    pub fn credit_changes(&self) -> Vec<(String, i64)> {
-        // Saturate, because a corrupt receipt can hold any amount and must not block other receipts.
-        let negate = |amount: &Money| amount.minor().saturating_neg();
-        let tenders = self.tenders.iter().filter_map(|tender| match tender {
-            Tender::StoreCredit { number, amount } => {
-                Some((number.expose().to_owned(), negate(amount)))
-            }
-            Tender::GiftCard { number, amount, .. } => {
-                Some((gift_card_key(number), negate(amount)))
-            }
-            _ => None,
-        });
-        let lines = self.lines.iter().filter_map(|line| {
-            let number = line.detail.gift_card.as_ref()?;
-            Some((gift_card_key(number), line.loaded_minor()))
-        });
-        lines.chain(tenders).collect()
-    }
-}
-
 /// Distinguishes voucher keys from coupon ids. A coupon id starts with a code, never with a colon.
 const VOUCHER_PREFIX: &str = ":voucher:";
 
@@ -74,11 +51,11 @@ impl Receipt {
 
     /// Returns the amount for which this receipt redeemed a single-use coupon or voucher. `id` is one of
     /// [`Receipt::single_use_ids`].
-    pub fn single_use_value(&self, id: &str) -> Option<money::Money> {
+    pub fn single_use_value(&self, id: &str) -> Option<Money> {
         let mut coupons = self.detail.coupons_used.iter();
         if let Some(coupon) = coupons.find(|coupon| coupon.single_use_id().as_deref() == Some(id)) {
             let currency = self.change.currency();
-            return Some(money::Money::from_minor(coupon.discount_minor, currency));
+            return Some(Money::from_minor(coupon.discount_minor, currency));
         }
         self.tenders.iter().find_map(|tender| match tender {
             Tender::Voucher { number, amount, .. } if voucher_key(number) == id => Some(*amount),

@@ -117,6 +117,8 @@ const CHANNEL: &str = "store";
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Terms {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept_prices: Option<Box<KeptPrices>>,
     /// Where the sale was opened.
     #[serde(skip_serializing_if = "is_default")]
     pub place: SaleSite,
@@ -142,6 +144,24 @@ pub struct Terms {
     /// The amount of each line paid with EBT, by line number.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ebt_by_line: Vec<(u32, Money)>,
+}
+
+/// The discounts that keep a resumed sale's original items at their earlier prices, after the sale has switched
+/// to current prices for its new items.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeptPrices {
+    /// The name of the discount on the receipt.
+    pub name: String,
+    /// The maximum discount and the price after it, in minor units, by line number. Every original line is
+    /// listed, because even a line without a discount may have qualified the others for a promotion.
+    pub lines: BTreeMap<u32, (i64, i64)>,
+    /// The numbers of coupons and of manual discounts that the earlier prices included.
+    pub included: (u32, u32),
+}
+
+impl KeptPrices {
+    /// The promotion id under which reports list these discounts.
+    pub const PROMOTION_ID: &str = "earlier-price";
 }
 
 pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -200,9 +220,9 @@ pub struct CustomerSnapshot {
     pub employee: bool,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub contracts: BTreeSet<String>,
-    /// Month and day.
+    /// The narrowest window of a birthday promotion that the sale was in. The date itself is never journaled.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub birthday: Option<(u8, u8)>,
+    pub birthday_within_days: Option<u16>,
     #[serde(skip_serializing_if = "is_default")]
     pub history: PurchaseHistory,
     /// How many units of each item the customer has bought before. Includes only items that the cart's
@@ -219,6 +239,7 @@ impl CustomerSnapshot {
         customer: &Customer,
         history: PurchaseHistory,
         bought: BTreeMap<ItemId, u32>,
+        book: &promotions::CompiledBook,
         now: LocalTime,
     ) -> CustomerSnapshot {
         let detail = &customer.detail;
@@ -226,7 +247,8 @@ impl CustomerSnapshot {
             groups: detail.groups.clone(),
             employee: detail.employee,
             contracts: detail.contracts.clone(),
-            birthday: detail.birthday,
+            birthday_within_days: (detail.birthday)
+                .and_then(|birthday| book.birthday_window(birthday, now.into())),
             history,
             bought,
             exemption: detail
@@ -276,6 +298,9 @@ pub struct CartDiscount {
     /// The employee responsible for the discount.
     pub by: EmployeeId,
     pub role: Role,
+    /// The amount that an approver agreed to. A percentage never exceeds it, however the sale grows.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approved: Option<Money>,
 }
 
 /// The size of a manual discount.

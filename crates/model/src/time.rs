@@ -120,6 +120,17 @@ impl BusinessDay {
         BusinessDay(self.0.yesterday().unwrap_or(self.0))
     }
 
+    /// Returns the day that is `days` later.
+    pub fn after_days(self, days: u16) -> BusinessDay {
+        BusinessDay(self.0.saturating_add(jiff::Span::new().days(days)))
+    }
+
+    /// Returns the current business day, given that this is the day by the clock. A lane runs at most one day
+    /// ahead of its clock, so `named`, the last day that it started, counts only if it is the next one.
+    pub fn or_started_early(self, named: Option<BusinessDay>) -> BusinessDay {
+        named.filter(|named| *named == self.next()).unwrap_or(self)
+    }
+
     /// Returns the day after this one.
     pub fn next(self) -> BusinessDay {
         BusinessDay(self.0.tomorrow().unwrap_or(self.0))

@@ -1,4 +1,4 @@
-//! Totals for X and Z reports.
+//! Totals for X and Z reports. The amounts come from postings, and this module adds the statistics.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::terms::is_default;
 use crate::{
-    Breakdown, CartEvent, CashMovement, DrawerEvent, Event, Receipt, SaleEvent, SessionEvent,
-    TaxPartTotal, Tender,
+    CartEvent, DrawerEvent, Event, Receipt, ReturnTotals, SaleEvent, SessionEvent, TaxPartTotal,
 };
 
 /// The result of counting one kind of money in a drawer: cash in one currency, checks, or vouchers.
@@ -39,6 +38,10 @@ pub struct Sum {
 }
 
 impl Sum {
+    pub(crate) fn of(count: u64, amount: i64) -> Sum {
+        Sum { count, amount }
+    }
+
     pub fn add(&mut self, amount: i64) {
         self.count = self.count.saturating_add(1);
         self.amount = self.amount.saturating_add(amount);
@@ -88,7 +91,7 @@ pub(crate) fn add_to(sums: &mut Sums, name: &str, amount: i64) {
     }
 }
 
-pub(crate) fn merge_all(sums: &mut Sums, more: &Sums) {
+fn merge_all(sums: &mut Sums, more: &Sums) {
     for (name, sum) in more {
         sums.entry(name.clone()).or_default().merge(sum);
     }
@@ -100,14 +103,14 @@ pub(crate) fn merge_all(sums: &mut Sums, more: &Sums) {
 pub struct Tally {
     /// Receipts and their totals.
     pub receipts: Sum,
-    /// Sales before discounts.
+    /// Items sold before discounts, net of returns and voids.
     pub gross: Sum,
     /// Discounts from promotions, as a positive amount.
     pub discount: Sum,
     pub deposits: Sum,
     pub tax_added: i64,
     pub tax_included: i64,
-    /// The amount tendered minus change, by tender kind.
+    /// The amount tendered minus change, by tender kind. The amounts add up to `receipts` plus `prepaid`.
     pub tenders: Sums,
     /// Sales after discounts, by department.
     pub departments: Sums,
@@ -138,7 +141,8 @@ pub struct Tally {
     pub drawer_openings: u64,
     /// How often a tender was voided, or all of a sale's tenders were canceled.
     pub canceled_payments: u64,
-    /// Payments that were collected earlier or elsewhere and handed back here, by tender kind.
+    /// Payments that were collected earlier or elsewhere and handed back here, by tender kind. They are
+    /// already deducted from `tenders`.
     #[serde(skip_serializing_if = "Sums::is_empty")]
     pub refunded_prepayments: Sums,
     /// Bottle return lines and their refunds, as a positive amount.
@@ -148,13 +152,10 @@ pub struct Tally {
     pub drops: Sum,
     pub paid_in: Sum,
     pub paid_out: Sum,
-    /// Cash paid toward sales that were suspended here, minus cash already paid toward sales that were
-    /// resumed here and not refunded.
-    ///
-    /// A receipt attributes all of its cash to the lane that completes the sale, even if another lane took
-    /// some of it. This value corrects the expected drawer contents accordingly.
+    /// The change in the amount owed to customers for sales that are not complete: the payments on sales that
+    /// were suspended here, minus those on sales that were resumed here.
     #[serde(skip_serializing_if = "is_zero")]
-    pub suspended_cash: i64,
+    pub prepaid: i64,
     /// The amount over (positive) or short (negative) in drawer counts.
     pub over_short: Sum,
     /// Drawer count results. Each key is a currency code or one of the strings `check` and `voucher`.
@@ -166,9 +167,23 @@ pub struct Tally {
     /// Surcharges that terminals added to card payments.
     #[serde(skip_serializing_if = "is_default")]
     pub surcharges: Sum,
-    /// How much of the totals above comes from returns, voids and other transactions that are not sales.
+    /// Cash that cardholders received from the drawer and that was charged to their cards.
     #[serde(skip_serializing_if = "is_default")]
-    pub breakdown: Breakdown,
+    pub cash_back: Sum,
+    /// Offline card payments that were written off because they could not be charged.
+    #[serde(skip_serializing_if = "is_default")]
+    pub unpaid_cards: Sum,
+    #[serde(skip_serializing_if = "is_default")]
+    pub returns: ReturnTotals,
+    /// Voided receipts.
+    #[serde(skip_serializing_if = "is_default")]
+    pub voids: ReturnTotals,
+    /// The net amount loaded onto gift cards.
+    #[serde(skip_serializing_if = "is_default")]
+    pub gift_cards: Sum,
+    /// Payments on customer accounts.
+    #[serde(skip_serializing_if = "is_default")]
+    pub accounts_paid: Sum,
 }
 
 impl Tally {
@@ -189,10 +204,19 @@ impl Tally {
                 | Event::Drawer(DrawerEvent::TenderDropped { .. })
                 | Event::Drawer(DrawerEvent::DrawerCounted { .. })
         ) || event.opens_drawer()
+            || event.posting_day().is_some()
     }
 
     /// Adds an event. Events that do not affect reports are ignored.
     pub fn add(&mut self, event: &Event) {
+        // Opening balances belong in the books, but are not part of a register's takings.
+        if matches!(event, Event::Drawer(DrawerEvent::BalancesOpened { .. })) {
+            return;
+        }
+        let is_new = !matches!(event, Event::Sale(SaleEvent::Resumed { .. }));
+        for posting in event.postings().iter().flat_map(|dated| &dated.postings) {
+            self.add_posting(posting, is_new);
+        }
         self.drawer_openings += u64::from(event.opens_drawer());
         match event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => self.add_receipt(receipt),
@@ -201,18 +225,8 @@ impl Tally {
             Event::Cart(CartEvent::PriceOverridden { .. }) => self.price_overrides += 1,
             Event::Cart(CartEvent::TaxOverridden { .. }) => self.tax_overrides += 1,
             Event::Sale(SaleEvent::Surrendered { .. })
-            | Event::Sale(SaleEvent::Suspended { .. }) => {
-                self.suspended += 1;
-                self.suspended_cash = self
-                    .suspended_cash
-                    .saturating_add(drawer_cash_change(event));
-            }
-            Event::Sale(SaleEvent::Resumed { .. }) => {
-                self.resumed += 1;
-                self.suspended_cash = self
-                    .suspended_cash
-                    .saturating_add(drawer_cash_change(event));
-            }
+            | Event::Sale(SaleEvent::Suspended { .. }) => self.suspended += 1,
+            Event::Sale(SaleEvent::Resumed { .. }) => self.resumed += 1,
             Event::Session(SessionEvent::Approved { .. }) => self.approvals += 1,
             Event::Cart(CartEvent::TenderVoided { .. } | CartEvent::TendersCanceled { .. }) => {
                 self.canceled_payments += 1
@@ -225,26 +239,11 @@ impl Tally {
     fn add_drawer_event(&mut self, event: &DrawerEvent) {
         match event {
             DrawerEvent::NoSale { .. } => self.no_sales += 1,
-            DrawerEvent::DrawerOpened { float, .. } => self.floats.add(float.minor()),
             DrawerEvent::PrepaymentRefunded { tenders, .. } => {
                 for (kind, amount) in tenders {
                     add_to(&mut self.refunded_prepayments, kind, amount.minor());
-                    // Resuming the sale deducted this cash. It moves to the row for refunds.
-                    if kind == "cash" {
-                        self.suspended_cash = self.suspended_cash.saturating_add(amount.minor());
-                    }
                 }
             }
-            DrawerEvent::CashMoved {
-                movement, amount, ..
-            } => match movement {
-                CashMovement::Drop => self.drops.add(amount.minor()),
-                CashMovement::PayIn => self.paid_in.add(amount.minor()),
-                CashMovement::PayOut if failpoints::is("pay-out-counted-as-pay-in") => {
-                    self.paid_in.add(amount.minor());
-                }
-                CashMovement::PayOut => self.paid_out.add(amount.minor()),
-            },
             DrawerEvent::TenderDropped { kind, amount, .. } => {
                 let sum = self.counts.entry(kind.clone()).or_default();
                 sum.dropped = sum.dropped.saturating_add(amount.minor());
@@ -255,8 +254,6 @@ impl Tally {
                 others,
                 ..
             } => {
-                let over = counted.minor().saturating_sub(expected.minor());
-                self.over_short.add(over);
                 self.add_drawer_count(expected.currency().code(), *counted, *expected);
                 for (kind, pile) in others {
                     self.add_drawer_count(kind, pile.counted, pile.expected);
@@ -269,44 +266,20 @@ impl Tally {
     fn add_receipt(&mut self, receipt: &Receipt) {
         let totals = &receipt.totals;
         let total = totals.total.minor();
-        self.receipts.add(total);
-        self.breakdown.add(receipt);
-        if receipt.voids_duplicate() {
-            // Cash paid before the takeover stays in its original drawer.
-            self.suspended_cash = self
-                .suspended_cash
-                .saturating_sub(cash_total_minor(&receipt.tenders));
+        for sum in [
+            &mut self.receipts,
+            &mut self.gross,
+            &mut self.discount,
+            &mut self.deposits,
+        ] {
+            sum.add(0);
         }
+        self.voids
+            .add(u64::from(receipt.detail.voids.is_some()), 0, 0);
         add_to(&mut self.hours, &receipt.priced_at.format_hour(), total);
         add_to(&mut self.cashiers, &receipt.cashier.0, total);
-        self.gross.add(totals.gross.minor());
-        self.discount.add(totals.discount.minor());
-        self.deposits.add(totals.deposits.minor());
-        self.tax_added = self.tax_added.saturating_add(totals.tax_added.minor());
-        self.tax_included = self
-            .tax_included
-            .saturating_add(totals.tax_included.minor());
-        for (kind, amount) in net_tender_amounts(receipt) {
-            add_to(&mut self.tenders, kind, amount);
-        }
-        for tender in &receipt.tenders {
-            if let Tender::Card { amount, card } = tender
-                && let Some(tip) = card.tip()
-            {
-                let tip = if amount.is_negative() { -tip } else { tip };
-                self.tips.add(tip.minor());
-            }
-            if let Some(surcharge) = tender.surcharge() {
-                self.surcharges.add(surcharge.minor());
-            }
-        }
-        for line in &receipt.lines {
-            let cost = totals.lines.iter().find(|total| total.line == line.number);
-            let net = cost.map_or(0, |cost| cost.net().minor());
-            add_to(&mut self.departments, &line.department.0, net);
-            if line.is_bottle_return() {
-                self.bottle_returns.add(line.refund_minor());
-            }
+        for line in receipt.lines.iter().filter(|line| line.is_bottle_return()) {
+            self.bottle_returns.add(line.refund_minor());
         }
         for tax in &totals.taxes {
             let exempt = if tax.exempt { " exempt" } else { "" };
@@ -318,8 +291,7 @@ impl Tally {
             add_to(&mut self.taxes, &name, tax.amount.minor());
         }
         for promotion in &totals.promotions {
-            let amount = promotion.amount.minor();
-            add_to(&mut self.promotions, &promotion.promotion, amount);
+            add_to(&mut self.promotions, &promotion.promotion, 0);
         }
     }
 
@@ -355,6 +327,10 @@ impl Tally {
             (&mut self.tips, &other.tips),
             (&mut self.bottle_returns, &other.bottle_returns),
             (&mut self.surcharges, &other.surcharges),
+            (&mut self.cash_back, &other.cash_back),
+            (&mut self.unpaid_cards, &other.unpaid_cards),
+            (&mut self.gift_cards, &other.gift_cards),
+            (&mut self.accounts_paid, &other.accounts_paid),
         ];
         for (sum, more) in pairs {
             sum.merge(more);
@@ -374,7 +350,8 @@ impl Tally {
         for (sums, more) in named {
             merge_all(sums, more);
         }
-        self.breakdown.merge(&other.breakdown);
+        self.returns.merge(&other.returns);
+        self.voids.merge(&other.voids);
         for (of, sum) in &other.counts {
             self.counts.entry(of.clone()).or_default().merge(sum);
         }
@@ -395,72 +372,20 @@ impl Tally {
         }
         self.tax_added = self.tax_added.saturating_add(other.tax_added);
         self.tax_included = self.tax_included.saturating_add(other.tax_included);
-        self.suspended_cash = self.suspended_cash.saturating_add(other.suspended_cash);
+        self.prepaid = self.prepaid.saturating_add(other.prepaid);
     }
 
-    /// Returns the expected cash in the drawer: floats, cash tenders, pay-ins and cash paid on suspended
-    /// sales, minus drops, payouts and refunded prepayments.
+    /// Returns the expected cash in the drawer: floats, cash tenders and pay-ins, minus drops, payouts and
+    /// cash back.
     pub fn expected_cash_minor(&self) -> i64 {
-        let cash = |sums: &Sums| sums.get("cash").map_or(0, |sum| sum.amount);
-        let taken = cash(&self.tenders).saturating_sub(cash(&self.refunded_prepayments));
-        [
-            self.floats.amount,
-            taken,
-            self.paid_in.amount,
-            self.suspended_cash,
-        ]
-        .into_iter()
-        .chain([self.drops.amount, self.paid_out.amount].map(|out| -out))
-        .fold(0, i64::saturating_add)
+        let taken = self.tenders.get("cash").copied().unwrap_or_default();
+        let added = [self.floats, taken, self.paid_in].map(|sum| sum.amount);
+        let removed = [self.drops, self.paid_out, self.cash_back].map(|sum| sum.amount);
+        let added = added.into_iter().fold(0, i64::saturating_add);
+        removed.into_iter().fold(added, i64::saturating_sub)
     }
-}
-
-/// Returns the change that an event makes to the cash in an open drawer, in minor units.
-pub fn drawer_cash_change(event: &Event) -> i64 {
-    match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) if receipt.voids_duplicate() => 0,
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => net_tender_amounts(receipt)
-            .into_iter()
-            .filter(|(kind, _)| *kind == "cash")
-            .fold(0, |sum, (_, amount)| sum.saturating_add(amount)),
-        Event::Drawer(DrawerEvent::CashMoved {
-            movement, amount, ..
-        }) => match movement {
-            CashMovement::PayIn => amount.minor(),
-            CashMovement::Drop | CashMovement::PayOut => -amount.minor(),
-        },
-        // Payments made so far stay in this drawer, no matter which lane completes the sale.
-        Event::Sale(SaleEvent::Suspended { .. }) if failpoints::is("suspended-cash-forgotten") => 0,
-        Event::Sale(SaleEvent::Surrendered { open, .. })
-        | Event::Sale(SaleEvent::Suspended { open, .. }) => cash_total_minor(&open.tenders),
-        Event::Sale(SaleEvent::Resumed { open, .. }) => -cash_total_minor(&open.tenders),
-        _ => 0,
-    }
-}
-
-fn cash_total_minor(tenders: &[Tender]) -> i64 {
-    let cash = tenders.iter().filter(|tender| tender.kind() == "cash");
-    cash.fold(0, |sum, tender| sum.saturating_add(tender.amount().minor()))
 }
 
 fn is_zero(amount: &i64) -> bool {
     *amount == 0
-}
-
-/// Returns the net amount of each tender on a receipt. Change is always deducted from cash.
-fn net_tender_amounts(receipt: &Receipt) -> Vec<(&str, i64)> {
-    let mut net: Vec<(&str, i64)> = receipt
-        .tenders
-        .iter()
-        .map(|tender| (tender.kind(), tender.amount().minor()))
-        .collect();
-    let change: Money = receipt.change;
-    if change.is_zero() {
-        return net;
-    }
-    match net.iter_mut().rev().find(|(kind, _)| *kind == "cash") {
-        Some((_, amount)) => *amount = amount.saturating_sub(change.minor()),
-        None => net.push(("cash", -change.minor())),
-    }
-    net
 }

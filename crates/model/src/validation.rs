@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::{
     CART_LINES_MAX, Cart, CartEvent, DiscountValue, Event, Line, LineTotal, OpenSale, Receipt,
-    SaleEvent, TrainingEvent, truncate_text,
+    ReturnOrigin, SaleEvent, TrainingEvent, truncate_text,
 };
 
 /// The maximum price of a line, in minor units. The same limit applies separately to the line's deposit.
@@ -43,9 +43,17 @@ impl Event {
                 | SaleEvent::Surrendered { open, .. }
                 | SaleEvent::Resumed { open, .. },
             ) => check_cart(open).map(drop),
+            Event::Drawer(crate::DrawerEvent::BalancesOpened { balances, .. }) => {
+                crate::OpeningBalance::validate_all(balances)
+            }
+            Event::Stock(event) => event.validate(),
             Event::Training(TrainingEvent::Training { event }) => event.validate(),
             Event::Cart(CartEvent::LineAdded { line, .. }) => {
                 check_amounts(line).and_then(|_| check_line(line))
+            }
+            Event::Cart(CartEvent::ReturnsValued { lines, .. }) => {
+                check_amounts(self)?;
+                (lines.iter()).try_for_each(|(_, origin)| check_return(origin))
             }
             _ => check_amounts(self).map(drop),
         }
@@ -129,10 +137,22 @@ fn check_line(line: &Line) -> Result<(), InvalidData> {
     InvalidData::unless(is_whole, "a line has a fraction of a piece")?;
     let is_in_range = Line::is_cost_in_range(quantity, line.unit_price, line.deposit);
     InvalidData::unless(is_in_range, "a line's price is too large")?;
-    let has_few_parts = line.tax.parts.len() <= catalog::TaxCategory::PARTS_MAX;
+    InvalidData::unless(line.exact_price().is_valid(), "a line's price is invalid")?;
+    let kit_taxes = &line.detail.kit_taxes;
+    let mut taxes = kit_taxes.iter().map(|one| &one.tax).chain([&line.tax]);
+    let has_few_parts = kit_taxes.len() <= catalog::SellingOptions::PARTS_MAX
+        && taxes.all(|tax| tax.parts.len() <= catalog::TaxCategory::PARTS_MAX);
     InvalidData::unless(has_few_parts, "a line has too many taxes")?;
     let returned = line.detail.returned.as_ref();
-    returned.map_or(Ok(()), |origin| check_line_total(&origin.cost))
+    returned.map_or(Ok(()), |origin| check_return(origin))
+}
+
+fn check_return(origin: &ReturnOrigin) -> Result<(), InvalidData> {
+    let mut amounts = origin.funding.funds.iter().map(|fund| fund.minor);
+    let sum = amounts.try_fold(0_u64, |sum, minor| sum.checked_add(minor.try_into().ok()?));
+    let is_in_range = sum.is_some_and(|sum| sum <= LINE_TOTAL_MAGNITUDE_MAX);
+    InvalidData::unless(is_in_range, "a return's funds are out of range")?;
+    check_line_total(&origin.cost)
 }
 
 fn check_line_total(total: &LineTotal) -> Result<(), InvalidData> {

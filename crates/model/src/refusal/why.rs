@@ -66,6 +66,7 @@ worded! {
         ChargedLater,
         /// `number` is a gift card or store credit number.
         AlreadySpent { number: String, left: Money },
+        OverCreditLimit { owed: Money, limit: Money },
         /// The sale would break a limit of [`crate::Event::validate`].
         InvalidSale(reason: String),
         /// Preformatted text received from a lane.

@@ -1,0 +1,297 @@
+//! Postings: the only way in which value moves.
+//!
+//! A posting has one source and one destination, so it always balances. Postings are not stored in the
+//! journal. [`crate::Event::postings`] derives them from a self-contained event, so a register, the store and
+//! head office all get the same ones. See `node/docs/concepts/ledger.md`.
+
+mod events;
+mod sums;
+
+use catalog::CustomerId;
+use money::Currency;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+pub use self::sums::{AccountGroup, PostingSum, PostingSums};
+use crate::{
+    BearerCode, LimitedResource, StoreId, account_balance_key, gift_card_key,
+    parse_account_balance_key, parse_gift_card_key, parse_points_key, points_key,
+};
+
+/// A movement of value, which credits `from` and debits `to`. Both accounts have the same [`AccountUnit`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Posting {
+    pub from: Account,
+    pub to: Account,
+    /// Minor units or points. A refund or reversal is the original posting with a negative amount.
+    pub amount: i64,
+}
+
+impl Posting {
+    pub fn new(from: Account, to: Account, amount: i64) -> Posting {
+        Posting { from, to, amount }
+    }
+
+    /// Returns both accounts, each with the amount by which it is debited. A credit is negative.
+    pub fn debits(&self) -> [(&Account, i64); 2] {
+        [
+            (&self.from, self.amount.saturating_neg()),
+            (&self.to, self.amount),
+        ]
+    }
+}
+
+/// A place where value is, or a reason why it entered or left the store.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, strum::EnumDiscriminants)]
+#[strum_discriminants(
+    name(AccountClass),
+    doc = "An [`Account`] without its details: one line of the chart of accounts.",
+    derive(PartialOrd, Ord, Serialize, Deserialize, JsonSchema),
+    derive(strum::IntoStaticStr, strum::EnumIter),
+    serde(rename_all = "kebab-case"),
+    strum(serialize_all = "kebab-case")
+)]
+pub enum Account {
+    /// Local cash in a lane's drawer.
+    Cash,
+    /// Foreign cash, at its value in the store's currency.
+    ForeignCash,
+    Checks,
+    Vouchers,
+    /// The amount that the acquirer owes for this terminal's transactions.
+    CardClearing(String),
+    StandaloneCard,
+    Ebt,
+    /// A tender that the store defines, by its kind.
+    CustomTender(String),
+    /// The source of the floats.
+    ChangeFund,
+    /// Cash that was dropped.
+    Safe,
+    /// Cash from drawers that were counted and closed.
+    Undeposited,
+    /// Payments that are in the drawer of a lane whose sale was taken over, until that lane reports them.
+    TakenOver,
+    /// The amount that a customer owes on account.
+    Receivable(CustomerId),
+    /// The settlement with another store of the chain.
+    OtherStore(StoreId),
+    Inventory,
+
+    GiftCard(BearerCode),
+    StoreCredit(BearerCode),
+    /// The sale being completed. Every receipt leaves this account unchanged.
+    Checkout,
+    /// Payments toward the suspended sale with this ticket, such as the deposit on an order.
+    Prepaid(String),
+    /// Tax owed, by authority, or by tax category if it has only one authority.
+    Tax(String),
+    BottleDeposits,
+    Tips,
+
+    /// The offset of balances that were taken over from a previous system.
+    OpeningBalances,
+
+    /// Items sold before discounts, by department.
+    Sales(String),
+    /// Items returned, by department.
+    Returns(String),
+    /// Items on voided receipts, by department.
+    Voids(String),
+    Surcharges,
+    PaidIn,
+
+    /// A promotion's discounts. The sponsor, if any, reimburses the store.
+    Discounts {
+        promotion: String,
+        sponsor: Option<String>,
+    },
+    /// The part of sales that is tax, because prices include it.
+    TaxIncluded,
+    /// The value of points that were accepted as payment.
+    PointsRedeemed,
+    Rounding,
+    OverShort,
+    PaidOut,
+    /// Value that cannot be collected or is no longer owed.
+    WriteOffs,
+    CostOfSales,
+    Shrinkage,
+
+    /// A customer's loyalty points.
+    Points(CustomerId),
+    /// The offset of all points that were earned, spent or forfeited.
+    PointsIssued,
+    /// The points exchanged with another store of the chain.
+    OtherStorePoints(StoreId),
+
+    /// The face value of the checks, vouchers or foreign cash in a lane's drawer. The key is `check`,
+    /// `voucher` or a currency code.
+    DrawerItems(String),
+    /// The offset of the drawer items with the same key.
+    FaceValue(String),
+}
+
+/// The section of the books that an account belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum AccountKind {
+    Asset,
+    Liability,
+    Equity,
+    Income,
+    Expense,
+    /// A count that is not part of the financial statements.
+    Memo,
+}
+
+/// The unit of an account's amounts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum AccountUnit {
+    /// Minor units of the store's currency.
+    Money,
+    Points,
+    /// Minor units as printed on a check, a voucher or foreign cash.
+    FaceValue,
+}
+
+impl AccountClass {
+    /// Returns the whole chart of accounts.
+    pub fn all() -> impl Iterator<Item = AccountClass> {
+        <AccountClass as strum::IntoEnumIterator>::iter()
+    }
+
+    /// Returns the name used in files and in the API, such as `card-clearing`.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+
+    pub fn kind(self) -> AccountKind {
+        use AccountClass as C;
+        match self {
+            C::Cash | C::ForeignCash | C::Checks | C::Vouchers => AccountKind::Asset,
+            C::CardClearing | C::StandaloneCard | C::Ebt | C::CustomTender => AccountKind::Asset,
+            C::ChangeFund | C::Safe | C::Undeposited | C::TakenOver => AccountKind::Asset,
+            C::Receivable | C::OtherStore | C::Inventory => AccountKind::Asset,
+            C::GiftCard | C::StoreCredit | C::Prepaid | C::Points => AccountKind::Liability,
+            C::Checkout | C::Tax | C::BottleDeposits | C::Tips => AccountKind::Liability,
+            C::OpeningBalances => AccountKind::Equity,
+            C::Sales | C::Returns | C::Voids | C::Surcharges | C::PaidIn => AccountKind::Income,
+            C::Discounts | C::TaxIncluded | C::PointsRedeemed | C::Rounding => AccountKind::Expense,
+            C::OverShort | C::PaidOut | C::WriteOffs => AccountKind::Expense,
+            C::CostOfSales | C::Shrinkage => AccountKind::Expense,
+            C::PointsIssued | C::OtherStorePoints | C::DrawerItems | C::FaceValue => {
+                AccountKind::Memo
+            }
+        }
+    }
+
+    pub fn unit(self) -> AccountUnit {
+        use AccountClass as C;
+        match self {
+            C::Points | C::PointsIssued | C::OtherStorePoints => AccountUnit::Points,
+            C::DrawerItems | C::FaceValue => AccountUnit::FaceValue,
+            _ => AccountUnit::Money,
+        }
+    }
+
+    /// Converts a net debit to a balance as people state it, in which a liability or income is positive.
+    pub fn balance_of(self, debit: i64) -> i64 {
+        match self.kind() {
+            AccountKind::Asset | AccountKind::Expense | AccountKind::Memo => debit,
+            AccountKind::Liability | AccountKind::Equity | AccountKind::Income => {
+                debit.saturating_neg()
+            }
+        }
+    }
+
+    /// Returns the kind of tender that pays into an account of this class. See [`crate::Tender::kind`].
+    /// `name` is the account's [`Account::name`].
+    pub fn tender_kind(self, name: &str) -> Option<&str> {
+        use AccountClass as C;
+        Some(match self {
+            C::Cash | C::ForeignCash | C::StandaloneCard | C::Ebt => self.name(),
+            C::GiftCard | C::StoreCredit | C::Rounding => self.name(),
+            C::Checks => "check",
+            C::Vouchers => "voucher",
+            C::CardClearing => "card",
+            C::Receivable => "account",
+            C::PointsRedeemed => "points",
+            C::CustomTender => name,
+            _ => return None,
+        })
+    }
+
+    /// Whether the class holds payments toward sales. Every tender is posted from such an account.
+    pub fn holds_payments(self) -> bool {
+        use AccountClass as C;
+        matches!(self, C::Checkout | C::Prepaid | C::TakenOver)
+    }
+}
+
+impl Account {
+    pub fn class(&self) -> AccountClass {
+        self.into()
+    }
+
+    /// Returns the name by which reports subdivide the account's class, or an empty string. It never
+    /// identifies a customer, a card or a sale.
+    pub fn name(&self) -> std::borrow::Cow<'_, str> {
+        match self {
+            Account::CardClearing(name)
+            | Account::CustomTender(name)
+            | Account::Tax(name)
+            | Account::Sales(name)
+            | Account::Returns(name)
+            | Account::Voids(name)
+            | Account::DrawerItems(name)
+            | Account::FaceValue(name) => name.into(),
+            Account::Discounts { sponsor, .. } => sponsor.as_deref().unwrap_or_default().into(),
+            Account::OtherStore(store) | Account::OtherStorePoints(store) => {
+                store.to_string().into()
+            }
+            _ => "".into(),
+        }
+    }
+
+    /// Returns the resource that a debit uses up, if the account is limited. A customer's account is limited
+    /// by the credit limit, and the others cannot fall below zero.
+    pub fn limit(&self) -> Option<LimitedResource> {
+        Some(match self {
+            Account::GiftCard(number) => LimitedResource::GiftCard(number.clone()),
+            Account::StoreCredit(number) => LimitedResource::StoreCredit(number.clone()),
+            Account::Points(customer) => LimitedResource::Points(customer.clone()),
+            Account::Receivable(customer) => LimitedResource::Account(customer.clone()),
+            _ => return None,
+        })
+    }
+
+    /// Returns the key of a limited account's balance, for use with `sale::StoreQueries::credit_minor`.
+    pub fn balance_key(&self) -> Option<String> {
+        Some(match self {
+            Account::GiftCard(number) => gift_card_key(number),
+            Account::StoreCredit(number) => number.expose().to_owned(),
+            Account::Points(customer) => points_key(customer),
+            Account::Receivable(customer) => account_balance_key(customer),
+            _ => return None,
+        })
+    }
+
+    /// Returns the account that has this [`Account::balance_key`].
+    pub fn from_balance_key(key: &str) -> Account {
+        (parse_gift_card_key(key).map(|number| Account::GiftCard(number.into())))
+            .or_else(|| parse_points_key(key).map(|id| Account::Points(id.into())))
+            .or_else(|| parse_account_balance_key(key).map(|id| Account::Receivable(id.into())))
+            .unwrap_or_else(|| Account::StoreCredit(key.into()))
+    }
+}
+
+/// The postings of one event, with the business day that they count toward.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DatedPostings {
+    pub day: crate::BusinessDay,
+    /// `None` if no posting is in money.
+    pub currency: Option<Currency>,
+    pub postings: Vec<Posting>,
+}
