@@ -14,9 +14,8 @@ use std::collections::BTreeMap;
 
 use catalog::{Employee, Reference};
 use model::{
-    Cart, CartId, CartPhase, Event, LaneId, LimitedResource, Line, LocalTime, OverrideReason, Pin,
-    Receipt, ReceiptCode, ReceiptId, Refusal, Register, Reservation, ReturnedQuantities,
-    ReturnedQuantity, Share, Shortage, StoreId,
+    Cart, CartPhase, Event, LaneId, LimitedResource, Line, LocalTime, OverrideReason, Pin, Receipt,
+    ReceiptCode, Refusal, Reservation, ReturnedQuantities, Share, Shortage, StoreId,
 };
 use money::Quantity;
 use promotions::CompiledBook;
@@ -91,7 +90,7 @@ pub enum Need {
     Weight,
     /// A share of a limited resource.
     Reservation(Reservation),
-    /// A balance or coupon status that is held by other stores. `is_awaited` is set if the command would be
+    /// A balance, coupon, voucher or receipt that another store may hold. `is_awaited` is set if the command would be
     /// refused without this resource.
     ChainResource {
         resource: LimitedResource,
@@ -103,12 +102,6 @@ pub enum Need {
     /// returns made in other stores. If another store issued the receipt, it also includes the receipt
     /// itself.
     Receipt(String),
-    /// A reservation at head office for the items that a sale is returning, so that no other sale can return
-    /// them.
-    ReserveReturn {
-        cart: CartId,
-        items: Vec<ReturnedQuantity>,
-    },
 }
 
 /// The reason a command did not produce events.
@@ -224,16 +217,6 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Asks head office to reserve a single-use coupon for this store.
-    pub(crate) fn request_coupon(&self, coupon: &str) -> Result<(), Refusal> {
-        let coupon = coupon.to_owned();
-        let is_awaited = self.reference.settings().offline.coupons_need_head_office;
-        if self.request_from_chain(LimitedResource::Coupon(coupon.clone()), is_awaited) {
-            return Err(Refusal::CouponAtOtherStore { coupon });
-        }
-        Ok(())
-    }
-
     /// Requests a lane's latest entries. Returns whether they have been fetched.
     pub(crate) fn request_journal(&self, lane: u32) -> bool {
         self.lookups.is_none_or(|lookups| {
@@ -242,34 +225,29 @@ impl Context<'_> {
         })
     }
 
-    /// Requests a receipt from head office by its typed or scanned code.
+    /// Requests a receipt from head office by its typed or scanned code. A receipt that this store issued and
+    /// still holds needs no request.
     pub(crate) fn request_receipt(&self, text: &str) {
-        if let Some(lookups) = self.lookups
-            && ReceiptCode::parse(text).is_some()
+        let Some(lookups) = self.lookups.filter(|_| ReceiptCode::parse(text).is_some()) else {
+            return;
+        };
+        let id = ReceiptCode::to_local_id(text, self.store);
+        if ReceiptCode::is_from_other_store(&id)
+            || self.queries.receipt(&id).is_none()
+            || (self.queries).is_unconfirmed(&LimitedResource::Refund(id.into()))
         {
             lookups.request(Need::Receipt(ReceiptCode::to_full_code(text, self.store)));
         }
     }
 
-    /// Reserves the unreturned quantity of these receipt lines for the open sale, or for the next sale if
-    /// none is open.
-    pub(crate) fn request_return(
-        &self,
-        register: &Register,
-        text: &str,
-        lines: impl IntoIterator<Item = u32>,
-    ) {
-        let next = CartId {
-            lane: self.lane,
-            number: register.carts + 1,
-        };
-        let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
-        let items = lines.into_iter().map(|line| ReturnedQuantity {
-            receipt: ReceiptCode::to_full_code(text, self.store),
-            line,
-            milli: i64::MAX,
-        });
-        self.request_return_reservation(register, cart, items.collect());
+    /// Asks the store that issued a receipt to hand it over, so that it is here when payment begins.
+    pub(crate) fn borrow_receipt(&self, text: &str) {
+        let id = ReceiptCode::to_local_id(text, self.store);
+        let is_foreign = ReceiptCode::is_from_other_store(&id);
+        let resource = LimitedResource::Refund(id.into());
+        if is_foreign && self.queries.is_unconfirmed(&resource) {
+            self.request_from_chain(resource, true);
+        }
     }
 
     /// Requests the customer's points from other stores, so that this store can deduct the points that the
@@ -284,61 +262,26 @@ impl Context<'_> {
         }
     }
 
-    /// Requests any lookups and reservations that the sale's returns are missing, for example after a
-    /// restart. Once payment has begun, the existing reservations remain valid and are not requested again.
-    pub(crate) fn request_return_data(&self, register: &Register, cart: &Cart) {
-        if self.lookups.is_none() {
-            return;
-        }
-        let mut returned: BTreeMap<(&ReceiptId, u32), i64> = BTreeMap::new();
-        for (receipt, line, milli) in cart.live_lines().filter_map(Line::receipted_return) {
-            let sum = returned.entry((receipt, line)).or_default();
-            *sum = sum.saturating_add(milli);
-        }
-        for (receipt, _) in returned.keys() {
-            self.request_remote_receipt(receipt);
-        }
-        if !matches!(cart.phase, CartPhase::Selling) {
-            return;
-        }
-        for name in returned_quantities(cart).keys() {
-            if let Some(sold) = self.queries.receipt(name) {
+    /// Requests any lookups that the sale's returns are missing, for example after a restart.
+    pub(crate) fn request_return_data(&self, cart: &Cart) {
+        for name in returned_quantities(cart).into_keys() {
+            self.request_remote_receipt(name);
+            if cart.phase == CartPhase::Selling
+                && let Some(sold) = self.queries.receipt(name)
+            {
+                // A refund at a risk must account for the latest returns that head office knows about.
+                if (self.queries).is_unconfirmed(&LimitedResource::Refund(name.into())) {
+                    self.request_receipt(name);
+                }
                 self.request_points(&sold.receipt);
             }
         }
-        returned.retain(|(receipt, line), milli| {
-            let held = self.queries.reserved_return_milli(cart.id, receipt, *line);
-            held.is_none_or(|held| held < *milli)
-        });
-        let items = returned
-            .into_iter()
-            .map(|((receipt, line), milli)| ReturnedQuantity {
-                receipt: ReceiptCode::to_full_code(receipt, self.store),
-                line,
-                milli,
-            });
-        self.request_return_reservation(register, cart.id, items.collect());
     }
 
     /// Requests a receipt if it is from another store and is not known yet.
     pub(crate) fn request_remote_receipt(&self, receipt: &str) {
         if ReceiptCode::is_from_other_store(receipt) && self.queries.receipt(receipt).is_none() {
             self.request_receipt(receipt);
-        }
-    }
-
-    /// Requests a reservation of returned items, except in training mode, where nothing is refunded.
-    fn request_return_reservation(
-        &self,
-        register: &Register,
-        cart: CartId,
-        items: Vec<ReturnedQuantity>,
-    ) {
-        if let Some(lookups) = self.lookups
-            && !register.is_training
-            && !items.is_empty()
-        {
-            lookups.request(Need::ReserveReturn { cart, items });
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Turns a command into events or a refusal, without changing any state.
 
+use std::borrow::Cow;
+
 use catalog::{EmployeeId, Permission};
 use model::{
     Approver, CartCommand, CartEvent, CartPhase, CashMovement, Cashier, Command, DrawerCommand,
@@ -13,9 +15,9 @@ use crate::cart::open::{open_cart, refuse_if_paying, with_cart};
 use crate::cart::{items, lines, refused_scans, scan, suspend, takeover};
 use crate::context::{Decision, finish_decision};
 use crate::input::{reject_card_data, reject_invalid_events};
-use crate::office::{counting, customers, drawer, stock};
+use crate::office::{counting, customers, day, drawer, stock};
 use crate::payment::{accounts, card, methods, prepayments, tender};
-use crate::pricing::{limits, reprice, terms};
+use crate::pricing::{kept_prices, limits, reprice, terms};
 use crate::reservations::gate;
 use crate::reservations::gate::moves_money;
 use crate::returns::receipted::ReturnArgs;
@@ -114,8 +116,33 @@ pub(crate) fn decide_as(
     }
 }
 
-/// Decides a command on exactly this register, without redirecting it to the training register.
+/// Decides a command on exactly this register, without redirecting it to the training register. If the open
+/// sale's day has ended, or if the command adds items to a sale with outdated prices, the events that bring the
+/// sale up to date come first.
 pub(crate) fn decide_on_register(
+    register: &Register,
+    operator: &Operator<'_>,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> Decision {
+    let mut register = Cow::Borrowed(register);
+    let mut events = Vec::new();
+    if let Some(moved) = day::move_open_sale(&register, ctx) {
+        crate::evolve(register.to_mut(), &moved);
+        events.push(moved);
+    }
+    let mut decided = decide_on_open_sale(&register, operator, command, ctx)?;
+    if let Some(repriced) = kept_prices::update_for_new_items(&register, &decided, ctx) {
+        crate::evolve(register.to_mut(), &repriced);
+        events.push(repriced);
+        let book = ctx.latest_book;
+        decided = decide_on_open_sale(&register, operator, command, &Context { book, ..*ctx })?;
+    }
+    events.append(&mut decided);
+    Ok(events)
+}
+
+fn decide_on_open_sale(
     register: &Register,
     operator: &Operator<'_>,
     command: &Command,
@@ -175,13 +202,18 @@ fn dispatch(
             quantity,
             operation,
             lot,
+            cost,
         }) => {
             let request = stock::StockArgs {
                 code,
                 quantity,
                 lot: lot.as_deref(),
+                cost: cost.as_deref(),
             };
             stock::move_stock(operator, &request, operation, ctx)
+        }
+        Command::Stock(StockCommand::Transfer { action, lines }) => {
+            crate::office::transfers::decide(register, operator, action, lines.as_deref(), ctx)
         }
     }
 }
@@ -493,10 +525,10 @@ fn decide_drawer_command(
         drawer::move_cash(register, operator, movement, amount, reason, ctx)
     };
     match command {
-        DrawerCommand::OpenDay { day } => drawer::open_day(register, operator, day.as_deref(), ctx),
-        DrawerCommand::CloseDay => drawer::close_day(register, operator, ctx),
+        DrawerCommand::OpenDay { day } => day::open_day(register, operator, day.as_deref(), ctx),
+        DrawerCommand::CloseDay => day::close_day(register, operator, ctx),
         DrawerCommand::CloseStore { day } => {
-            drawer::close_store(register, operator, day.as_deref(), ctx)
+            day::close_store(register, operator, day.as_deref(), ctx)
         }
         DrawerCommand::OpenDrawer { float } => drawer::open_drawer(register, operator, float, ctx),
         DrawerCommand::AssignDrawer { employee } => {
@@ -560,7 +592,7 @@ pub(crate) fn decide_with_approval(
     let granted = CommandApproval {
         approver,
         lane: None,
-        reason: approval_reason(command, reason)?,
+        reason: approval_reason(command, reason, ctx)?,
     };
     execute_approved(register, cashier, granted, command, ctx)
 }

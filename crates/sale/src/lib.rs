@@ -23,8 +23,9 @@ pub use cart::custom_amounts::{default_tax, look_up_item, untaxed, unused_item_c
 pub use cart::takeover::{reverse_stray_charge, surrender_sale};
 pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_decision};
 pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
-pub use office::drawer::day_to_close;
+pub use office::day::day_to_close;
 pub use office::signing::signing_events;
+pub use office::stock::StockQueries;
 pub use payment::card::handle_card_response;
 pub use payment::offline::handle_offline_charge;
 pub use pricing::limits::unavailable_promotions;

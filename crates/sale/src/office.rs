@@ -2,6 +2,8 @@
 
 pub(crate) mod counting;
 pub(crate) mod customers;
+pub(crate) mod day;
 pub(crate) mod drawer;
 pub(crate) mod signing;
 pub(crate) mod stock;
+pub(crate) mod transfers;

@@ -4,6 +4,7 @@ pub(crate) mod accounts;
 pub(crate) mod card;
 pub(crate) mod ebt;
 pub(crate) mod external;
+pub(crate) mod funding;
 pub(crate) mod gift_cards;
 pub(crate) mod methods;
 pub(crate) mod offline;

@@ -1,5 +1,7 @@
 //! Prices, taxes, discounts, coupons and promotion limits.
 
+pub(crate) mod kept_prices;
+pub(crate) mod kit_taxes;
 pub(crate) mod limits;
 pub(crate) mod price;
 pub(crate) mod price_check;

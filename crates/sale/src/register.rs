@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use catalog::{EmployeeId, ResourceKind, Role};
 use model::{
-    CardEvent, CardOperation, Cart, CartEvent, CartId, CartPhase, Cashier, CustomerEvent,
+    Account, CardEvent, CardOperation, Cart, CartEvent, CartId, CartPhase, Cashier, CustomerEvent,
     CustomerSnapshot, DayRisk, Demand, Drawer, DrawerEvent, Event, LimitedResource, Line,
-    LocalTime, PendingCardRequest, Register, Reservation, SaleEvent, SessionEvent, Tally, Tender,
-    Terms, Training, TrainingEvent, drawer_cash_change,
+    LocalTime, PendingCardRequest, Posting, Register, Reservation, SaleEvent, SessionEvent, Tally,
+    Tender, Terms, Training, TrainingEvent,
 };
 use money::Money;
 
@@ -35,6 +35,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
                 .filter(|open| open.id == event.cart_id())
             {
                 evolve_cart(open, event);
+                crate::pricing::kept_prices::evolve(open, event);
                 open.terms.ebt_by_line = ebt_by_line(&open.tenders);
                 if matches!(event, CartEvent::ScanDismissed { .. }) {
                     register.cart.take_if(|open| refused_scans::is_blank(open));
@@ -47,8 +48,13 @@ pub fn evolve(register: &mut Register, event: &Event) {
         Event::Customer(CustomerEvent::CustomerSaved { created, .. }) => {
             register.customers = register.customers.saturating_add(u64::from(*created));
         }
+        Event::Stock(model::StockEvent::TransferRecorded { is_new, .. }) => {
+            register.transfers += u64::from(*is_new);
+        }
         Event::Customer(
-            CustomerEvent::CustomersMerged { .. } | CustomerEvent::CustomerErased { .. },
+            CustomerEvent::CustomersMerged { .. }
+            | CustomerEvent::CustomerErased { .. }
+            | CustomerEvent::CustomerFlagged { .. },
         )
         | Event::Stock(_)
         | Event::Fiscal(_) => {}
@@ -182,12 +188,13 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
     match event {
         DrawerEvent::DayOpened { day, .. } => register.day = Some(*day),
         DrawerEvent::DayClosed { .. } => register.day = None,
-        DrawerEvent::DrawerOpened { float, by, at } => {
+        DrawerEvent::DrawerOpened { by, at, .. } => {
+            // The float has already been posted to the takings.
             let takings = std::mem::take(&mut register.uncounted);
             register.drawer = Some(Drawer {
                 assigned: by.clone(),
                 opened_at: *at,
-                cash_minor: float.minor().saturating_add(takings.cash_minor),
+                cash_minor: takings.cash_minor,
                 others: takings.others,
             });
         }
@@ -204,6 +211,7 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
             register.first_sale_day = None;
         }
         DrawerEvent::NoSale { .. }
+        | DrawerEvent::BalancesOpened { .. }
         | DrawerEvent::StoreClosed { .. }
         | DrawerEvent::CashMoved { .. }
         | DrawerEvent::PrepaymentRefunded { .. }
@@ -241,8 +249,16 @@ fn update_totals(register: &mut Register, event: &Event) {
         Some(drawer) => (&mut drawer.cash_minor, &mut drawer.others),
         None => (&mut uncounted.cash_minor, &mut uncounted.others),
     };
-    *cash_minor = cash_minor.saturating_add(drawer_cash_change(event));
-    update_other_tenders(others, event);
+    let dated = event.postings();
+    let postings = dated.iter().flat_map(|dated| &dated.postings);
+    for (account, debit) in postings.flat_map(Posting::debits) {
+        let held = match account {
+            Account::Cash => &mut *cash_minor,
+            Account::DrawerItems(key) => others.entry(key.clone()).or_default(),
+            _ => continue,
+        };
+        *held = held.saturating_add(debit);
+    }
 }
 
 fn close_cart(register: &mut Register, cart: CartId) {
@@ -261,7 +277,7 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
             reason,
             ..
         } => edit_line(cart, *line, |line| {
-            line.unit_price = *unit_price;
+            line.set_price((*unit_price).into());
             line.price_override = Some(reason.clone());
         }),
         CartEvent::LineVoided { line, .. } => edit_line(cart, *line, |line| line.voided = true),
@@ -282,17 +298,25 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
         }
         CartEvent::CustomerSet {
             customer,
-            name,
             tier,
             customer_snapshot,
             ..
         } => {
-            cart.customer = Some((customer.clone(), name.clone(), *tier));
+            cart.customer = Some((customer.clone(), *tier));
             cart.terms.customer_snapshot = customer_snapshot.as_ref().clone();
         }
         CartEvent::CustomerUnset { .. } => {
             cart.customer = None;
             cart.terms.customer_snapshot = CustomerSnapshot::default();
+        }
+        CartEvent::ReturnsValued { lines, .. } => {
+            for (number, valued) in lines {
+                edit_line(cart, *number, |line| {
+                    if let Some(origin) = &mut line.detail.returned {
+                        origin.as_mut().clone_from(valued);
+                    }
+                });
+            }
         }
         CartEvent::RefundMethodOverridden { reason, .. } => {
             cart.refund_override = Some(Box::new(reason.clone()));
@@ -301,11 +325,14 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
             book,
             prices,
             as_of,
+            kept,
             ..
         } => {
             cart.reprice(*book, prices);
+            cart.terms.kept_prices.clone_from(kept);
             cart.terms.as_of = as_of.or(cart.terms.as_of);
         }
+        CartEvent::DayChanged { day, .. } => cart.day = *day,
         CartEvent::TenderStarted { at, due, as_of, .. } => {
             cart.phase = CartPhase::Paying { at: *at, due: *due };
             cart.terms.as_of = as_of.or(cart.terms.as_of);
@@ -372,48 +399,6 @@ fn remove_numbered<T>(list: &mut Vec<T>, number: u32) {
 /// Returns the sequence number within a ticket number.
 pub(crate) fn sequence_number(ticket: &str) -> Option<u64> {
     ticket.rsplit_once('-')?.1.parse().ok()
-}
-
-/// A drawer's contents other than local cash, in minor units. Each key is either a currency code or one of
-/// the words `check` and `voucher`.
-pub(crate) type OtherTenders = BTreeMap<String, i64>;
-
-/// Returns the drawer key and the value for a tender paid in foreign cash, by check or with a voucher.
-fn drawer_value(tender: &Tender) -> Option<(String, i64)> {
-    match tender {
-        Tender::ForeignCash { given, .. } => Some((given.currency().to_string(), given.minor())),
-        Tender::Check { amount, .. } => Some((tender.kind().to_owned(), amount.minor())),
-        Tender::Voucher { face, .. } => Some((tender.kind().to_owned(), face.minor())),
-        _ => None,
-    }
-}
-
-/// Applies an event to the foreign cash, checks and vouchers in an open drawer.
-pub(crate) fn update_other_tenders(others: &mut OtherTenders, event: &Event) {
-    let mut add = |kind: String, minor: i64| {
-        let sum = others.entry(kind).or_default();
-        *sum = sum.saturating_add(minor);
-    };
-    match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) if !receipt.voids_duplicate() => {
-            let tenders = receipt.tenders.iter().filter_map(drawer_value);
-            tenders.for_each(|(kind, minor)| add(kind, minor));
-        }
-        // Payments made so far stay in this drawer, no matter which lane completes the sale.
-        Event::Sale(SaleEvent::Surrendered { open, .. })
-        | Event::Sale(SaleEvent::Suspended { open, .. }) => {
-            let tenders = open.tenders.iter().filter_map(drawer_value);
-            tenders.for_each(|(kind, minor)| add(kind, minor));
-        }
-        Event::Sale(SaleEvent::Resumed { open, .. }) => {
-            let tenders = open.tenders.iter().filter_map(drawer_value);
-            tenders.for_each(|(kind, minor)| add(kind, minor.saturating_neg()));
-        }
-        Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
-            add(kind.clone(), amount.minor().saturating_neg())
-        }
-        _ => {}
-    }
 }
 
 pub(crate) fn evolve_cards(register: &mut Register, event: &CardEvent) {
@@ -532,6 +517,6 @@ pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
 pub(crate) fn held_units(reservations: &[Reservation], resource: &LimitedResource) -> i64 {
     reservations
         .iter()
-        .find(|reservation| reservation.resource == *resource)
+        .find(|reservation| reservation.resource.is_same_as(resource))
         .map_or(0, |reservation| reservation.units)
 }

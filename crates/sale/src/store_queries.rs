@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerId, ItemId, Reference};
 use model::{
-    BusinessDay, CardRequest, Cart, CartId, LaneAtClose, LaneId, LimitedResource, OpenSale,
-    PromotionUses, PurchaseHistory, SoldReceipt,
+    BusinessDay, CardRequest, Cart, LaneAtClose, LaneId, LimitedResource, OpenSale, PromotionUses,
+    PurchaseHistory, SoldReceipt,
 };
 
 /// Store-wide state as far as this lane knows it. It is based on all committed journal entries, plus any
@@ -16,6 +16,11 @@ use model::{
 pub trait StoreQueries {
     /// Looks up a customer by number, following merges.
     fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer>;
+
+    /// Whether this number belonged to a customer who was erased.
+    fn is_customer_erased(&self, _id: &CustomerId) -> bool {
+        false
+    }
 
     /// Whether this lane's clock may be wrong and cannot be corrected automatically.
     fn is_date_uncertain(&self) -> bool;
@@ -30,11 +35,11 @@ pub trait StoreQueries {
     /// Whether other stores also accept this resource.
     fn is_chain_wide(&self, resource: &LimitedResource) -> bool;
 
-    /// Whether another store holds this coupon or may still hold part of this balance.
+    /// Whether another store is using this coupon, voucher or receipt, or may still hold part of this balance.
     fn is_held_by_other_store(&self, resource: &LimitedResource) -> bool;
 
-    /// Whether another store could have redeemed this coupon, because head office has not yet reserved it for
-    /// this store.
+    /// Whether another store could spend this coupon, voucher or receipt, because it has not been transferred
+    /// to this store.
     fn is_unconfirmed(&self, resource: &LimitedResource) -> bool;
 
     /// Returns the ticket of one order that has reserved this item, and the total quantity reserved by all
@@ -65,16 +70,15 @@ pub trait StoreQueries {
     /// Returns the status of every lane for a business day, ordered by lane number.
     fn lane_day_statuses(&self, day: &BusinessDay) -> Vec<LaneAtClose>;
 
+    /// Returns the current books of a business day, or `None` if they cannot be read.
+    fn books_at_close(&self, day: &BusinessDay) -> Option<model::ClosedBooks>;
+
     /// Looks up a receipt by its local id ([`model::ReceiptCode::to_local_id`]), together with the returns
     /// made against it. Finds receipts from any lane, and from other stores if head office has sent them.
     fn receipt(&self, name: &str) -> Option<SoldReceipt>;
 
     /// Whether a request to head office for this receipt went unanswered.
     fn is_unanswered(&self, receipt: &str) -> bool;
-
-    /// Returns the quantity of a receipt line that head office has reserved for a sale, in thousandths, or
-    /// `None` if unknown.
-    fn reserved_return_milli(&self, cart: CartId, receipt: &str, line: u32) -> Option<i64>;
 
     /// Returns a stored balance, or `None` if it has never existed. `number` is a store credit number, a
     /// [`model::gift_card_key`], a [`model::account_balance_key`] or a [`model::points_key`]. Money is in
@@ -112,6 +116,9 @@ pub trait StoreQueries {
 
     /// Returns a lot's stock in thousandths, or `None` if the lot is unknown.
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64>;
+
+    /// Returns the queries about costs, counts and transfers.
+    fn stock(&self) -> &dyn crate::StockQueries;
 }
 
 /// A [`StoreQueries`] implementation with no store-wide data.
@@ -129,6 +136,10 @@ impl StoreQueries for NoOtherLanes {
 
     fn is_store_closed(&self, _day: &BusinessDay) -> bool {
         false
+    }
+
+    fn books_at_close(&self, _day: &BusinessDay) -> Option<model::ClosedBooks> {
+        None
     }
 
     fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
@@ -174,6 +185,10 @@ impl StoreQueries for NoOtherLanes {
 
     fn stock_milli(&self, _item: &ItemId) -> Option<i64> {
         None
+    }
+
+    fn stock(&self) -> &dyn crate::StockQueries {
+        self
     }
 
     fn lot_milli(&self, _item: &ItemId, _lot: &str) -> Option<i64> {
@@ -230,9 +245,5 @@ impl StoreQueries for NoOtherLanes {
 
     fn is_unanswered(&self, _receipt: &str) -> bool {
         false
-    }
-
-    fn reserved_return_milli(&self, _cart: CartId, _receipt: &str, _line: u32) -> Option<i64> {
-        None
     }
 }

@@ -4,12 +4,15 @@
 //! and print a notice otherwise.
 
 pub mod display;
+mod files;
 pub mod golden;
 pub mod overrides;
 pub mod postgres;
 pub mod scenario;
 pub mod syntax;
 pub mod totals;
+
+pub use files::files_with;
 
 use std::path::PathBuf;
 

@@ -341,7 +341,7 @@ fn report(tally: &Tally) -> Vec<String> {
         format!("tax added {}", tally.tax_added),
         format!("tax included {}", tally.tax_included),
         format!("cash {}", tally.expected_cash_minor()),
-        format!("suspended cash {}", tally.suspended_cash),
+        format!("prepaid {}", tally.prepaid),
     ];
     for (name, sum) in [
         ("receipts", tally.receipts),

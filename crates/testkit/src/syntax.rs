@@ -68,6 +68,12 @@ pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardRes
             let tip = amount(argument.unwrap());
             approves(number, requested + tip, Some(tip))
         }
+        "gives" => {
+            let cash = amount(argument.unwrap());
+            let mut approval = Box::new(approval(number, requested + cash, None));
+            approval.cash_back = Some(cash);
+            CardResponse::Approved { approval }
+        }
         "reads" => CardResponse::Approved {
             approval: Box::new(CardApproval {
                 approval_code: None,
@@ -100,6 +106,7 @@ fn approval(number: u64, amount: Money, tip: Option<Money>) -> CardApproval {
         slip: Vec::new(),
         customer_slip: Vec::new(),
         signature: false,
+        cash_back: None,
     }
 }
 
@@ -489,22 +496,36 @@ fn unreceipted_return(code: &str, rest: &[&str]) -> Command {
     })
 }
 
-/// Parses a stock command. `rest` may start with a lot, such as `lot L7`. The remaining words are a
+/// Parses a stock command. `rest` may start with a lot, such as `lot L7`, and a cost, such as `at 0.85`.
+/// The remaining words are a
 /// reference, a reason or a store.
 fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command {
     let (lot, rest) = match rest {
         ["lot", lot, rest @ ..] => (Some((*lot).to_owned()), rest),
         _ => (None, rest),
     };
+    let (cost, rest) = match rest {
+        ["at", cost, rest @ ..] => (Some((*cost).to_owned()), rest),
+        _ => (None, rest),
+    };
     let words = rest.join(" ");
+    let transfer = |action| {
+        let (code, quantity, lot) = (code.to_owned(), quantity.to_owned(), lot.clone());
+        let lines = Some(vec![model::EnteredStockLine {
+            code,
+            quantity,
+            lot,
+        }]);
+        Command::Stock(StockCommand::Transfer { action, lines })
+    };
     let operation = match operation {
+        "ship" => return transfer(model::StockTransferAction::Ship { to: words }),
+        "request" => return transfer(model::StockTransferAction::Request { from: words }),
         "receive" => StockOperation::Receive {
             reference: Some(words),
         },
         "count" => StockOperation::Count,
         "adjust" => StockOperation::Adjust { reason: words },
-        "in" => StockOperation::TransferIn { from: words },
-        "out" => StockOperation::TransferOut { to: words },
         other => panic!("unknown stock operation {other}"),
     };
     Command::Stock(StockCommand::Stock {
@@ -512,6 +533,7 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
         quantity: quantity.to_owned(),
         operation,
         lot,
+        cost,
     })
 }
 
@@ -573,7 +595,8 @@ pub fn format_event(event: &Event) -> String {
             let (number, item) = (line.number, &line.item);
             let added = format!(
                 "line {number}: {} {item} at {}",
-                line.quantity, line.unit_price
+                line.quantity,
+                line.exact_price()
             );
             match (line.unreceipted_return(), &line.detail.returned) {
                 (Some(unreceipted), Some(of)) => {
@@ -617,8 +640,8 @@ fn format_cart_event(event: &Event) -> String {
         Event::Cart(CartEvent::AgeConfirmed { years, by, .. }) => {
             format!("age {years} seen by {by}")
         }
-        Event::Cart(CartEvent::CustomerSet { name, tier, .. }) => {
-            format!("customer {name}, {tier:?}")
+        Event::Cart(CartEvent::CustomerSet { customer, tier, .. }) => {
+            format!("customer {customer}, {tier:?}")
         }
         Event::Cart(CartEvent::CustomerUnset { .. }) => "no customer".to_owned(),
         Event::Cart(CartEvent::TenderStarted { due, .. }) => format!("due {due}"),
@@ -709,6 +732,10 @@ fn format_pricing_event(event: &Event) -> String {
             let prices: String = prices.collect();
             format!("repriced by book {}{prices}: {before} is {due}", book.0)
         }
+        Event::Cart(CartEvent::DayChanged { day, .. }) => format!("moved to {day}"),
+        Event::Cart(CartEvent::ReturnsValued { lines, .. }) => {
+            format!("{} returns valued again", lines.len())
+        }
         Event::Cart(CartEvent::RefundMethodOverridden { reason, .. }) => {
             format!("money back otherwise by {}: {}", reason.by, reason.reason)
         }
@@ -768,6 +795,9 @@ fn format_day_event(event: &Event) -> String {
                 .collect();
             format!("counted {counted} of {expected}{others}")
         }
+        Event::Drawer(DrawerEvent::BalancesOpened { balances, .. }) => {
+            format!("{} opening balances", balances.len())
+        }
         Event::Drawer(DrawerEvent::ReportedZ { number, report, .. }) => format!(
             "Z {number}: {} receipts, {}",
             report.receipts.count, report.receipts.amount
@@ -790,7 +820,18 @@ fn format_payment_event(event: &Event) -> String {
                 CardOperation::Pay { tip: Some(tip), .. } => {
                     format!("card {} asked for {amount} and {tip}", request.number)
                 }
-                CardOperation::Refund { source, .. } => format!(
+                CardOperation::Refund {
+                    source: None,
+                    original,
+                    ..
+                } => format!(
+                    "card {} to be given {amount} of {}",
+                    request.number, original.id
+                ),
+                CardOperation::Refund {
+                    source: Some(source),
+                    ..
+                } => format!(
                     "card {} to be given {amount} of {} tender {}",
                     request.number, source.receipt, source.tender
                 ),
@@ -843,6 +884,7 @@ fn format_record_event(event: &Event) -> String {
             milli,
             by,
             lot,
+            cost,
             ..
         }) => {
             let why = match operation {
@@ -851,13 +893,36 @@ fn format_record_event(event: &Event) -> String {
                 }
                 StockOperation::Count => "counted".to_owned(),
                 StockOperation::Adjust { reason } => format!("put right: {reason}"),
-                StockOperation::TransferIn { from } => format!("from {from}"),
-                StockOperation::TransferOut { to } => format!("to {to}"),
             };
             let lot = lot
                 .as_ref()
                 .map_or(String::new(), |lot| format!(" lot {lot}"));
-            format!("{milli:+} of {item}{lot} by {by}, {why}")
+            let cost = cost.map_or(String::new(), |cost| format!(" at {cost}"));
+            format!("{milli:+} of {item}{lot}{cost} by {by}, {why}")
+        }
+        Event::Stock(StockEvent::StockCounted {
+            item,
+            lot,
+            count,
+            before_milli,
+            by,
+            ..
+        }) => {
+            let lot = lot
+                .as_ref()
+                .map_or(String::new(), |lot| format!(" lot {lot}"));
+            let variance = count.milli - before_milli.unwrap_or(0);
+            format!("{variance:+} of {item}{lot} by {by}, counted")
+        }
+        Event::Stock(StockEvent::TransferRecorded { transfer, by, .. }) => {
+            let lines = transfer.lines().iter();
+            let lines =
+                Vec::from_iter(lines.map(|line| format!("{} of {}", line.quantity, line.item)));
+            let (stage, number) = (
+                transfer.stage(),
+                transfer.number.rsplit('-').next().unwrap_or(""),
+            );
+            format!("{stage:?} {number} by {by}: {}", lines.join(", "))
         }
         Event::Customer(CustomerEvent::CustomerSaved {
             customer,

@@ -75,6 +75,7 @@ pub(crate) fn sell(
             ..SellingOptions::default()
         },
         archived: false,
+        price_excess: 0,
     });
     if let Some(scanned) = scanned {
         (found.marks, found.read_as) = (scanned.marks, Some(scanned.code.to_printed()));

@@ -129,6 +129,11 @@ fn is_free(
         .zip(price_cart(cart, book, ctx.now, currency).lines);
     lines.any(|(own, total)| {
         let gave = |by: &PromotionId| total.promotions.iter().any(|off| off.promotion == by.0);
-        own.number == line && total.discount >= own.unit_price && by.is_none_or(gave)
+        own.number == line
+            && total.discount
+                >= own
+                    .exact_price()
+                    .for_quantity(money::Quantity::ONE, money::Rounding::HalfUp)
+            && by.is_none_or(gave)
     })
 }

@@ -3,7 +3,7 @@
 //! A line records everything it needs when it is added, so changing, returning or counting it does not
 //! require an item lookup.
 
-use catalog::{Item, ItemId, KitPart, SellingOptions, UnitDetails};
+use catalog::{Item, KitPart, SellingOptions, UnitDetails};
 use model::{Cart, Line, Reason, Refusal};
 use money::{Money, Quantity, QuantityError, Unit};
 
@@ -19,7 +19,12 @@ pub(crate) fn apply_details(
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     apply_open_price(found, code, details.price, ctx)?;
-    serial(found, code, details, cart)
+    let units = crate::cart::kits::serialized_units(&found.item, &found.kit, ctx)?;
+    if units.is_empty() {
+        serial(found, code, details, cart)
+    } else {
+        kit_serials(found, &units, code, details, cart)
+    }
 }
 
 /// Applies a lot number entered by the cashier. Refuses a lot-tracked item that has no lot number.
@@ -100,31 +105,71 @@ fn serial(
             }
         });
     };
+    check_one_unit(found, details)?;
+    check_not_in_cart(&found.item, serial, cart)
+}
+
+/// Records the serial numbers of a kit's components, which are entered together and separated by commas.
+fn kit_serials(
+    found: &mut FoundItem,
+    units: &[Item],
+    code: &str,
+    details: &ScanDetails<'_>,
+    cart: Option<&Cart>,
+) -> Result<(), Refusal> {
+    let names = Vec::from_iter(units.iter().map(|unit| unit.description.as_str()));
+    let description = names.join(", ");
+    let Some(entered) = details.serial.or(found.marks.serial.as_deref()) else {
+        let scanned = code.to_owned();
+        return Err(Refusal::SerialNeeded {
+            scanned,
+            description,
+        });
+    };
+    let serials: Vec<String> = entered
+        .split(',')
+        .map(parse_number)
+        .collect::<Result<_, _>>()?;
+    if serials.len() != units.len() {
+        return Err(Refusal::KitSerials { description });
+    }
+    check_one_unit(found, details)?;
+    let mut seen = std::collections::BTreeSet::new();
+    for (unit, serial) in units.iter().zip(&serials) {
+        if !seen.insert((&unit.id, serial.to_ascii_uppercase())) {
+            return Err(Refusal::KitSerials { description });
+        }
+        check_not_in_cart(unit, serial.clone(), cart)?;
+    }
+    found.marks.serial = Some(serials.join(","));
+    Ok(())
+}
+
+fn check_one_unit(found: &FoundItem, details: &ScanDetails<'_>) -> Result<(), Refusal> {
     let fixed = found.quantity.is_none_or(|fixed| fixed == Quantity::ONE);
     let typed = details.quantity.is_none_or(|text| {
         let quantity = Quantity::parse(text, Unit::Each);
         quantity == Ok(Quantity::ONE)
     });
-    if !fixed || !typed {
-        return Err(single_unit_refusal());
-    }
-    let lines = cart.into_iter().flat_map(Cart::live_lines);
-    let mut same = lines.filter(|line| {
-        let sold = line.detail.returned.is_none() && line.item == found.item.id;
-        sold && line
-            .detail
-            .marks
-            .serial
-            .as_ref()
-            .is_some_and(|own| own.eq_ignore_ascii_case(&serial))
-    });
-    match same.next() {
-        Some(_) => Err(Refusal::DuplicateSerial {
-            description: description(),
+    (fixed && typed)
+        .then_some(())
+        .ok_or_else(single_unit_refusal)
+}
+
+fn check_not_in_cart(item: &Item, serial: String, cart: Option<&Cart>) -> Result<(), Refusal> {
+    let unit = model::LimitedResource::Serial {
+        item: item.id.clone(),
+        serial: serial.to_ascii_uppercase(),
+    };
+    let mut lines = cart.into_iter().flat_map(Cart::live_lines);
+    if lines.any(|line| line.detail.returned.is_none() && line.serialized_items().contains(&unit)) {
+        let description = item.description.clone();
+        return Err(Refusal::DuplicateSerial {
+            description,
             serial,
-        }),
-        None => Ok(()),
+        });
     }
+    Ok(())
 }
 
 fn single_unit_refusal() -> Refusal {
@@ -137,7 +182,7 @@ pub(crate) fn check_single_unit(
     quantity: Quantity,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    let by_serial = line.detail.marks.serial.is_some() && requires_serial(&line.item, ctx);
+    let by_serial = line.detail.marks.serial.is_some() && requires_serial(line, ctx);
     let numbered = by_serial || line.is_non_merchandise();
     if numbered && quantity != Quantity::ONE {
         Err(single_unit_refusal())
@@ -146,9 +191,9 @@ pub(crate) fn check_single_unit(
     }
 }
 
-pub(crate) fn requires_serial(item: &ItemId, ctx: &Context<'_>) -> bool {
-    let found = ctx.reference.item(item);
-    found.is_some_and(|item| item.selling.ask_serial)
+pub(crate) fn requires_serial(line: &Line, ctx: &Context<'_>) -> bool {
+    let asks = |item: Item| item.selling.ask_serial;
+    !line.detail.serial_items.is_empty() || ctx.reference.item(&line.item).is_some_and(asks)
 }
 
 /// Checks that a returned item has the serial number that was sold.
@@ -160,12 +205,19 @@ pub(crate) fn check_serial_matches(
     let Some(serial) = &source.detail.marks.serial else {
         return Ok(());
     };
-    match named.map(str::trim) {
-        Some(named) if named.eq_ignore_ascii_case(serial) => Ok(()),
+    // A kit's numbers may be given in any order.
+    let sorted = |text: &str| {
+        let mut numbers =
+            Vec::from_iter(text.split(',').map(|one| one.trim().to_ascii_uppercase()));
+        numbers.sort();
+        numbers
+    };
+    match named {
+        Some(named) if sorted(named) == sorted(serial) => Ok(()),
         Some(_) => Err(Refusal::SerialMismatch {
             description: source.description.clone(),
         }),
-        None if requires_serial(&source.item, ctx) => Err(Refusal::SerialNeeded {
+        None if requires_serial(source, ctx) => Err(Refusal::SerialNeeded {
             scanned: source.code.clone(),
             description: source.description.clone(),
         }),

@@ -1,22 +1,138 @@
 //! Kits: their fixed components and the customer's choices.
 //!
 //! Stock is tracked for the components rather than the kit, so the line records them. An item that must not
-//! be sold on its own cannot be sold in a kit either.
+//! be sold on its own cannot be sold in a kit either. A component may itself be a kit. The components' age
+//! limits, serial numbers and taxes apply to the kit at any depth.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Item, ItemId, KitChoice, SellingOptions};
-use model::Refusal;
+use catalog::{Item, ItemId, KitChoice, KitPart, SellingOptions};
+use model::{KitTax, LineTax, Refusal};
 
 use crate::Context;
 use crate::cart::barcodes::find_item;
 use crate::cart::items::FoundItem;
+use crate::cart::scan::line_tax;
 
-/// Returns the kit's fixed components that exist in the catalog.
-pub(crate) fn fixed_parts(item: &Item, ctx: &Context<'_>) -> Vec<FoundItem> {
-    let parts = item.selling.kit.iter().take(SellingOptions::PARTS_MAX);
-    let parts = parts.filter_map(|part| ctx.reference.item(&part.item));
-    parts.map(FoundItem::from_item).collect()
+/// The maximum number of components that are visited for one kit, at all depths. This also ends the search in
+/// a kit that contains itself.
+const NESTED_PARTS_MAX: usize = 500;
+
+/// A component at any depth, with its quantity per outermost kit. `item` is `None` if it is not in the catalog.
+struct NestedPart {
+    part: KitPart,
+    item: Option<Item>,
+}
+
+fn invalid(kit: &Item) -> Refusal {
+    let description = kit.description.clone();
+    Refusal::KitInvalid { description }
+}
+
+/// Returns `parts`, followed by the components of those that are kits themselves.
+fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<NestedPart>, Refusal> {
+    let (mut queue, mut found) = (parts.to_vec(), Vec::new());
+    while let Some(part) = queue.get(found.len()).cloned() {
+        let item = ctx.reference.item(&part.item);
+        if let Some(item) = &item {
+            queue.extend(item.selling.kit.iter().map(|inner| KitPart {
+                item: inner.item.clone(),
+                milli: inner.milli.saturating_mul(part.milli) / 1000,
+            }));
+            // Nobody is asked for the choices of an inner kit.
+            if queue.len() > NESTED_PARTS_MAX || !item.selling.choices.is_empty() {
+                return Err(invalid(kit));
+            }
+        }
+        found.push(NestedPart { part, item });
+    }
+    Ok(found)
+}
+
+/// Returns the fixed components of these items at every depth, as far as they are in the catalog.
+pub(crate) fn nested_parts<'a>(
+    kits: impl Iterator<Item = &'a FoundItem>,
+    ctx: &Context<'_>,
+) -> Result<Vec<FoundItem>, Refusal> {
+    let mut all = Vec::new();
+    for FoundItem { item, .. } in kits {
+        let parts = expand(item, &item.selling.kit, ctx)?.into_iter();
+        all.extend(parts.filter_map(|part| part.item).map(FoundItem::from_item));
+    }
+    Ok(all)
+}
+
+/// Replaces the kits among `parts` with their components, which leaves the items that have stock.
+pub(crate) fn flatten(
+    kit: &Item,
+    parts: &[KitPart],
+    ctx: &Context<'_>,
+) -> Result<Vec<KitPart>, Refusal> {
+    let mut flat: Vec<KitPart> = Vec::new();
+    for NestedPart { part, item } in expand(kit, parts, ctx)? {
+        if item.is_some_and(|item| item.selling.is_kit()) {
+            continue;
+        }
+        match flat.iter_mut().find(|known| known.item == part.item) {
+            Some(known) => known.milli = known.milli.saturating_add(part.milli),
+            None => flat.push(part),
+        }
+    }
+    Ok(flat)
+}
+
+/// Returns one item for each serial number that a kit needs. The result is empty unless a component needs one.
+pub(crate) fn serialized_units(
+    kit: &Item,
+    parts: &[KitPart],
+    ctx: &Context<'_>,
+) -> Result<Vec<Item>, Refusal> {
+    let mut units = Vec::new();
+    for NestedPart { part, item } in expand(kit, parts, ctx)? {
+        if let Some(item) = item.filter(|item| item.selling.ask_serial) {
+            let count = usize::try_from(part.milli / 1000).unwrap_or(0);
+            if count > SellingOptions::PARTS_MAX - units.len() {
+                return Err(invalid(kit));
+            }
+            units.extend(std::iter::repeat_n(item, count));
+        }
+    }
+    if kit.selling.ask_serial && !units.is_empty() {
+        units.insert(0, kit.clone());
+    }
+    Ok(units)
+}
+
+/// Returns the tax of an item with the flattened components `parts`, and the list of their taxes if they differ.
+///
+/// A price cannot both include and exclude tax, so a kit with both kinds of component keeps its own tax.
+pub(crate) fn taxes(
+    item: &Item,
+    parts: &[KitPart],
+    ctx: &Context<'_>,
+) -> Result<(LineTax, Vec<KitTax>), Refusal> {
+    let mut taxes: Vec<KitTax> = Vec::new();
+    for part in parts {
+        let Some(component) = ctx.reference.item(&part.item) else {
+            continue;
+        };
+        let tax = line_tax(&component, ctx)?;
+        let [minor, milli] = [component.price.minor(), part.milli].map(i64::unsigned_abs);
+        let weight = minor.saturating_mul(milli) / 1000;
+        match taxes.iter_mut().find(|known| known.tax == tax) {
+            Some(known) => known.weight = known.weight.saturating_add(weight),
+            None => taxes.push(KitTax { tax, weight }),
+        }
+    }
+    // A component without tax fits either kind of price.
+    let is_taxed = |one: &&KitTax| one.tax.rate.millionths() > 0;
+    let kinds = BTreeSet::from_iter(taxes.iter().filter(is_taxed).map(|one| one.tax.included));
+    if taxes.is_empty() || kinds.len() > 1 || taxes.len() > SellingOptions::PARTS_MAX {
+        return Ok((line_tax(item, ctx)?, Vec::new()));
+    }
+    taxes.sort_by_key(|one| !is_taxed(&one));
+    let first = taxes[0].tax.clone();
+    Ok((first, if taxes.len() > 1 { taxes } else { Vec::new() }))
 }
 
 /// Looks up the items chosen for a kit, one code per piece. Refuses unless they match the kit's choices

@@ -5,7 +5,7 @@ use model::{
     Cart, CartEvent, Event, Line, LineCommand, LineTax, OverrideReason, Reason, Refusal, Register,
     truncate_text,
 };
-use money::{Money, Rounding};
+use money::{Rounding, UnitPrice};
 
 use crate::Context;
 use crate::cart::items;
@@ -66,6 +66,18 @@ fn set_quantity(
     let quantity = parse_quantity(quantity, found.quantity.unit())?;
     let quantity = items::net_weight(quantity, found.detail.tare_grams)?;
     items::check_single_unit(found, quantity, ctx)?;
+    // An override was allowed for the units on the line at the time, so more units need the same authority.
+    if quantity.milli() > found.quantity.milli() {
+        if found.price_override.is_some() {
+            operator.require(Permission::OverridePrice, ctx)?;
+            let cost = |price: UnitPrice| price.for_quantity(quantity, Rounding::HalfUp);
+            let off = cost(regular_price(cart, found, ctx)) - cost(found.exact_price());
+            operator.check_limit(off, |limits| limits.price_off_minor, ctx)?;
+        }
+        if found.detail.tax_override.is_some() {
+            operator.require(Permission::OverrideTax, ctx)?;
+        }
+    }
     let reason = match reason {
         Some(reason) => Some(Box::new(OverrideReason {
             by: operator.id(),
@@ -108,8 +120,8 @@ fn override_price(
     operator.require(Permission::OverridePrice, ctx)?;
     let unit_price = parse_amount(unit_price, found.unit_price)?;
     check_line_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::bad_amount)?;
-    let whole = regular_price(cart, found, ctx) - unit_price;
-    let off = whole.mul_ratio(found.quantity.milli(), 1000, Rounding::HalfUp);
+    let regular = regular_price(cart, found, ctx).for_quantity(found.quantity, Rounding::HalfUp);
+    let off = regular - unit_price.for_quantity(found.quantity, Rounding::HalfUp);
     operator.check_limit(off, |limits| limits.price_off_minor, ctx)?;
     Ok(vec![Event::Cart(CartEvent::PriceOverridden {
         cart: cart.id,
@@ -123,18 +135,13 @@ fn override_price(
 }
 
 /// Returns a line's regular price per piece or kilogram.
-fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> Money {
+fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> UnitPrice {
     let item = ctx.reference.item(&line.item);
     let regular = item.filter(|_| line.price_override.is_some());
     let regular = regular.map(|item| ctx.reference.price_at(&item, cart.book));
     // An open-price item has no regular price, so use the line's current price.
-    regular.map_or(line.unit_price, |regular| {
-        if regular.is_zero() {
-            line.unit_price
-        } else {
-            regular
-        }
-    })
+    let regular = regular.filter(|regular| !regular.ceiling.is_zero());
+    regular.unwrap_or(line.exact_price())
 }
 
 fn override_tax(

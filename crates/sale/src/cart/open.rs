@@ -8,7 +8,7 @@ use money::Money;
 
 use crate::Context;
 use crate::context::Decision;
-use crate::office::drawer;
+use crate::office::day;
 
 /// Returns the event that opens a cart, either for a sale or for voiding a receipt.
 pub(crate) fn open_cart(
@@ -23,7 +23,7 @@ pub(crate) fn open_cart(
             number: register.carts + 1,
         },
         book: ctx.reference.version(),
-        day: drawer::day(register, ctx),
+        day: day::today(register, ctx),
         at: ctx.now,
         reference: reference.map(truncate_text),
         place: SaleSite::from_settings(&ctx.reference.settings(), ctx.lane_number),
@@ -104,7 +104,7 @@ pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<
             number: register.carts + 1,
         },
         book: open.map_or(ctx.reference.version(), |cart| cart.book),
-        day: drawer::day(register, ctx),
+        day: day::today(register, ctx),
         opened_at: open.map_or(ctx.now, |cart| cart.promotion_time(ctx.now)),
         reference: None,
         lines,

@@ -56,9 +56,9 @@ pub(crate) fn add_item(
     let linked = linked(&found.item, ctx)?;
     items::lot(&mut found, code, details.lot)?;
     let chosen = kits::chosen_items(&found.item, code, details.chosen, ctx)?;
-    let parts = kits::fixed_parts(&found.item, ctx);
-    let all = [&found].into_iter().chain(&linked);
-    for found in all.chain(&chosen).chain(&parts) {
+    let all = [&found].into_iter().chain(&linked).chain(&chosen);
+    let parts = kits::nested_parts(all.clone(), ctx)?;
+    for found in all.chain(&parts) {
         check_sellable(found, ctx)?;
         crate::cart::bans::check_item(&found.item, ctx)?;
         check_age(found, code, cart)?;
@@ -178,22 +178,22 @@ pub(crate) fn build_line(
     let regular_price = ctx.reference.price_at(&item, pinned);
     let fixed = fixed.and_then(|fixed| fixed.convert_to(item.sold_by));
     // An item with a price label is sold as one piece at that price, regardless of its unit and quantity.
-    let (unit, unit_price, package_quantity) = match (price, typed_price) {
-        (Some(price), _) => (
-            Unit::Each,
-            price,
-            items::package_quantity(&item, fixed, price, regular_price),
-        ),
-        (None, Some(typed)) => (item.sold_by, typed, None),
-        (None, None) => (item.sold_by, regular_price, None),
-    };
+    let unit = price.map_or(item.sold_by, |_| Unit::Each);
+    let unit_price = price.or(typed_price).map_or(regular_price, Into::into);
+    let package_quantity =
+        price.and_then(|price| items::package_quantity(&item, fixed, price, regular_price.ceiling));
     let fixed = fixed.filter(|_| price.is_none());
     let (quantity, tare_grams) = resolve_quantity(&item, unit, fixed, quantity, code, ctx)?;
     let pieces = package_quantity.and_then(Quantity::pieces).unwrap_or(1);
     let deposit = item.deposit.map(|deposit| deposit.times(pieces));
-    check_line_cost(quantity, unit_price, deposit).map_err(Refusal::bad_quantity)?;
+    check_line_cost(quantity, unit_price.ceiling, deposit).map_err(Refusal::bad_quantity)?;
     let gift_card = marks.serial.take_if(|_| item.selling.gift_card);
-    let tax = line_tax(&item, ctx)?;
+    let serial_items = match marks.serial {
+        Some(_) => kits::serialized_units(&item, &kit, ctx)?,
+        None => Vec::new(),
+    };
+    let kit = kits::flatten(&item, &kit, ctx)?;
+    let (tax, kit_taxes) = kits::taxes(&item, &kit, ctx)?;
     Ok(Line::from(LineData {
         number,
         item: item.id,
@@ -202,14 +202,17 @@ pub(crate) fn build_line(
         department: item.department,
         brand: item.brand,
         quantity,
-        unit_price,
+        unit_price: unit_price.ceiling,
         deposit,
         tax,
         price_override: None,
         voided: false,
         detail: LineDetail {
             marks,
+            price_excess: unit_price.excess,
             kit,
+            kit_taxes,
+            serial_items: serial_items.into_iter().map(|unit| unit.id).collect(),
             tare_grams,
             floor: item.selling.floor,
             gift_card: gift_card.map(Into::into),
@@ -222,7 +225,7 @@ pub(crate) fn build_line(
     }))
 }
 
-fn line_tax(item: &Item, ctx: &Context<'_>) -> Result<LineTax, Refusal> {
+pub(crate) fn line_tax(item: &Item, ctx: &Context<'_>) -> Result<LineTax, Refusal> {
     let tax = ctx
         .reference
         .tax(&item.tax)

@@ -16,7 +16,7 @@ use model::{
 use crate::cart::open::refuse_if_paying;
 use crate::context::Decision;
 use crate::input::invalid_sale;
-use crate::office::drawer;
+use crate::office::day;
 use crate::payment::offline;
 use crate::pricing::reprice;
 use crate::returns::lookup::{check_secret, secret};
@@ -127,7 +127,8 @@ pub(crate) fn resume(
     let currency = ctx.reference.settings().currency;
     open.validate(currency).map_err(invalid_sale)?;
     let document = open.document.take();
-    let today = drawer::day(register, ctx);
+    update_taxes(&mut open, ctx);
+    let today = day::today(register, ctx);
     let is_expired = |document: &SavedDocument| {
         let is_quote = document.kind == DocumentKind::Quote;
         is_quote && document.until.as_ref().is_some_and(|until| *until < today)
@@ -145,4 +146,26 @@ pub(crate) fn resume(
     })];
     events.extend(repriced);
     Ok(events)
+}
+
+/// Applies the current tax rates, because tax is due at the time of the sale. A sale whose payment has begun
+/// keeps its total.
+fn update_taxes(cart: &mut Cart, ctx: &Context<'_>) {
+    if refuse_if_paying(cart).is_some() {
+        return;
+    }
+    let lines = cart.lines.iter_mut();
+    for line in lines.filter(|line| line.detail.returned.is_none()) {
+        let line = &mut **line;
+        let of_parts = line.detail.kit_taxes.iter_mut().map(|part| &mut part.tax);
+        for old in of_parts.chain([&mut line.tax]) {
+            if let Some(new) = ctx
+                .reference
+                .tax(&old.id)
+                .filter(|new| new.included == old.included)
+            {
+                *old = new.into();
+            }
+        }
+    }
 }

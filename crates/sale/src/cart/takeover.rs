@@ -14,7 +14,7 @@ use model::{
 use crate::Context;
 use crate::context::Decision;
 use crate::input::invalid_sale;
-use crate::office::drawer;
+use crate::office::day;
 use crate::session::employees::Operator;
 
 pub(crate) fn take_over(
@@ -46,7 +46,7 @@ pub(crate) fn take_over(
     // Drop offline card payments, which are only charged once they are on a receipt. The customer has to
     // present the card again.
     cart.tenders.retain(|tender| !tender.is_charged_later());
-    cart.day = drawer::day(register, ctx);
+    cart.day = day::today(register, ctx);
     if failpoints::is("takeover-drops-tenders") {
         cart.tenders.clear();
     }

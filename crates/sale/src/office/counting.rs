@@ -70,6 +70,7 @@ pub(crate) fn count_drawer(
         counted: own.counted,
         expected: own.expected,
         others,
+        day: super::day::today(register, ctx),
         by: operator.id(),
         at: ctx.now,
     })])

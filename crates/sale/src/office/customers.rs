@@ -1,14 +1,14 @@
 //! Customers: assigning one to a sale, and creating, editing, merging and erasing them.
 //!
-//! Each field change is a fact in the journal of the lane where it was made, so two disconnected lanes can
-//! both edit the same customer. The ledger's rules resolve such conflicts.
+//! A lane writes the changed fields to its customer directory, and journals the event without the personal
+//! details. Free text in these events is cleared of them here.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerField, CustomerId, ItemCode, Permission};
 use model::{
-    CartEvent, CartId, CustomerCommand, CustomerEvent, CustomerSnapshot, Event, LimitedResource,
-    Line, Reason, Refusal, Register, Returner, truncate_text,
+    CartEvent, CartId, Command, CustomerCommand, CustomerEvent, CustomerSnapshot, Event,
+    LimitedResource, Line, Reason, Refusal, Register, Returner, truncate_text,
 };
 
 use crate::Context;
@@ -65,11 +65,11 @@ pub(crate) fn set_customer_event(
     // Prefetch points held by other stores, so that they are available when the customer pays.
     ctx.request_from_chain(LimitedResource::Points(found.id.clone()), false);
     let (history, bought) = crate::returns::history::look_up_history(&found.id, ctx.book, ctx);
-    let customer_snapshot = CustomerSnapshot::from_customer(&found, history, bought, ctx.now);
+    let customer_snapshot =
+        CustomerSnapshot::from_customer(&found, history, bought, ctx.book, ctx.now);
     Ok(Event::Cart(CartEvent::CustomerSet {
         cart,
         customer: found.id,
-        name: found.name,
         tier: found.tier,
         customer_snapshot: Box::new(customer_snapshot),
     }))
@@ -86,7 +86,7 @@ pub(crate) fn set_by_card(register: &Register, code: &str, ctx: &Context<'_>) ->
 /// without a receipt in the same sale.
 fn unset_customer(register: &Register) -> Decision {
     let cart = editable_cart(register)?;
-    let (customer, _, _) = cart.customer.as_ref().ok_or(Refusal::NoCustomer)?;
+    let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoCustomer)?;
     let is_their_return = |line: &Line| {
         let back = line.unreceipted_return();
         back.is_some_and(|back| {
@@ -113,12 +113,17 @@ fn create(
     ctx: &Context<'_>,
 ) -> Decision {
     let known = |id: &CustomerId| ctx.queries.customer(ctx.reference, id).is_some();
+    let is_used = |id: &CustomerId| known(id) || ctx.queries.is_customer_erased(id);
     let id = match number {
         Some(id) => CustomerId(validate_number(&id.0)?),
-        None => next_free_number(register, ctx.lane_number, &known),
+        None => next_free_number(register, ctx, &is_used),
     };
     if known(&id) {
         return Err(Refusal::CustomerExists {
+            customer: id.to_string(),
+        });
+    } else if is_used(&id) {
+        return Err(Refusal::CustomerNumberRetired {
             customer: id.to_string(),
         });
     }
@@ -160,10 +165,7 @@ fn edit(
     }
     check_field_permissions(operator, values.keys(), ctx)?;
     Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
-        base: values
-            .keys()
-            .map(|field| (*field, before.field_text(*field)))
-            .collect(),
+        base: BTreeMap::new(),
         customer: before.id,
         created: false,
         fields: values,
@@ -188,9 +190,9 @@ fn merge(
     }
     check_not_in_sale(register, &from.id)?;
     Ok(vec![Event::Customer(CustomerEvent::CustomersMerged {
+        reason: require_reason(&from.withhold_from(&into.withhold_from(reason)))?,
         from: from.id,
         into: into.id,
-        reason: require_reason(reason)?,
         by: operator.id(),
         at: ctx.now,
     })])
@@ -208,8 +210,8 @@ fn erase(
     check_not_in_sale(register, &found.id)?;
     accounts::check_nothing_owed(&found.id, ctx)?;
     Ok(vec![Event::Customer(CustomerEvent::CustomerErased {
+        reason: require_reason(&found.withhold_from(reason))?,
         customer: found.id,
-        reason: require_reason(reason)?,
         by: operator.id(),
         at: ctx.now,
     })])
@@ -221,7 +223,7 @@ fn check_not_in_sale(register: &Register, customer: &CustomerId) -> Result<(), R
         .cart
         .as_ref()
         .and_then(|cart| cart.customer.as_ref());
-    if open.is_some_and(|(id, _, _)| id == customer) {
+    if open.is_some_and(|(id, _)| id == customer) {
         Err(Refusal::SaleOpen)
     } else {
         Ok(())
@@ -276,19 +278,37 @@ fn validate_number(text: &str) -> Result<String, Refusal> {
     }
 }
 
-/// Returns this lane's next unused customer number, such as `K3-12`. The lane number makes it unique in the
-/// store.
+/// Returns this lane's next unused customer number, such as `K3-12-K7QF`. The lane number and the store's mark
+/// make it unique in the chain.
 fn next_free_number(
     register: &Register,
-    lane_number: u32,
+    ctx: &Context<'_>,
     known: &dyn Fn(&CustomerId) -> bool,
 ) -> CustomerId {
     let mut number = register.customers;
     loop {
         number += 1;
-        let id = CustomerId(format!("K{lane_number}-{number}"));
+        let id = CustomerId(format!(
+            "K{}-{number}-{}",
+            ctx.lane_number,
+            ctx.store.mark()
+        ));
         if !known(&id) {
             return id;
         }
     }
+}
+
+/// Clears the reason for approving a command of the details of the customers that the command concerns.
+pub(crate) fn withhold_details(command: &Command, reason: &str, ctx: &Context<'_>) -> String {
+    let numbers = match command {
+        Command::Customer(
+            CustomerCommand::EditCustomer { customer, .. }
+            | CustomerCommand::EraseCustomer { customer, .. },
+        ) => vec![customer],
+        Command::Customer(CustomerCommand::MergeCustomers { from, into, .. }) => vec![from, into],
+        _ => Vec::new(),
+    };
+    let customers = numbers.into_iter().flat_map(|id| find_customer(id, ctx));
+    customers.fold(reason.to_owned(), |text, it| it.withhold_from(&text))
 }

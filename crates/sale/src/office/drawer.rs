@@ -1,10 +1,7 @@
-//! The cash drawer and the business day.
+//! The cash drawer.
 
 use catalog::{EmployeeId, Permission, Settings};
-use model::{
-    BusinessDay, CashMovement, Drawer, DrawerEvent, Event, LocalTime, Reason, Refusal, Register,
-    truncate_text,
-};
+use model::{CashMovement, Drawer, DrawerEvent, Event, Reason, Refusal, Register, truncate_text};
 use money::{Currency, Money};
 
 use crate::Context;
@@ -18,43 +15,6 @@ pub(crate) fn movement_max_minor(currency: money::Currency) -> i64 {
     currency
         .approx_minor_for_usd(100_000_000)
         .min(1_000_000_000_000)
-}
-
-fn parse_day(text: &str) -> Result<BusinessDay, Refusal> {
-    text.parse().map_err(|_| Refusal::BadDay {
-        day: text.to_owned(),
-    })
-}
-
-/// The current business day.
-pub(crate) fn day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
-    match &register.day {
-        Some(open) => *open,
-        None => ctx
-            .now
-            .business_day_starting_at(ctx.reference.settings().day_starts_at_hour),
-    }
-}
-
-/// Until this hour, closing the day means the day before, if the lane has not closed that day yet.
-const NIGHT_ENDS_AT_HOUR: u8 = 5;
-
-/// Returns the business day that ends if the lane closes its day at `now`.
-///
-/// Unless a day was opened explicitly, it is one of the days on which the lane has sold since its last Z
-/// report. A store that closes after midnight, or only the next morning, therefore does not close a day that
-/// has barely begun.
-pub fn day_to_close(register: &Register, now: LocalTime, settings: &Settings) -> BusinessDay {
-    let hour = settings.day_starts_at_hour;
-    let last_sale_day = register.last_receipt.as_ref().map(|receipt| receipt.day);
-    match (register.day, register.first_sale_day.zip(last_sale_day)) {
-        (Some(open), _) => open,
-        (None, Some((first, last))) => {
-            let day = now.business_day_starting_at(hour.max(NIGHT_ENDS_AT_HOUR));
-            day.max(first).min(last)
-        }
-        (None, None) => now.business_day_starting_at(hour),
-    }
 }
 
 /// Refuses to let anyone but the assigned cashier handle the drawer, if the store enforces this.
@@ -74,75 +34,6 @@ pub(crate) fn check_assigned(
     }
 }
 
-pub(crate) fn open_day(
-    register: &Register,
-    operator: &Operator<'_>,
-    day: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::OpenDay, ctx)?;
-    if let Some(open) = &register.day {
-        return Err(Refusal::DayOpen { day: *open });
-    }
-    let day = match day {
-        Some(day) => parse_day(day)?,
-        None => self::day(register, ctx),
-    };
-    Ok(vec![Event::Drawer(DrawerEvent::DayOpened {
-        day,
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
-
-pub(crate) fn close_day(
-    register: &Register,
-    operator: &Operator<'_>,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::CloseDay, ctx)?;
-    let day = day_to_close(register, ctx.now, &ctx.reference.settings());
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
-    if register.drawer.is_some() {
-        return Err(Refusal::DrawerOpen);
-    }
-    Ok(vec![Event::Drawer(DrawerEvent::DayClosed {
-        day,
-        unreplicated_receipts: ctx.queries.unreplicated_receipts(),
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
-
-/// Closes a business day for the whole store. The other lanes do not have to be reachable.
-pub(crate) fn close_store(
-    register: &Register,
-    operator: &Operator<'_>,
-    day: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::CloseStore, ctx)?;
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
-    let day = match day {
-        Some(day) => parse_day(day)?,
-        None => self::day(register, ctx),
-    };
-    if ctx.queries.is_store_closed(&day) {
-        return Err(Refusal::StoreClosed { day });
-    }
-    Ok(vec![Event::Drawer(DrawerEvent::StoreClosed {
-        lanes: ctx.queries.lane_day_statuses(&day),
-        day,
-        unreplicated_receipts: ctx.queries.unreplicated_receipts(),
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
-
 pub(crate) fn open_drawer(
     register: &Register,
     operator: &Operator<'_>,
@@ -155,6 +46,7 @@ pub(crate) fn open_drawer(
     }
     Ok(vec![Event::Drawer(DrawerEvent::DrawerOpened {
         float: parse_movement_amount(float, ctx.reference.settings().currency)?,
+        day: super::day::today(register, ctx),
         by: operator.cashier.employee.clone(),
         at: ctx.now,
     })])
@@ -234,6 +126,7 @@ pub(crate) fn move_cash(
         movement,
         amount,
         reason,
+        day: super::day::today(register, ctx),
         by: operator.id(),
         at: ctx.now,
     })])
@@ -264,6 +157,7 @@ pub(crate) fn drop_to_safe(
     Ok(vec![Event::Drawer(DrawerEvent::TenderDropped {
         kind,
         amount,
+        day: super::day::today(register, ctx),
         by: operator.id(),
         at: ctx.now,
     })])

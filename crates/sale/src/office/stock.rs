@@ -1,66 +1,52 @@
-//! Stock movements: sales, deliveries, counts, adjustments and transfers.
+//! Deliveries, counts and adjustments of stock.
 //!
-//! Every movement is recorded as a delta. For a stock count, the delta is the counted quantity minus the
-//! expected quantity. Movements can therefore be applied in any order, and sales that arrive later from other
-//! lanes still reduce the stock.
+//! Deliveries and adjustments are recorded as changes. A count is recorded as the quantity on the shelf,
+//! together with the journal entries that this lane had seen, and the ledger works out its variance.
 
-use model::{Event, Refusal, StockEvent, StockOperation, truncate_text};
-use money::Unit;
+use catalog::{Item, ItemId};
+use model::{
+    COUNT_LANES_MAX, ChainStore, Event, Refusal, ShelfCount, StockEvent, StockOperation,
+    StockTransfer, truncate_text,
+};
+use money::{MILLI_MAX, Quantity, QuantityError, UnitCost};
 
-use crate::Context;
 use crate::cart::barcodes::find_item;
-use crate::cart::items;
 use crate::cart::items::FoundItem;
+use crate::cart::{items, kits};
 use crate::context::Decision;
 use crate::input::parse_quantity;
 use crate::session::employees::{Operator, require_reason};
+use crate::{Context, NoOtherLanes};
 
-/// Validates and truncates the text fields for storage.
-fn sanitize_operation(operation: &StockOperation) -> Result<StockOperation, Refusal> {
-    let place = |text: &str| match text.trim() {
-        "" => Err(Refusal::TransferStoreNeeded),
-        text => Ok(truncate_text(text)),
-    };
-    Ok(match operation {
-        StockOperation::Receive { reference } => {
-            let reference = reference.as_deref().map(str::trim);
-            let reference = reference.filter(|text| !text.is_empty());
-            StockOperation::Receive {
-                reference: reference.map(truncate_text),
-            }
-        }
-        StockOperation::Count => StockOperation::Count,
-        StockOperation::Adjust { reason } => StockOperation::Adjust {
-            reason: require_reason(reason)?,
-        },
-        StockOperation::TransferIn { from } => StockOperation::TransferIn { from: place(from)? },
-        StockOperation::TransferOut { to } => StockOperation::TransferOut { to: place(to)? },
-    })
+/// The store's stock ledger, as far as this lane knows it.
+pub trait StockQueries {
+    /// Returns an item's moving average cost, if it has one.
+    fn average_cost(&self, item: &ItemId) -> Option<UnitCost>;
+
+    /// Returns the rank of the latest count of an item or lot, or 0. See [`ShelfCount::replaces_ms`].
+    fn latest_count_rank_ms(&self, item: &ItemId, lot: Option<&str>) -> u64;
+
+    /// Returns the chain's other stores.
+    fn chain_stores(&self) -> Vec<ChainStore>;
+
+    fn transfer_by_number(&self, number: &str) -> Option<StockTransfer>;
 }
 
-/// Returns the change in stock in thousandths, given the previous level.
-fn delta_milli(
-    operation: &StockOperation,
-    text: &str,
-    unit: Unit,
-    before_milli: i64,
-) -> Result<i64, Refusal> {
-    let text = text.trim();
-    let milli = |text: &str| Ok(parse_quantity(text, unit)?.milli());
-    match (operation, text.strip_prefix('-')) {
-        (StockOperation::Adjust { .. }, Some(taken)) => Ok(-milli(taken)?),
-        (StockOperation::Count, _) => {
-            let nothing = text.contains('0') && text.chars().all(|c| matches!(c, '0' | '.'));
-            let counted = if nothing { 0 } else { milli(text)? };
-            Ok(counted.saturating_sub(before_milli))
-        }
-        (StockOperation::TransferOut { .. }, _) => Ok(-milli(text)?),
-        (
-            StockOperation::Receive { .. }
-            | StockOperation::Adjust { .. }
-            | StockOperation::TransferIn { .. },
-            _,
-        ) => milli(text),
+impl StockQueries for NoOtherLanes {
+    fn average_cost(&self, _item: &ItemId) -> Option<UnitCost> {
+        None
+    }
+
+    fn latest_count_rank_ms(&self, _item: &ItemId, _lot: Option<&str>) -> u64 {
+        0
+    }
+
+    fn chain_stores(&self) -> Vec<ChainStore> {
+        Vec::new()
+    }
+
+    fn transfer_by_number(&self, _number: &str) -> Option<StockTransfer> {
+        None
     }
 }
 
@@ -68,9 +54,109 @@ pub(crate) struct StockArgs<'a> {
     pub code: &'a str,
     pub quantity: &'a str,
     pub lot: Option<&'a str>,
+    pub cost: Option<&'a str>,
 }
 
-/// Records a stock movement for a scanned item.
+/// A quantity of an item that has stock of its own.
+pub(super) struct StockedPart {
+    pub item: Item,
+    pub lot: Option<String>,
+    pub quantity: Quantity,
+}
+
+/// Looks up an item that is stocked, either itself or through its components.
+pub(super) fn find_stocked(code: &str, ctx: &Context<'_>) -> Result<FoundItem, Refusal> {
+    let found = find_item(code.trim(), ctx)?;
+    let description = found.item.description.clone();
+    if found.item.selling.fee {
+        Err(Refusal::FeeStock { description })
+    } else if !found.item.selling.choices.is_empty() {
+        Err(Refusal::KitStock { description })
+    } else {
+        Ok(found)
+    }
+}
+
+/// Returns the stock that `quantity` of an item consists of. For a kit, such as a case, that is the stock of its
+/// components. `lot` applies to every part that is tracked by lot.
+pub(super) fn stocked_parts(
+    found: FoundItem,
+    quantity: Quantity,
+    ctx: &Context<'_>,
+) -> Result<Vec<StockedPart>, Refusal> {
+    let FoundItem { item, marks, .. } = found;
+    let lot_of = |part: &Item| {
+        let by_lot = part.selling.by_lot || item.selling.by_lot;
+        marks.lot.clone().filter(|_| by_lot)
+    };
+    if !item.selling.is_kit() {
+        let lot = lot_of(&item);
+        return Ok(vec![StockedPart {
+            item,
+            lot,
+            quantity,
+        }]);
+    }
+    let mut parts = Vec::new();
+    for part in kits::flatten(&item, &item.selling.kit, ctx)? {
+        let missing = || Refusal::UnknownCode {
+            scanned: part.item.to_string(),
+        };
+        let stocked = ctx.reference.item(&part.item).ok_or_else(missing)?;
+        let milli = part.milli.saturating_mul(quantity.milli()) / 1000;
+        if !(1..=MILLI_MAX).contains(&milli) {
+            let error = QuantityError::OutOfRange(model::format_milli(milli));
+            return Err(Refusal::bad_quantity(error));
+        }
+        parts.extend((!stocked.selling.fee).then(|| StockedPart {
+            lot: lot_of(&stocked),
+            quantity: Quantity::from_milli(milli, stocked.sold_by),
+            item: stocked,
+        }));
+    }
+    Ok(parts)
+}
+
+/// Refuses a part that is tracked by lot but has none.
+pub(super) fn require_lots(parts: &[StockedPart], code: &str) -> Result<(), Refusal> {
+    let lacks_lot = |part: &&StockedPart| part.item.selling.by_lot && part.lot.is_none();
+    parts.iter().find(lacks_lot).map_or(Ok(()), |part| {
+        Err(Refusal::LotNeeded {
+            scanned: code.to_owned(),
+            description: part.item.description.clone(),
+        })
+    })
+}
+
+/// Divides the cost of `quantity` units among their parts by regular price, or by quantity if none has a price.
+/// Returns each part's cost per unit.
+fn part_costs(cost: UnitCost, quantity: Quantity, parts: &[StockedPart]) -> Vec<UnitCost> {
+    let has_prices = parts.iter().any(|part| part.item.price.minor() > 0);
+    let weight = |part: &StockedPart| {
+        i128::from(if has_prices {
+            part.item.price.minor()
+        } else {
+            1
+        })
+    };
+    let weights = parts
+        .iter()
+        .map(|part| weight(part) * i128::from(part.quantity.milli()));
+    let whole: i128 = weights.sum();
+    let costs = parts
+        .iter()
+        .map(|part| weight(part) * i128::from(quantity.milli()));
+    costs.map(|share| cost.mul_ratio(share, whole)).collect()
+}
+
+fn on_hand_milli(item: &ItemId, lot: Option<&str>, ctx: &Context<'_>) -> Option<i64> {
+    match lot {
+        Some(lot) => ctx.queries.lot_milli(item, lot),
+        None => ctx.queries.stock_milli(item),
+    }
+}
+
+/// Records a delivery, a count or an adjustment of a scanned item.
 pub(crate) fn move_stock(
     operator: &Operator<'_>,
     args: &StockArgs<'_>,
@@ -78,31 +164,80 @@ pub(crate) fn move_stock(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(operation.permission(), ctx)?;
-    let code = args.code.trim();
-    let mut found = find_item(code, ctx)?;
+    let (code, text) = (args.code.trim(), args.quantity.trim());
+    let mut found = find_stocked(code, ctx)?;
     items::lot(&mut found, code, args.lot)?;
-    let FoundItem { item, marks, .. } = found;
-    let lot = marks.lot.filter(|_| item.selling.by_lot);
-    let description = item.description;
+    let currency = ctx.reference.settings().currency;
+    let cost = args.cost.map(|cost| {
+        let is_delivery = matches!(operation, StockOperation::Receive { .. });
+        let cost = UnitCost::parse(cost, currency).filter(|_| is_delivery);
+        cost.ok_or(Refusal::BadCost)
+    });
+    let cost = cost.transpose()?;
+    let (operation, sign, text) = match operation {
+        StockOperation::Count => return count(operator, found, (code, text), ctx),
+        StockOperation::Receive { reference } => {
+            let reference = reference.as_deref().map(str::trim);
+            let reference = reference.filter(|text| !text.is_empty()).map(truncate_text);
+            (StockOperation::Receive { reference }, 1, text)
+        }
+        StockOperation::Adjust { reason } => {
+            let reason = require_reason(reason)?;
+            let (sign, text) = text.strip_prefix('-').map_or((1, text), |text| (-1, text));
+            (StockOperation::Adjust { reason }, sign, text)
+        }
+    };
+    let quantity = parse_quantity(text, found.item.sold_by)?;
+    let parts = stocked_parts(found, quantity, ctx)?;
+    require_lots(&parts, code)?;
+    let costs = cost.map_or(Vec::new(), |cost| part_costs(cost, quantity, &parts));
+    if !costs.iter().all(|cost| cost.is_valid()) {
+        return Err(Refusal::BadCost);
+    }
+    let events = parts.into_iter().enumerate().map(|(at, part)| {
+        Event::Stock(StockEvent::StockMoved {
+            operation: operation.clone(),
+            milli: part.quantity.milli() * sign,
+            before_milli: on_hand_milli(&part.item.id, part.lot.as_deref(), ctx),
+            cost: costs.get(at).copied(),
+            lot: part.lot,
+            item: part.item.id,
+            code: code.to_owned(),
+            by: operator.id(),
+            at: ctx.now,
+        })
+    });
+    Ok(events.collect())
+}
+
+fn count(
+    operator: &Operator<'_>,
+    FoundItem { item, marks, .. }: FoundItem,
+    (code, text): (&str, &str),
+    ctx: &Context<'_>,
+) -> Decision {
     if item.selling.is_kit() {
+        let description = item.description;
         return Err(Refusal::KitStock { description });
     }
-    if item.selling.fee {
-        return Err(Refusal::FeeStock { description });
-    }
-    let before_milli = match &lot {
-        Some(lot) => ctx.queries.lot_milli(&item.id, lot),
-        None => ctx.queries.stock_milli(&item.id),
+    let is_zero = text.contains('0') && text.chars().all(|c| matches!(c, '0' | '.'));
+    let milli = if is_zero {
+        0
+    } else {
+        parse_quantity(text, item.sold_by)?.milli()
     };
-    Ok(vec![Event::Stock(StockEvent::StockMoved {
-        operation: sanitize_operation(operation)?,
-        milli: delta_milli(
-            operation,
-            args.quantity,
-            item.sold_by,
-            before_milli.unwrap_or(0),
-        )?,
-        before_milli,
+    let lot = marks.lot.filter(|_| item.selling.by_lot);
+    let mut seen = ctx.queries.journal_ends();
+    seen.truncate(COUNT_LANES_MAX);
+    let stock = ctx.queries.stock();
+    Ok(vec![Event::Stock(StockEvent::StockCounted {
+        count: ShelfCount {
+            milli,
+            seen,
+            replaces_ms: stock.latest_count_rank_ms(&item.id, lot.as_deref()),
+            is_clock_in_doubt: ctx.queries.is_date_uncertain(),
+        },
+        before_milli: on_hand_milli(&item.id, lot.as_deref(), ctx),
         lot,
         item: item.id,
         code: code.to_owned(),

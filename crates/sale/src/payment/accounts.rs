@@ -35,7 +35,7 @@ pub(crate) fn amount_owed(cart: Option<&Cart>, customer: &CustomerId, ctx: &Cont
 
 /// Returns the sale's customer if they are allowed to buy on account.
 fn account_holder(cart: &Cart, ctx: &Context<'_>) -> Result<Customer, Refusal> {
-    let customer = cart.customer.as_ref().map(|(id, _, _)| id);
+    let customer = cart.customer.as_ref().map(|(id, _)| id);
     let found = customer.and_then(|id| ctx.queries.customer(ctx.reference, id));
     let found = found.filter(|customer| customer.detail.on_account);
     found.ok_or(Refusal::NoAccount)
@@ -67,7 +67,7 @@ pub(crate) fn add_payment(
     ctx: &Context<'_>,
 ) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoAccount)?;
-    let (customer, _, _) = cart.customer.as_ref().ok_or(Refusal::NoAccount)?;
+    let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoAccount)?;
     let lines = cart.lines.len();
     if lines >= CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });

@@ -20,9 +20,9 @@
 
 use catalog::{Permission, normalize_brand};
 use model::{
-    CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
-    Cart, CartEvent, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason,
-    RefundMethod, Refusal, Register, SaleEvent, Tender, TenderCommand,
+    CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart,
+    CartEvent, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason, RefundMethod,
+    Refusal, Register, SaleEvent, Tender, TenderCommand,
 };
 use money::Money;
 
@@ -32,7 +32,7 @@ use crate::context::Decision;
 use crate::input::{min_amount, parse_amount};
 use crate::payment::offline::sanitize_reason;
 use crate::payment::tender::{PaymentState, apply_accepted_tenders, card_request};
-use crate::payment::{external, offline};
+use crate::payment::{external, offline, prepayments};
 use crate::pricing::terms;
 use crate::returns::voids;
 use crate::session::employees::{Operator, require_reason};
@@ -126,34 +126,28 @@ fn refund_operation(
     ctx: &Context<'_>,
 ) -> Result<CardOperation, Refusal> {
     let refunds = paying.refund_plan(ctx);
-    let (source, usual) = refunds.next_card().ok_or(Refusal::NoCardToRefund)?;
-    let Tender::Card { card, .. } = &source.tender else {
-        return Err(Refusal::NoCardToRefund);
-    };
-    let most = min_amount(
-        owed,
-        Money::from_minor(source.refundable_minor, owed.currency()),
-    );
-    let amount = match amount {
-        Some(text) => parse_amount(text, owed)?,
-        None if usual.is_zero() => most,
-        None => usual,
-    };
+    // A card that was accepted offline can be refunded once it has been charged.
+    let charged = refunds.cards().find_map(|(charge, most)| {
+        let source = voids::local_source(charge, ctx.store);
+        let original = charge.transaction.clone().or_else(|| {
+            let (_, card) = voids::find_card_tender(&source, ctx)?;
+            (card.approval.charge_at.is_none()).then_some(card.approval.transaction)
+        })?;
+        Some((&charge.terminal, source, original, min_amount(most, owed)))
+    });
+    let (terminal, source, original, most) = charged.ok_or(Refusal::NoCardToRefund)?;
+    let amount = amount.map_or(Ok(most), |text| parse_amount(text, owed))?;
     if amount.is_zero() || amount > most {
         return Err(Refusal::bad_amount(Reason::CardRefundOutOfRange(most)));
     }
-    let is_here = ctx.terminal == Some(card.terminal.as_str());
-    paying.check_unreceipted_limits(RefundMethod::Card, amount)?;
     refunds.check_allowed(RefundMethod::Card, amount)?;
     Ok(CardOperation::Refund {
         amount,
         tip: None,
-        source: CardTenderRef {
-            receipt: source.receipt.clone(),
-            tender: source.number,
-        },
-        original: card.approval.transaction.clone(),
-        charged_at: (!is_here).then(|| card.terminal.clone()),
+        source: Some(source),
+        tender: None,
+        original,
+        charged_at: (ctx.terminal != Some(terminal.as_str())).then(|| terminal.clone()),
     })
 }
 
@@ -297,18 +291,21 @@ pub fn handle_card_response(
         }),
         // The terminal declined the reversal, possibly because the charge has already settled. Try a refund
         // instead.
-        (
-            CardResponse::Declined { .. },
-            CardOperation::Reverse {
-                source: Some(source),
-                ..
-            },
-        ) if !late
-            && !pending.canceled
-            && !ctx.queries.is_card_shared(request)
-            && takeover::taken_over_by(register, ctx).is_none() =>
+        (CardResponse::Declined { .. }, CardOperation::Reverse { source, tender, .. })
+            if !late
+                && !pending.canceled
+                && !ctx.queries.is_card_shared(request)
+                && takeover::taken_over_by(register, ctx).is_none() =>
         {
-            let operation = voids::fallback_refund(source, &request.terminal, ctx);
+            let terminal = ctx.terminal.unwrap_or(&request.terminal);
+            let operation = match source {
+                Some(source) => voids::fallback_refund(source, terminal, ctx),
+                None => prepayments::fallback_refund(register, *tender, terminal),
+            };
+            let request = &CardRequest {
+                terminal: terminal.to_owned(),
+                ..request.clone()
+            };
             events.extend(
                 operation.map(|operation| follow_up_request(register, request, operation, ctx)),
             );
@@ -395,11 +392,15 @@ fn on_approved(
     let (amount, refund_of) = match &request.operation {
         CardOperation::Pay { amount, .. } => {
             let tip = approval.tip.unwrap_or(Money::zero(amount.currency()));
-            // If the terminal charges more than the requested amount plus the tip, the difference is a
-            // surcharge.
-            let paid = min_amount(approval.amount - tip, *amount);
-            (paid, None)
+            let cash_back = approval.cash_back.unwrap_or(Money::zero(amount.currency()));
+            // Anything that the terminal charges beyond the requested amount, tip and cash back is a surcharge.
+            (min_amount(approval.amount - tip - cash_back, *amount), None)
         }
+        CardOperation::Refund {
+            amount,
+            tender: Some(number),
+            ..
+        } if approval.amount >= *amount => return Ok(paid_back(register, request, *number, ctx)),
         CardOperation::Refund {
             amount,
             tip,
@@ -407,9 +408,16 @@ fn on_approved(
             ..
         } => {
             let extra = tip.unwrap_or(Money::zero(amount.currency()));
-            approval.tip = tip.and_then(|_| voids::find_card_tender(source, ctx)?.1.tip());
+            approval.tip =
+                tip.and_then(|_| voids::find_card_tender(source.as_ref()?, ctx)?.1.tip());
+            approval.cash_back = tip.and_then(|_| {
+                voids::find_card_tender(source.as_ref()?, ctx)?
+                    .1
+                    .approval
+                    .cash_back
+            });
             let refunded = min_amount(approval.amount - extra, *amount);
-            (-refunded, Some(source.clone()))
+            (-refunded, source.clone())
         }
         CardOperation::Reverse {
             amount,
@@ -430,11 +438,7 @@ fn on_approved(
             None => (-*amount, Some(source.clone())),
         },
         CardOperation::Reverse { tender, .. } => {
-            let (cart, number) = (request.cart, tender.unwrap_or(0));
-            let voided = Event::Cart(CartEvent::TenderVoided { cart, number });
-            let refund =
-                super::prepayments::refund_event(register, Some(number), request.by.clone(), ctx);
-            return Ok(refund.into_iter().chain([voided]).collect());
+            return Ok(paid_back(register, request, tender.unwrap_or(0), ctx));
         }
     };
     let tender = Tender::Card {
@@ -448,6 +452,19 @@ fn on_approved(
         }),
     };
     paid(register, request, tender, ctx)
+}
+
+/// Removes the open sale's tender at the 1-based position `number`, whose card has its money back.
+fn paid_back(
+    register: &Register,
+    request: &CardRequest,
+    number: u32,
+    ctx: &Context<'_>,
+) -> Vec<Event> {
+    let cart = request.cart;
+    let voided = Event::Cart(CartEvent::TenderVoided { cart, number });
+    let refund = prepayments::refund_event(register, Some(number), request.by.clone(), ctx);
+    refund.into_iter().chain([voided]).collect()
 }
 
 fn paid(register: &Register, request: &CardRequest, tender: Tender, ctx: &Context<'_>) -> Decision {

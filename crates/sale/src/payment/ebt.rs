@@ -7,12 +7,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use catalog::{ItemFilter, Reference, Settings, TenderRule};
-use model::{Cart, EBT_TENDER_KIND, Line, LineTotal, Tender, Totals};
+use model::{Cart, Line, LineTotal, Tender, Totals};
 use money::Money;
 
-use crate::Context;
 use crate::input::min_amount;
-use crate::returns::refunds::PaymentTrail;
+use crate::returns::portions;
 
 /// Returns the store's rule for a tender type, if that rule excludes any items.
 pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &str) -> Option<&'a TenderRule> {
@@ -23,7 +22,7 @@ pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &str) -> Option<&'a 
 }
 
 /// Whether the rule allows paying for this line. A kit is excluded if any of its components is.
-fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
+pub(crate) fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
     let is_excluded = |goods: &ItemFilter| {
         let mut parts = line.kit_components(reference);
         line.matches_filter(goods) || parts.any(|part| goods.matches_item(&part))
@@ -34,24 +33,11 @@ fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
         && !rule.except.as_ref().is_some_and(is_excluded)
 }
 
-/// Whether the cart exchanges items bought with EBT for items that are not eligible for EBT.
-pub(crate) fn exchanges_ebt_items(cart: &Cart, ctx: &Context<'_>) -> bool {
-    let settings = ctx.reference.settings();
-    let Some(rule) = restriction(&settings, EBT_TENDER_KIND) else {
-        return false;
-    };
-    let mut sold = cart
-        .live_lines()
-        .filter(|line| line.detail.returned.is_none());
-    PaymentTrail::trace(cart, ctx).ebt > 0
-        && sold.any(|line| line.is_non_merchandise() || !allows(rule, line, ctx.reference))
-}
-
 /// Returns the most that a restricted tender can still pay, in minor units.
 ///
 /// Several restricted tenders may allow the same item, but no item may be paid for twice. For every
 /// combination of these tenders, the total they pay must therefore not exceed the cost of the items that are
-/// eligible for at least one of them.
+/// eligible for at least one of them. The value of a returned item counts as a payment with its original tender.
 pub(crate) fn payable_minor(
     cart: &Cart,
     totals: &Totals,
@@ -59,7 +45,16 @@ pub(crate) fn payable_minor(
     kind: &str,
 ) -> i64 {
     let settings = &*reference.settings();
-    let used: BTreeSet<&str> = cart.tenders.iter().map(Tender::rule_kind).collect();
+    let brought = portions::brought(cart.live_lines());
+    let brought = brought
+        .iter()
+        .map(|fund| (fund.origin.rule_kind(), fund.minor));
+    let tendered = cart
+        .tenders
+        .iter()
+        .map(|one| (one.rule_kind(), one.amount().minor()));
+    let payments = Vec::from_iter(brought.chain(tendered));
+    let used: BTreeSet<&str> = payments.iter().map(|(kind, _)| *kind).collect();
     let mut groups = vec![vec![kind]];
     for other in used {
         if other != kind && restriction(settings, other).is_some() {
@@ -70,20 +65,22 @@ pub(crate) fn payable_minor(
             groups.extend(larger);
         }
     }
+    // A line that a tender may never pay for must not make room for it on an excluded item.
+    let may_pay = |kind: &str, line: &Line| {
+        let is_barred = match kind {
+            model::EBT_TENDER_KIND => line.is_non_merchandise(),
+            "voucher" => line.detail.gift_card.is_some(),
+            _ => false,
+        };
+        !is_barred && restriction(settings, kind).is_some_and(|rule| allows(rule, line, reference))
+    };
     let left = |group: &Vec<&str>| {
-        let rules = || group.iter().filter_map(|kind| restriction(settings, kind));
         let lines = cart.live_lines().zip(&totals.lines);
-        let allowed = lines.filter(|(line, _)| rules().any(|rule| allows(rule, line, reference)));
-        let costs =
-            allowed.map(|(line, cost)| cost.net() + cost.deposit + cost.added_tax(&line.tax));
-        let paid = cart
-            .tenders
-            .iter()
-            .filter(|tender| group.contains(&tender.rule_kind()));
-        costs
-            .chain(paid.map(|tender| -tender.amount()))
-            .map(Money::minor)
-            .sum::<i64>()
+        let sold = lines.filter(|(line, _)| line.detail.returned.is_none());
+        let allowed = sold.filter(|(line, _)| group.iter().any(|kind| may_pay(kind, line)));
+        let costs = allowed.map(|(line, cost)| cost.value_minor(line));
+        let paid = payments.iter().filter(|(kind, _)| group.contains(kind));
+        costs.chain(paid.map(|(_, minor)| -minor)).sum::<i64>()
     };
     groups.iter().map(left).min().unwrap_or(0).max(0)
 }

@@ -4,10 +4,7 @@
 //! to the amount that the same tender paid, unless a manager overrides the refund method.
 
 use catalog::Settings;
-use model::{
-    Cart, CartEvent, Event, PaymentMethod, RefundMethod, Refusal, Register, Tender,
-    custom_tender_kind,
-};
+use model::{Cart, CartEvent, Event, PaymentMethod, Refusal, Register, Tender, custom_tender_kind};
 use money::Money;
 
 use crate::Context;
@@ -83,12 +80,12 @@ pub(crate) fn refund(
         },
         _ => Tender::StandaloneCard { amount: -amount },
     };
-    let source = refunds.source_tender(RefundMethod::for_tender(&tender), amount);
+    let source = refunds.source(tender.properties().refund, amount);
     match source {
-        Some(source) if source.tender.kind() == tender.kind() => Ok(tender),
+        Some(source) if source.origin.rule_kind() == tender.rule_kind() => Ok(tender),
         _ if refunds.allows_any_method() => check_accepted(with, settings).map(|()| tender),
         Some(source) => Err(Refusal::RefundFirst {
-            tender: source.refund_kind().to_owned(),
+            tender: source.origin.rule_kind().to_owned(),
             left: amount,
         }),
         None if *with == PaymentMethod::StandaloneCard => Err(Refusal::NoCardToRefund),

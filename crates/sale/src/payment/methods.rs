@@ -2,8 +2,7 @@
 
 use catalog::Permission;
 use model::{
-    PaymentMethod, Reason, RefundMethod, RefundableTender, Refusal, Register, Tender,
-    custom_tender_kind,
+    FundOrigin, PaymentMethod, Reason, RefundMethod, Refusal, Register, Tender, custom_tender_kind,
 };
 use money::Money;
 
@@ -157,12 +156,10 @@ fn refund(
     if amount.is_zero() {
         return Err(Refusal::bad_amount(Reason::ZeroTender));
     }
-    paying.check_unreceipted_limits(method, amount)?;
     refunds.check_allowed(method, amount)?;
-    let source = refunds.source_tender(method, amount);
+    let source = refunds.source(method, amount).map(|fund| fund.origin);
     let tender = match with {
         PaymentMethod::GiftCard { number } => {
-            super::unverified::check_gift_card_refund(&paying.cart, amount, owed)?;
             gift_cards::refund(&paying.cart, number, -amount, ctx)?
         }
         PaymentMethod::Ebt if source.is_none() && !ctx.in_training => {
@@ -176,12 +173,12 @@ fn refund(
             external::refund(with, amount, &refunds, &paying.settings)?
         }
         PaymentMethod::Points => points::refund(&paying.cart, -amount, source, ctx)?,
-        PaymentMethod::Account => match source.and_then(RefundableTender::customer) {
-            Some(customer) => Tender::Account {
-                customer: customer.clone(),
+        PaymentMethod::Account => match source {
+            Some(FundOrigin::Account { customer, .. }) => Tender::Account {
+                customer,
                 amount: -amount,
             },
-            None => accounts::charge(&paying.cart, -amount, ctx)?,
+            _ => accounts::charge(&paying.cart, -amount, ctx)?,
         },
         _ => Tender::StoreCredit {
             number: store_credit_number(&receipt_id(register, ctx), &paying.cart, ctx),

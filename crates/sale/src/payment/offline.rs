@@ -149,6 +149,7 @@ pub fn handle_offline_charge(
     Ok(vec![Event::Card(CardEvent::CardCharged {
         payment: Box::new(payment.clone()),
         response,
+        write_off_on: own.map(|_| crate::office::day::today(register, ctx)),
         at: ctx.now,
     })])
 }

@@ -2,34 +2,28 @@
 //! give them a value.
 //!
 //! Balances are counted in points and stored alongside store credit balances, under a distinct key prefix.
-//! Returning items deducts the points they earned, in proportion to their price. If the customer has already
+//! Returning items deducts the points that those items earned. If the customer has already
 //! spent those points, the balance becomes negative.
 
 use catalog::{CustomerId, PointsValue};
 use model::{
-    Cart, LimitedResource, Reason, ReceiptCode, RefundableTender, Refusal, Tender, points_key,
+    Cart, FundOrigin, LimitedResource, Reason, Refusal, Tender, points_key, portions_taken,
 };
 use money::{Money, Rounding};
 
-use crate::{Context, context};
+use crate::Context;
 
-/// Returns the points to deduct for returned items that were bought in other stores. Only applies to
-/// customers whose points are valid in every store.
-pub(crate) fn deducted_for_other_stores(cart: &Cart, ctx: &Context<'_>) -> Vec<(CustomerId, i64)> {
-    let returns = context::returned_quantities(cart).into_iter();
-    let others = returns.filter(|(name, _)| ReceiptCode::is_from_other_store(name));
-    let lost = others.filter_map(|(name, here)| {
-        let mut sold = ctx.queries.receipt(name)?;
-        let before = sold.receipt.points_to_deduct(&sold.returned_milli);
-        for (line, milli) in here {
-            *sold.returned_milli.entry(line).or_default() += milli;
-        }
-        let points = sold.receipt.points_to_deduct(&sold.returned_milli) - before;
+/// Returns the points that the sale's returned items had earned, by customer. Points earned in another store
+/// count only if they are valid in every store.
+pub(crate) fn deducted(cart: &Cart, ctx: &Context<'_>) -> Vec<(CustomerId, i64)> {
+    let returns = portions_taken(cart.live_lines()).into_iter();
+    let earned = returns.filter(|(_, taken)| taken.points() > 0);
+    let lost = earned.filter_map(|(name, taken)| {
+        let sold = ctx.queries.receipt(name)?;
         let customer = sold.receipt.customer?;
-        let is_known = ctx
-            .queries
-            .is_chain_wide(&LimitedResource::Points(customer.clone()));
-        (is_known && points > 0).then_some((customer, points))
+        let points = LimitedResource::Points(customer.clone());
+        let is_known = !sold.is_from_other_store || ctx.queries.is_chain_wide(&points);
+        is_known.then(|| (customer, taken.points()))
     });
     lost.collect()
 }
@@ -40,7 +34,7 @@ fn customer_and_value(
     ctx: &Context<'_>,
 ) -> Result<(CustomerId, PointsValue), Refusal> {
     let worth = ctx.reference.settings().points.clone();
-    let customer = cart.customer.as_ref().map(|(id, _, _)| id.clone());
+    let customer = cart.customer.as_ref().map(|(id, _)| id.clone());
     let customer = customer.filter(|_| worth.value_minor > 0 && worth.is_valid());
     Ok((customer.ok_or(Refusal::NoPoints)?, worth))
 }
@@ -102,14 +96,14 @@ pub(crate) fn spend(
 pub(crate) fn refund(
     cart: &Cart,
     amount: Money,
-    source: Option<&RefundableTender>,
+    source: Option<FundOrigin>,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let source = source.filter(|_| !ctx.in_training);
-    let paid = source.and_then(|source| source.points_to_refund(amount));
-    let (customer, points) = match paid {
-        Some(paid) => paid,
-        None => {
+    let (customer, points) = match source.filter(|_| !ctx.in_training) {
+        Some(FundOrigin::Points {
+            customer, points, ..
+        }) => (customer, -points),
+        _ => {
             let (customer, worth) = customer_and_value(cart, ctx)?;
             let step = i64::from(worth.step);
             let points = amount.mul_ratio(step, worth.value_minor, Rounding::HalfUp);

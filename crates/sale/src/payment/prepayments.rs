@@ -6,10 +6,14 @@
 //! in reports. Every event that removes tenders from a cart is preceded by [`refund_event`].
 
 use catalog::{EmployeeId, Permission};
-use model::{CartEvent, DrawerEvent, Event, Refusal, Register, SaleEvent, SessionEvent, Tender};
+use model::{
+    CardOperation, CartEvent, DrawerEvent, Event, Refusal, Register, SaleEvent, SessionEvent,
+    Tender,
+};
 use money::Money;
 
 use crate::Context;
+use crate::returns::voids::full_refund;
 use crate::session::employees::Operator;
 
 /// Returns the prepayments among the tenders to remove: the one at the 1-based position `number`, or all.
@@ -54,6 +58,19 @@ pub(crate) fn refund_event(
         by,
         at: ctx.now,
     }))
+}
+
+/// Builds the refund to use when a terminal declines to reverse the prepayment at position `number`, usually
+/// because the charge has been settled since.
+pub(crate) fn fallback_refund(
+    register: &Register,
+    number: Option<u32>,
+    terminal: &str,
+) -> Option<CardOperation> {
+    match affected(register, Some(number?)).next()? {
+        Tender::Card { amount, card } => Some(full_refund(None, number, *amount, card, terminal)),
+        _ => None,
+    }
 }
 
 /// Tracks which tenders are prepayments. Call it before the event is applied to the rest of the register.

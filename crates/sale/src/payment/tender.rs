@@ -18,11 +18,11 @@ use promotions::CompiledBook;
 use crate::context::Decision;
 use crate::input::{min_amount, parse_amount};
 use crate::office::drawer;
-use crate::payment::ebt;
+use crate::payment::{ebt, funding};
 use crate::pricing::price::price_cart_at;
 use crate::pricing::{reprice, terms};
 use crate::returns::refunds::RefundPlan;
-use crate::returns::{receipted, unreceipted};
+use crate::returns::{lookup, portions, receipted, unreceipted};
 use crate::session::employees::Operator;
 use crate::{Context, price_cart, register};
 
@@ -59,9 +59,9 @@ impl<'a> PaymentState<'a> {
         if cart.tenders.len() >= TENDERS_MAX {
             return Err(Refusal::bad_amount(Reason::TooManyTenders(TENDERS_MAX)));
         }
-        ctx.request_return_data(register, cart);
-        receipted::check_still_returnable(cart, ctx)?;
-        receipted::check_reserved(register, cart, ctx)?;
+        ctx.request_return_data(cart);
+        let valued = portions::revalue(cart, ctx)?;
+        receipted::check_serials(cart, ctx)?;
         unreceipted::recheck_daily_limit(cart, ctx)?;
         let settings = ctx.reference.settings();
         crate::cart::bans::check_cart(cart, ctx)?;
@@ -69,20 +69,21 @@ impl<'a> PaymentState<'a> {
             CartPhase::Paying { .. } => (Cow::Borrowed(cart), ctx.book, Vec::new()),
             CartPhase::Selling => {
                 crate::pricing::printed_coupons::check_still_earned(cart, ctx)?;
-                if ebt::exchanges_ebt_items(cart, ctx) {
-                    return Err(Refusal::EbtExchange);
-                }
                 let quoted = reprice::prepare_for_payment(cart, ctx);
                 (quoted.cart, quoted.book, quoted.events)
             }
         };
+        if let Some(valued) = valued.filter(|_| cart.phase == CartPhase::Selling) {
+            register::evolve_cart(cart.to_mut(), &valued);
+            events.push(Event::Cart(valued));
+        }
         terms::check_price_for_tender(&cart, book, tender, settings.currency, ctx)?;
         let (at, due, totals) = match cart.phase {
             CartPhase::Paying { at, due } => (at, due, None),
             CartPhase::Selling => {
                 let at = (ctx.now, cart.promotion_time(ctx.now));
                 let totals = price_cart_at(&cart, book, at, settings.currency);
-                super::unverified::check_bottles_buy_no_gift_cards(&cart, totals.total)?;
+                funding::check_exchange(&cart, &totals, ctx.reference)?;
                 let as_of = reprice::pinned_promotion_time(&cart, book, ctx);
                 if as_of.is_some() {
                     cart.to_mut().terms.as_of = as_of;
@@ -248,23 +249,7 @@ impl<'a> PaymentState<'a> {
 
     /// Returns the amount owed to the customer and the tenders to refund it to.
     pub fn refund_plan(&self, ctx: &Context<'_>) -> RefundPlan {
-        RefundPlan::for_cart(&self.cart, &self.cart.tenders, -self.due, ctx)
-    }
-
-    /// Refuses a refund that exceeds the limits for returns without a receipt. `amount` is positive.
-    pub fn check_unreceipted_limits(
-        &self,
-        method: RefundMethod,
-        amount: Money,
-    ) -> Result<(), Refusal> {
-        let limits = &self.settings.unreceipted_returns;
-        unreceipted::check_refund_tender(
-            &self.cart,
-            method.tender_kind(),
-            amount,
-            -self.due,
-            limits,
-        )
+        RefundPlan::for_cart(&self.cart, &self.compute_totals(), ctx)
     }
 
     /// Applies these tenders and completes the sale if it is fully paid.
@@ -302,7 +287,9 @@ impl<'a> PaymentState<'a> {
             paid >= self.due
         };
         if settled {
-            let receipt = self.build_receipt(register, operator, all, paid - self.due, ctx);
+            let mut receipt = self.build_receipt(register, operator, all, paid - self.due, ctx);
+            lookup::renumber_store_credit(&mut receipt.tenders, &receipt.id, &self.cart, ctx);
+            receipt.detail.funding = funding::for_receipt(&receipt, ctx.reference);
             self.events.push(Event::Sale(SaleEvent::Completed {
                 cart: self.cart.id,
                 receipt: Box::new(receipt),
@@ -326,13 +313,7 @@ impl<'a> PaymentState<'a> {
         let coupons_printed =
             crate::pricing::printed_coupons::issue(&id, (cart, &totals), (self.book, at), ctx);
         let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);
-        let refunds = if self.due.is_negative() && !ctx.in_training {
-            RefundPlan::for_cart(cart, &tenders, -self.due, ctx).into_refunds()
-        } else {
-            Vec::new()
-        };
-        let secret = (!register.is_training)
-            .then(|| crate::returns::lookup::secret(&format!("receipt {id}"), ctx));
+        let secret = (!register.is_training).then(|| lookup::secret(&format!("receipt {id}"), ctx));
         Receipt {
             id,
             cart: cart.id,
@@ -340,7 +321,7 @@ impl<'a> PaymentState<'a> {
             store_name: self.settings.store_name.clone(),
             cashier: operator.cashier.employee.clone(),
             cashier_name: operator.cashier.name.clone(),
-            customer: cart.customer.as_ref().map(|(id, _, _)| id.clone()),
+            customer: cart.customer.as_ref().map(|(id, _)| id.clone()),
             day: cart.day,
             opened_at: cart.opened_at,
             priced_at: self.at,
@@ -360,10 +341,10 @@ impl<'a> PaymentState<'a> {
                 notes: cart.notes.clone(),
                 terms: cart.terms.clone(),
                 coupons_used,
-                points_lost: crate::payment::points::deducted_for_other_stores(cart, ctx),
+                points_lost: crate::payment::points::deducted(cart, ctx),
                 coupons_printed,
                 tracked: crate::returns::history::tracked(cart, self.book, at),
-                refunds,
+                funding: None,
                 refund_override: cart.refund_override.as_deref().cloned(),
                 voids: cart.voids.clone(),
                 voided_by: None,
@@ -452,10 +433,7 @@ pub(crate) fn tender_cash(
     let left = paying.remaining_due();
     let to_pay = round_to_cash(left, &paying.settings);
     let amount = match amount {
-        None if left.is_negative() => round_to_cash(
-            -paying.refund_plan(ctx).default_amount(RefundMethod::Cash),
-            &paying.settings,
-        ),
+        None if left.is_negative() => -default_cash_refund(&paying, ctx),
         None => to_pay,
         Some(text) => {
             let given = parse_amount(text, left)?;
@@ -464,7 +442,6 @@ pub(crate) fn tender_cash(
     };
     check_cash(amount, left, to_pay)?;
     if left.is_negative() {
-        paying.check_unreceipted_limits(RefundMethod::Cash, -amount)?;
         // If the cash refund was rounded up, check only the unrounded amount against what may be refunded.
         let owed = if amount <= to_pay { left } else { amount };
         paying
@@ -484,6 +461,17 @@ pub(crate) fn tender_cash(
         tenders.push(Tender::Rounding { amount });
     }
     paying.apply_tenders(register, operator, tenders, ctx)
+}
+
+/// Returns the cash to refund if the cashier enters no amount. If other tenders follow, the amount is rounded
+/// down, because they refund the rest exactly.
+fn default_cash_refund(paying: &PaymentState<'_>, ctx: &Context<'_>) -> Money {
+    let amount = paying.refund_plan(ctx).default_amount(RefundMethod::Cash);
+    if amount == -paying.remaining_due() {
+        return -round_to_cash(-amount, &paying.settings);
+    }
+    let step = paying.settings.cash_rounding_minor.max(1);
+    amount.mul_ratio(1, step, Rounding::Down).times(step)
 }
 
 fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> {

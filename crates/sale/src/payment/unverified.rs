@@ -2,7 +2,8 @@
 //!
 //! A cashier can make up either one. Amounts above the store's limit per sale therefore need approval, and
 //! neither may pay for a gift card, which is as good as cash. A custom tender can be made up too, but it may be
-//! a real payment such as a bank transfer, so it pays for a gift card only with approval.
+//! a real payment such as a bank transfer, so it pays for a gift card only with approval. The `funding`
+//! module applies the same rule to the value of returned items.
 
 use catalog::Permission;
 use model::{Cart, Line, Refusal, Tender};
@@ -35,15 +36,6 @@ pub(crate) fn check_bottle_limit(
     let lines = cart.into_iter().flat_map(Cart::live_lines).chain(added);
     if bottle_returns_minor(lines) > ctx.reference.settings().bottle_return_limit().minor() {
         operator.require(Permission::ExceedLimit, ctx)?;
-    }
-    Ok(())
-}
-
-/// Refuses a sale whose bottle returns would pay for part of a gift card. `due` is the sale's total.
-pub(crate) fn check_bottles_buy_no_gift_cards(cart: &Cart, due: Money) -> Result<(), Refusal> {
-    let gift_cards = gift_cards_minor(cart);
-    if gift_cards > due.minor().max(0) && bottle_returns_minor(cart.live_lines()) > 0 {
-        return Err(Refusal::NotForGiftCards);
     }
     Ok(())
 }
@@ -87,29 +79,9 @@ pub(crate) fn check_custom_tender(
 /// Returns whether the sale's vouchers and custom tenders, including `added`, exceed its other items' cost.
 fn pays_for_gift_card(cart: &Cart, added: &Tender, left: Money) -> bool {
     let tenders = cart.tenders.iter().chain([added]);
-    let unverified =
-        tenders.filter(|tender| matches!(tender, Tender::Voucher { .. } | Tender::Custom { .. }));
+    let unverified = tenders.filter(|tender| !tender.properties().is_verifiable);
     let unverified = sum(unverified.map(|tender| tender.amount().minor()));
     let due = cart.amount_paid().map_or(left, |paid| paid + left);
     let gift_cards = gift_cards_minor(cart);
     gift_cards > 0 && unverified > due.minor().saturating_sub(gift_cards)
-}
-
-/// Refuses to load the refund for bottle returns onto a gift card. `owed` is the refund that is still due.
-pub(crate) fn check_gift_card_refund(
-    cart: &Cart,
-    amount: Money,
-    owed: Money,
-) -> Result<(), Refusal> {
-    let refunded = |which: fn(&Tender) -> bool| {
-        let tenders = cart.tenders.iter().filter(|tender| which(tender));
-        sum(tenders.map(|tender| tender.amount().minor().saturating_neg()))
-    };
-    let total = owed.minor().saturating_add(refunded(|_| true));
-    let loaded = refunded(|tender| matches!(tender, Tender::GiftCard { .. }));
-    let allowed = total.saturating_sub(bottle_returns_minor(cart.live_lines()));
-    if loaded.saturating_add(amount.minor()) > allowed {
-        return Err(Refusal::NotForGiftCards);
-    }
-    Ok(())
 }

@@ -105,7 +105,7 @@ pub(crate) fn limits_update(
         return None;
     }
     let ids: Vec<&str> = limited.iter().map(|(id, _)| id.0.as_str()).collect();
-    let customer = cart.customer.as_ref().map(|(id, _, _)| id);
+    let customer = cart.customer.as_ref().map(|(id, _)| id);
     let found = ctx.queries.promotion_uses(&ids, &cart.day, customer);
     let mut remaining_uses = cart.terms.remaining_uses.clone();
     let mut redemptions = BTreeMap::new();
@@ -173,14 +173,18 @@ fn fit_to_reservations(
     if ctx.reservations.is_uncontended() || limited.is_empty() || failpoints::is("limit-ignored") {
         return Vec::new();
     }
+    let limited = Vec::from_iter(limited.iter().map(|(id, limits)| {
+        let cards = completed_cards((cart, &basket, shopper), book, (id, limits), ctx);
+        (*id, *limits, limits.customer.into_iter().chain(cards).min())
+    }));
     // Lowering one promotion's limit can make another apply more often. The loop terminates because each
     // round lowers a limit.
     loop {
         basket.reservations = by_id(left).collect();
         let pricing = evaluate(book, &basket, shopper, cart.promotion_time(ctx.now).into());
         let (mut cover, mut all, mut is_covered) = (Allocation::default(), Vec::new(), true);
-        for (id, limits) in limited {
-            for demand in limit_demands(cart, &pricing, id, limits) {
+        for (id, limits, per_customer) in &limited {
+            for demand in limit_demands(cart, &pricing, id, limits, *per_customer) {
                 if let Err((missing, _)) = cover.meet_demand(&demand, &cart.reservations, ctx) {
                     let max = u32::try_from(demand.reservation.units - missing).unwrap_or(0);
                     let limit = left.entry(id.0.clone()).or_insert(u32::MAX);
@@ -196,12 +200,33 @@ fn fit_to_reservations(
     }
 }
 
-/// Returns how much a sale uses of each limit on a promotion.
+/// Returns how many cards the customer has ever filled, including with this sale's stamps, if the promotion
+/// is a stamp card. Each card is worth one redemption, so this is the customer's limit.
+fn completed_cards(
+    (cart, basket, shopper): (&Cart, &Basket, &Shopper),
+    book: &CompiledBook,
+    (id, limits): (&PromotionId, &PromotionLimits),
+    ctx: &Context<'_>,
+) -> Option<u32> {
+    let per_card = i64::from(limits.stamp_card?);
+    let at = cart.promotion_time(ctx.now).into();
+    let tracked = promotions::tracked_promotions(book, basket, shopper, at);
+    let earning = tracked.stamps.get(&id.0)?;
+    let lines = cart.live_lines();
+    let lines = lines.filter(|line| earning.contains(&line.number));
+    let stamps = lines.map(|line| line.quantity.pieces().unwrap_or(1));
+    let before = shopper.stamps.get(&id.0).copied().unwrap_or(0);
+    let cards = stamps.fold(before, i64::saturating_add).max(0);
+    Some(u32::try_from(cards.checked_div(per_card)?).unwrap_or(u32::MAX))
+}
+
+/// Returns how much a sale uses of each limit on a promotion. `per_customer` is the customer's total limit.
 fn limit_demands(
     cart: &Cart,
     pricing: &Pricing,
     id: &PromotionId,
     limits: &PromotionLimits,
+    per_customer: Option<u32>,
 ) -> Vec<Demand> {
     let times = i64::from(pricing.redemption_counts().get(id).copied().unwrap_or(0));
     let given = pricing.applied.iter().find(|given| given.promotion == *id);
@@ -210,7 +235,7 @@ fn limit_demands(
     let scopes = [
         (limits.store, None, None),
         (limits.day, day, None),
-        (customer.and(limits.customer), None, customer),
+        (customer.and(per_customer), None, customer),
         (customer.and(limits.customer_day), day, customer),
     ];
     let used = scopes

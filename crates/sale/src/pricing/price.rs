@@ -16,7 +16,7 @@ use promotions::{
     PricedUnits, Pricing, PromotionId, PromotionLimits, PromotionVerdict, Shopper, evaluate,
 };
 
-use crate::pricing::tax;
+use crate::pricing::{kept_prices, kit_taxes};
 
 /// Whether promotions can apply to a line.
 fn is_promotable(line: &Line) -> bool {
@@ -62,7 +62,7 @@ pub fn build_shopper(cart: &Cart) -> Shopper {
 
 /// Like [`build_shopper`], but uses the given customer snapshot instead of the cart's.
 pub(crate) fn shopper_with(cart: &Cart, customer_snapshot: &CustomerSnapshot) -> Shopper {
-    let Some((id, _, tier)) = &cart.customer else {
+    let Some((id, tier)) = &cart.customer else {
         return Shopper::default();
     };
     let given = customer_snapshot.history.redemptions.iter();
@@ -73,7 +73,8 @@ pub(crate) fn shopper_with(cart: &Cart, customer_snapshot: &CustomerSnapshot) ->
         employee: customer_snapshot.employee,
         contracts: customer_snapshot.contracts.clone(),
         purchases: Some(customer_snapshot.history.receipts),
-        birthday: customer_snapshot.birthday,
+        birthday: None,
+        birthday_within_days: customer_snapshot.birthday_within_days,
         spent_minor: customer_snapshot.history.spent_minor,
         bought: customer_snapshot.bought.clone(),
         stamps: customer_snapshot.history.stamps.clone(),
@@ -163,9 +164,11 @@ pub(crate) fn price_cart_at(
             (*line, total)
         })
         .collect();
-    tax::assess_tax(cart, &mut sold, at);
+    let kept = kept_prices::apply(cart, sold.iter_mut().map(|(_, total)| total));
+    totals.promotions.extend(kept);
+    kit_taxes::assess_tax(cart, &mut sold, at);
     let mut sold = sold.into_iter().map(|(_, total)| total);
-    let mut taxes: BTreeMap<TaxKey<'_>, TaxTotal> = BTreeMap::new();
+    let mut taxes: BTreeMap<TaxKey, TaxTotal> = BTreeMap::new();
     for line in &live {
         let total = match &line.detail.returned {
             Some(of) => {
@@ -268,7 +271,7 @@ fn basket_line(line: &Line) -> BasketLine {
             line.item.clone(),
             line.department.clone(),
             line.quantity,
-            line.unit_price,
+            line.exact_price(),
         )
     }
 }
@@ -288,6 +291,7 @@ fn points_total(points: promotions::Points) -> PointsTotal {
         promotion: points.promotion.0,
         name: points.name,
         points: points.points,
+        lines: points.lines,
     }
 }
 
@@ -320,25 +324,50 @@ fn units_that_differ(units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
 }
 
 /// The tax category, its rate, whether the tax is included in prices, and whether the customer is exempt.
-type TaxKey<'a> = (&'a TaxId, Rate, bool, bool);
+pub(super) type TaxKey = (TaxId, Rate, bool, bool);
 
-fn add_tax<'a>(taxes: &mut BTreeMap<TaxKey<'a>, TaxTotal>, line: &'a Line, total: &LineTotal) {
-    let zero = Money::zero(total.extended.currency());
-    let exempt = total.tax_detail.exempt;
-    let key = (&line.tax.id, line.tax.rate, line.tax.included, exempt);
-    let tax = taxes.entry(key).or_insert_with(|| TaxTotal {
-        tax: line.tax.id.clone(),
-        name: line.tax.name.clone(),
-        rate: line.tax.rate,
-        included: line.tax.included,
-        taxable: zero,
-        amount: zero,
-        exempt,
-        parts: Vec::new(),
-    });
-    tax.taxable += total.taxable_amount();
-    tax.amount += total.tax;
-    for part in &total.tax_detail.parts {
+pub(super) fn add_tax(taxes: &mut BTreeMap<TaxKey, TaxTotal>, line: &Line, total: &LineTotal) {
+    let detail = &total.tax_detail;
+    if !detail.split.is_empty() {
+        for tax in &detail.split {
+            let key = (tax.tax.clone(), tax.rate, tax.included, tax.exempt);
+            add_to_tax(taxes, key, &tax.name, (tax.taxable, tax.amount), &tax.parts);
+        }
+        return;
+    }
+    let key = (
+        line.tax.id.clone(),
+        line.tax.rate,
+        line.tax.included,
+        detail.exempt,
+    );
+    let amounts = (total.taxable_amount(), total.tax);
+    add_to_tax(taxes, key, &line.tax.name, amounts, &detail.parts);
+}
+
+fn add_to_tax(
+    taxes: &mut BTreeMap<TaxKey, TaxTotal>,
+    key: TaxKey,
+    name: &str,
+    (taxable, amount): (Money, Money),
+    parts: &[TaxPartTotal],
+) {
+    let zero = Money::zero(amount.currency());
+    let tax = taxes
+        .entry(key)
+        .or_insert_with_key(|(id, rate, included, exempt)| TaxTotal {
+            tax: id.clone(),
+            name: name.to_owned(),
+            rate: *rate,
+            included: *included,
+            taxable: zero,
+            amount: zero,
+            exempt: *exempt,
+            parts: Vec::new(),
+        });
+    tax.taxable += taxable;
+    tax.amount += amount;
+    for part in parts {
         let same = |sum: &&mut TaxPartTotal| sum.name == part.name && sum.rate == part.rate;
         match tax.parts.iter_mut().find(same) {
             Some(sum) => {
@@ -375,7 +404,10 @@ fn manual_discount(discount: &CartDiscount) -> ManualDiscount {
     ManualDiscount {
         line: discount.line,
         off: match discount.value {
-            DiscountValue::Percent(rate) => ManualDiscountValue::Percent(rate),
+            DiscountValue::Percent(rate) => match discount.approved {
+                Some(max) => ManualDiscountValue::PercentUpTo(rate, max),
+                None => ManualDiscountValue::Percent(rate),
+            },
             DiscountValue::Amount(amount) => ManualDiscountValue::Amount(amount),
         },
         role: discount.role,

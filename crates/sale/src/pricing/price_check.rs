@@ -32,7 +32,7 @@ pub fn price_check(
         check_sellable(found, ctx)?;
         age_min = age_min.max(found.item.age_min);
     }
-    for part in kits::fixed_parts(&found.item, ctx) {
+    for part in kits::nested_parts([&found].into_iter().chain(&linked), ctx)? {
         check_sellable(&part, ctx)?;
         age_min = age_min.max(part.item.age_min);
     }
@@ -63,6 +63,7 @@ pub fn price_check(
         book: cart.book,
         age_min,
         stock_milli: ctx.queries.stock_milli(&item),
+        other_stores: Vec::new(),
         hints: promotion_hints(&cart, ctx.book, ctx.now, &totals),
         item,
         lines: cart.lines,

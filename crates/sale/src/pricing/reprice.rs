@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use catalog::Reference;
 use model::{Cart, CartEvent, Event, Line, LocalTime, Refusal, Register};
-use money::{Currency, Money};
+use money::{Currency, Money, UnitPrice};
 use promotions::{CompiledBook, changes_between};
 
 use crate::cart::open::editable_cart;
@@ -120,7 +120,7 @@ pub fn repriced_total(
 struct RepricedCart<'a> {
     cart: Cart,
     book: &'a CompiledBook,
-    prices: BTreeMap<u32, Money>,
+    prices: BTreeMap<u32, UnitPrice>,
     due: Money,
 }
 
@@ -133,6 +133,7 @@ impl RepricedCart<'_> {
             before,
             due: self.due,
             as_of: self.cart.terms.as_of,
+            kept: None,
         })
     }
 }
@@ -147,12 +148,7 @@ fn repriced<'a>(
     if newest <= cart.book && !promotions_changed(cart, book, now, currency) {
         return None;
     }
-    let lines = cart.live_lines();
-    let prices = lines.filter_map(|line| Some((line.number, newer_price(line, cart, reference)?)));
-    let prices: BTreeMap<u32, Money> = prices.collect();
-    let mut newer = cart.clone();
-    newer.reprice(newest, &prices);
-    newer.terms.as_of = Some(now);
+    let (newer, prices) = with_latest_prices(cart, reference, now);
     let due = price_cart(&newer, book, now, currency).total;
     Some(RepricedCart {
         cart: newer,
@@ -162,8 +158,23 @@ fn repriced<'a>(
     })
 }
 
+/// Returns the cart with the latest price book and the promotions of `now`, and the unit prices that changed.
+pub(crate) fn with_latest_prices(
+    cart: &Cart,
+    reference: &dyn Reference,
+    now: LocalTime,
+) -> (Cart, BTreeMap<u32, UnitPrice>) {
+    let lines = cart.live_lines();
+    let prices = lines.filter_map(|line| Some((line.number, newer_price(line, cart, reference)?)));
+    let prices: BTreeMap<u32, UnitPrice> = prices.collect();
+    let mut newer = cart.clone();
+    newer.reprice(reference.version(), &prices);
+    newer.terms.as_of = Some(now);
+    (newer, prices)
+}
+
 /// Returns the item's new price, if the line uses the item's regular price and that price has changed.
-fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<Money> {
+fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<UnitPrice> {
     let detail = &line.detail;
     if line.price_override.is_some() || detail.returned.is_some() || line.is_non_merchandise() {
         return None;
@@ -171,8 +182,8 @@ fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<Mo
     let item = reference.item(&line.item)?;
     let has_regular_price = !item.selling.open_price
         && line.quantity.unit() == item.sold_by
-        && line.unit_price == reference.price_at(&item, cart.book);
-    let changed = has_regular_price && item.price != line.unit_price;
+        && line.exact_price() == reference.price_at(&item, cart.book);
+    let changed = has_regular_price && item.exact_price() != line.exact_price();
     let bounded = check_line_cost(line.quantity, item.price, line.deposit).is_ok();
-    (changed && bounded).then_some(item.price)
+    (changed && bounded).then_some(item.exact_price())
 }

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use catalog::{TaxHoliday, TaxPart, TaxRounding, TaxThreshold};
-use model::{Cart, Line, LineTotal, LocalTime, TaxPartTotal};
+use model::{Cart, Line, LineTotal, LocalTime, TaxPartTotal, TaxRules};
 use money::{Money, Rate, Rounding, apportion};
 
 /// The tax that one authority levies on one line.
@@ -18,7 +18,12 @@ struct TaxShare<'a> {
     /// `(true, authority)` if the category has several authorities, and `(false, category id)` otherwise.
     authority: (bool, &'a str),
     rate: Rate,
-    /// The tax is `taxable × rate / denominator`. The rate and the denominator are in millionths.
+    /// Whether the tax is also levied on the line's earlier taxes.
+    compound: bool,
+    /// The pass in which the tax is computed. An added compound tax needs the rounded taxes before it.
+    pass: usize,
+    /// The tax is `taxable × numerator / denominator`.
+    numerator: i64,
     denominator: i64,
     taxable: Money,
     amount: Money,
@@ -47,10 +52,7 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
             add_shares(&mut shares, (index, line), total, &day);
         }
     }
-    match rules.rounding {
-        TaxRounding::Line => shares.iter_mut().for_each(TaxShare::round),
-        TaxRounding::Invoice => round_together(&mut shares),
-    }
+    compute_amounts(&mut shares, rules);
     for share in shares {
         let (_, total) = &mut lines[share.index];
         let amount = if total.tax_detail.exempt {
@@ -77,10 +79,13 @@ fn add_shares<'a>(
     day: &str,
 ) {
     let zero = Money::zero(total.extended.currency());
-    let share = |authority, rate, taxable| TaxShare {
+    let share = |authority, rate: Rate, taxable| TaxShare {
         index,
         authority,
         rate,
+        compound: false,
+        pass: 0,
+        numerator: rate.millionths(),
         denominator: Rate::SCALE,
         taxable,
         amount: zero,
@@ -94,15 +99,59 @@ fn add_shares<'a>(
         )),
         parts => shares.extend(parts.iter().map(|part| {
             let taxable = taxable_for(part, line, total, day);
-            share((true, &part.name), part.rate, taxable)
+            TaxShare {
+                compound: part.compound && !taxable.is_zero(),
+                ..share((true, &part.name), part.rate, taxable)
+            }
         })),
     }
-    // Extract the tax from a tax-inclusive price using only the rates that apply to this line.
+    let own = &mut shares[first..];
     if line.tax.included {
-        let own = &mut shares[first..];
-        let taken = own.iter().filter(|share| !share.taxable.is_zero());
-        let rates: i64 = taken.map(|share| share.rate.millionths()).sum();
-        own.iter_mut().for_each(|share| share.denominator += rates);
+        extract_from_price(own);
+    } else {
+        for (place, share) in own.iter_mut().enumerate() {
+            share.pass = if share.compound { place } else { 0 };
+        }
+    }
+}
+
+/// Sets the ratios of one line's taxes to their parts of a tax-inclusive price, using only the rates that
+/// apply to the line.
+fn extract_from_price(shares: &mut [TaxShare<'_>]) {
+    /// The net price. This scale keeps the product of two rates exact.
+    const NET: i64 = Rate::SCALE * Rate::SCALE;
+    let mut gross = NET;
+    for share in shares.iter_mut() {
+        let base = if share.compound { gross } else { NET };
+        share.numerator = base / Rate::SCALE * share.rate.millionths();
+        if !share.taxable.is_zero() {
+            gross += share.numerator;
+        }
+    }
+    shares
+        .iter_mut()
+        .for_each(|share| share.denominator = gross);
+}
+
+fn compute_amounts(shares: &mut [TaxShare<'_>], rules: TaxRules) {
+    let last_pass = shares.iter().map(|share| share.pass).max().unwrap_or(0);
+    for pass in 0..=last_pass {
+        // A line's taxes are adjacent, and a compound tax's pass is its position among them.
+        for at in (0..shares.len()).filter(|_| pass > 0) {
+            if shares[at].pass == pass {
+                let earlier = shares[at - pass..at].iter();
+                shares[at].taxable = earlier.fold(shares[at].taxable, |sum, one| sum + one.amount);
+            }
+        }
+        let due = shares.iter_mut().filter(|share| share.pass == pass);
+        match rules.rounding {
+            TaxRounding::Line => {
+                due.for_each(|share| {
+                    share.amount = share.tax_on(share.taxable, rules.rounding_mode)
+                });
+            }
+            TaxRounding::Invoice => round_together(due.collect(), rules.rounding_mode),
+        }
     }
 }
 
@@ -135,26 +184,20 @@ fn taxable_for(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Mon
 }
 
 impl TaxShare<'_> {
-    fn round(&mut self) {
-        self.amount = self.tax_on(self.taxable);
-    }
-
-    fn tax_on(&self, taxable: Money) -> Money {
-        let rounding = match self.denominator {
-            Rate::SCALE => {
-                failpoints::instead("tax-rounded-down", Rounding::Down, Rounding::HalfUp)
-            }
-            _ => Rounding::HalfUp,
+    fn tax_on(&self, taxable: Money, mode: Rounding) -> Money {
+        let mode = match self.denominator {
+            Rate::SCALE => failpoints::instead("tax-rounded-down", Rounding::Down, mode),
+            _ => mode,
         };
-        taxable.mul_ratio(self.rate.millionths(), self.denominator, rounding)
+        taxable.mul_ratio(self.numerator, self.denominator, mode)
     }
 }
 
 /// Rounds once per authority and rate, then allocates the result to lines by the largest remainder method.
-fn round_together(shares: &mut [TaxShare<'_>]) {
+fn round_together(mut shares: Vec<&mut TaxShare<'_>>, mode: Rounding) {
     let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for (index, share) in shares.iter().enumerate() {
-        let key = (share.authority, share.rate, share.denominator);
+        let key = (share.authority, share.numerator, share.denominator);
         groups.entry(key).or_default().push(index);
     }
     for indices in groups.values() {
@@ -163,7 +206,7 @@ fn round_together(shares: &mut [TaxShare<'_>]) {
         };
         let taxable: Vec<Money> = indices.iter().map(|index| shares[*index].taxable).collect();
         let zero = Money::zero(first.taxable.currency());
-        let tax = first.tax_on(taxable.iter().fold(zero, |sum, one| sum + *one));
+        let tax = first.tax_on(taxable.iter().fold(zero, |sum, one| sum + *one), mode);
         let weights: Vec<i64> = taxable.iter().map(|one| one.minor()).collect();
         for (index, amount) in indices.iter().zip(apportion(tax, &weights)) {
             shares[*index].amount = amount;

@@ -116,7 +116,7 @@ pub(crate) fn add_coupon(
     }
     crate::pricing::printed_coupons::verify(&coupon, register.cart.as_ref(), ctx)?;
     if let Some(own) = coupon.single_use_id() {
-        ctx.request_coupon(&own)?;
+        crate::reservations::chain::request_single_use(&model::LimitedResource::Coupon(own), ctx)?;
     }
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::CouponAdded { cart, coupon })
@@ -166,13 +166,18 @@ pub(crate) fn apply_discount(
             reason: require_reason(args.reason)?,
             by: operator.id(),
             role,
+            approved: None,
         })
     };
     if cart.terms.discounts.len() >= DISCOUNTS_MAX {
         return Err(Refusal::bad_amount(Reason::TooManyDiscounts(DISCOUNTS_MAX)));
     }
-    let own = discount(operator.role())?;
+    let mut own = discount(operator.role())?;
     let Some(left) = exceeds_role_limit(cart, &own, currency, ctx) else {
+        // The approver saw this sale, not the items that are added after they leave.
+        if operator.approver.is_some() && matches!(own.value, DiscountValue::Percent(_)) {
+            own.approved = Some(discount_amount(cart, &own, currency, ctx));
+        }
         return Ok(vec![Event::Cart(CartEvent::DiscountApplied {
             cart: cart.id,
             discount: own,
@@ -186,6 +191,20 @@ pub(crate) fn apply_discount(
         }
     }
     Err(Refusal::DiscountTooLarge)
+}
+
+/// Returns the amount that one more discount takes off the sale.
+fn discount_amount(
+    cart: &Cart,
+    discount: &CartDiscount,
+    currency: Currency,
+    ctx: &Context<'_>,
+) -> Money {
+    let mut with = cart.clone();
+    with.terms.discounts.push(discount.clone());
+    let off = |cart| price_cart(cart, ctx.book, ctx.now, currency).discount;
+    let more = off(&with) - off(cart);
+    Money::from_minor(more.minor().max(0), currency)
 }
 
 fn parse_discount(args: &DiscountArgs<'_>, currency: Currency) -> Result<DiscountValue, Refusal> {

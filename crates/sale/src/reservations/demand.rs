@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::{ItemId, ResourceKind};
 use model::{
-    BusinessDay, Cart, CartPhase, Demand, LimitedResource, Line, PresentedCoupon, ReceiptCode,
+    Account, BusinessDay, Cart, CartPhase, Demand, LimitedResource, Line, Posting, PresentedCoupon,
     Reservation, Tender, unreceipted_refund,
 };
 
@@ -21,7 +21,17 @@ pub(crate) fn demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
     let tenders = cart
         .tenders
         .iter()
-        .filter_map(|tender| tender_demand(tender, ctx));
+        .flat_map(|tender| tender_demands(tender, ctx));
+    // Value that this sale adds to an account is not available until the sale is complete.
+    let loads = cart.live_lines().filter_map(Line::balance_posting);
+    let reversed_loads = loads
+        .flat_map(|load| posting_demands(&load, ctx))
+        .filter(|demand| demand.reservation.units > 0)
+        // The void's demand for the receipt already counts this money as being at risk.
+        .map(|demand| Demand {
+            worth_minor: 0,
+            ..demand
+        });
     let lines = cart
         .live_lines()
         .flat_map(|line| line_demands(line, &cart.day));
@@ -31,6 +41,7 @@ pub(crate) fn demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
         .map(|of| Demand::new(LimitedResource::Refund(of.receipt.clone()), 1, 0));
     for more in tenders
         .chain(lines)
+        .chain(reversed_loads)
         .chain(voided)
         .chain(coupon_demands(cart, ctx))
     {
@@ -84,48 +95,51 @@ pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> V
     all
 }
 
-fn tender_demand(tender: &Tender, ctx: &Context<'_>) -> Option<Demand> {
+/// Returns a demand for each limited account that `posting` debits. A credit is a negative demand.
+fn posting_demands(posting: &Posting, ctx: &Context<'_>) -> Vec<Demand> {
+    let is_limited = |account: &Account| match account {
+        Account::GiftCard(_) => !failpoints::is("tender-skips-reservation"),
+        Account::Receivable(_) => ctx.reference.settings().account_limit_minor.is_some(),
+        _ => true,
+    };
+    let debits = posting.debits().into_iter();
+    debits
+        .filter(|(account, _)| is_limited(account))
+        .filter_map(|(account, debit)| Some(Demand::new(account.limit()?, debit, debit)))
+        .collect()
+}
+
+fn tender_demands(tender: &Tender, ctx: &Context<'_>) -> Vec<Demand> {
     let minor = tender.amount().minor();
-    let (resource, units) = match tender {
-        Tender::GiftCard { .. } if failpoints::is("tender-skips-reservation") => return None,
-        Tender::GiftCard { number, .. } => (LimitedResource::GiftCard(number.clone()), minor),
-        Tender::StoreCredit { number, .. } => (LimitedResource::StoreCredit(number.clone()), minor),
-        Tender::Points {
-            customer, points, ..
-        } => (LimitedResource::Points(customer.clone()), *points),
+    let postings = tender.postings();
+    let demands = postings.iter().flat_map(|one| posting_demands(one, ctx));
+    let mut all = Vec::from_iter(demands.map(|demand| Demand {
+        worth_minor: minor,
+        ..demand
+    }));
+    // These resources have no account.
+    all.extend(match tender {
         Tender::Voucher { number, .. } => {
-            (LimitedResource::Voucher(number.clone()), minor.signum())
-        }
-        Tender::Account { customer, .. } => {
-            ctx.reference.settings().account_limit_minor?;
-            (LimitedResource::Account(customer.clone()), minor)
+            let voucher = LimitedResource::Voucher(number.clone());
+            Some(Demand::new(voucher, minor.signum(), minor))
         }
         Tender::Card { card, .. } if tender.is_charged_later() => {
-            (LimitedResource::OfflineCards, card.approval.amount.minor())
+            let exposure = card.approval.amount.minor();
+            Some(Demand::new(LimitedResource::OfflineCards, exposure, minor))
         }
-        // No wildcard arm, so that each new tender has to declare what it spends.
-        Tender::Cash { .. }
-        | Tender::Rounding { .. }
-        | Tender::ForeignCash { .. }
-        | Tender::Check { .. }
-        | Tender::Ebt { .. }
-        | Tender::StandaloneCard { .. }
-        | Tender::Custom { .. }
-        | Tender::Card { .. } => return None,
-    };
-    Some(Demand::new(resource, units, minor))
+        _ => None,
+    });
+    all
 }
 
 fn line_demands(line: &Line, day: &BusinessDay) -> Vec<Demand> {
     let is_sold = line.detail.returned.is_none();
     let mut all = Vec::from_iter(
-        line.serialized_item()
+        line.serialized_items()
+            .into_iter()
             .map(|serialized_item| Demand::new(serialized_item, if is_sold { 1 } else { -1 }, 0)),
     );
-    // For items sold by another store, head office makes the reservation. See the `returns::receipted`
-    // module.
     if let Some((receipt, ..)) = line.receipted_return()
-        && !ReceiptCode::is_from_other_store(receipt)
         && !failpoints::is("refund-skips-reservation")
     {
         all.push(Demand::new(
@@ -139,15 +153,6 @@ fn line_demands(line: &Line, day: &BusinessDay) -> Vec<Demand> {
             LimitedResource::Unreceipted { day: *day, person },
             minor,
             minor,
-        ));
-    }
-    if let Some(number) = &line.detail.gift_card
-        && !is_sold
-    {
-        all.push(Demand::new(
-            LimitedResource::GiftCard(number.clone()),
-            line.unit_price.minor(),
-            0,
         ));
     }
     all

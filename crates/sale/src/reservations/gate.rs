@@ -5,7 +5,7 @@
 //! are unaware of this: [`reserve_resources`] inspects the cart that results from their events. See
 //! `node/docs/concepts/reservations.md` for why nothing can be spent twice.
 
-use catalog::OfflineRule;
+use catalog::{OfflineRule, ResourceKind};
 use model::{
     CardEvent, CardOperation, Cart, CartEvent, CartPhase, Demand, DocumentKind, Event,
     LimitedResource, Refusal, Register, Reservation, Risk, SaleEvent, Share, Shortage,
@@ -13,8 +13,9 @@ use model::{
 use money::Money;
 
 use crate::context::{Decision, Reservations};
-use crate::office::drawer;
+use crate::office::day;
 use crate::register::{held_units, total_value};
+use crate::reservations::chain;
 use crate::reservations::demand::{demands, stock_demands};
 use crate::{Context, evolve};
 
@@ -48,7 +49,7 @@ impl<'a> Reservations<'a> {
 
     pub(crate) fn with_daily_risk(register: &Register, ctx: &Context<'a>) -> Reservations<'a> {
         let risked = register.risked.as_ref();
-        let today = risked.filter(|risked| risked.day == drawer::day(register, ctx));
+        let today = risked.filter(|risked| risked.day == day::today(register, ctx));
         Reservations {
             risked_minor: today.map_or(0, |risked| {
                 risked.minor.saturating_add(total_value(&risked.open))
@@ -104,13 +105,15 @@ impl Allocation {
         ctx: &Context<'_>,
     ) -> Result<(), (i64, Refusal)> {
         let Reservation { resource, units } = &demand.reservation;
-        let more = units - held_units(holds, resource);
-        if more <= 0 {
+        let held = held_units(holds, resource);
+        let more = units - held;
+        // Any hold on a receipt is exclusive.
+        if more <= 0 || (held > 0 && resource.kind() == ResourceKind::Refund) {
             return Ok(());
         }
-        if let LimitedResource::Coupon(coupon) = resource {
-            check_coupon_unused(resource, coupon, ctx).map_err(|refusal| (more, refusal))?;
-        }
+        let is_unconfirmed = check_coupon_unused(resource, ctx)
+            .and_then(|()| chain::check(demand, self.risk_left(ctx), ctx))
+            .map_err(|refusal| (more, refusal))?;
         if let Some(refusal) = stock_conflict(&demand.reservation, more, ctx) {
             ctx.reservations.risked_by.ok_or((more, refusal))?;
             self.risked.push(Demand::new(resource.clone(), more, 0));
@@ -127,12 +130,13 @@ impl Allocation {
             Demand::new(resource.clone(), count, worth)
         };
         if missing <= 0 {
-            let risked = if ctx.reservations.is_risk_accepted {
-                self.risk_granted(part(more), ctx)
-            } else {
-                self.risk_unconfirmed_coupon(demand, ctx)
-            };
-            return risked.map_err(|refusal| (more, refusal));
+            if ctx.reservations.is_risk_accepted {
+                let risked = self.risk_granted(part(more), ctx);
+                return risked.map_err(|refusal| (more, refusal));
+            }
+            // This store has granted the resource, but another store may be spending it too.
+            self.risked.extend(is_unconfirmed.then(|| demand.clone()));
+            return Ok(());
         }
         let rest = part(missing);
         self.check_risk(&rest, ctx)
@@ -168,27 +172,6 @@ impl Allocation {
         }
         self.risked
             .extend((demand.worth_minor > 0).then_some(demand));
-        Ok(())
-    }
-
-    /// Counts a coupon toward the lane's risk if head office has not confirmed it. Even if this store has
-    /// granted the coupon, another store may have redeemed it.
-    fn risk_unconfirmed_coupon(
-        &mut self,
-        demand: &Demand,
-        ctx: &Context<'_>,
-    ) -> Result<(), Refusal> {
-        let resource = &demand.reservation.resource;
-        if let LimitedResource::Coupon(coupon) = resource
-            && ctx.queries.is_unconfirmed(resource)
-        {
-            if demand.worth_minor > self.risk_left(ctx) {
-                return Err(Refusal::CouponUnconfirmed {
-                    coupon: coupon.clone(),
-                });
-            }
-            self.risked.push(demand.clone());
-        }
         Ok(())
     }
 
@@ -267,7 +250,7 @@ impl Allocation {
         let risk = (!self.risked.is_empty()).then(|| {
             Box::new(Risk {
                 taken: self.risked,
-                day: drawer::day(register, ctx),
+                day: day::today(register, ctx),
                 by: ctx.reservations.risked_by.cloned(),
                 seen: ctx.queries.journal_ends(),
             })
@@ -281,23 +264,14 @@ impl Allocation {
     }
 }
 
-fn check_coupon_unused(
-    resource: &LimitedResource,
-    code: &str,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
-    let coupon = code.to_owned();
-    if let Some(receipt) = ctx.queries.coupon_redeemed_on(code) {
+fn check_coupon_unused(resource: &LimitedResource, ctx: &Context<'_>) -> Result<(), Refusal> {
+    if let LimitedResource::Coupon(coupon) = resource
+        && let Some(receipt) = ctx.queries.coupon_redeemed_on(coupon)
+    {
+        let coupon = coupon.clone();
         return Err(Refusal::CouponUsed { coupon, receipt });
     }
-    ctx.request_coupon(code)?;
-    if ctx.reference.settings().offline.coupons_need_head_office
-        && ctx.queries.is_unconfirmed(resource)
-    {
-        Err(Refusal::CouponUnconfirmed { coupon })
-    } else {
-        Ok(())
-    }
+    Ok(())
 }
 
 /// Returns a refusal if the ledger shows an item as unavailable. The item is physically at the register, so a

@@ -9,8 +9,8 @@
 
 use catalog::{Item, ItemId, Permission, SellingOptions};
 use model::{
-    CART_LINES_MAX, CartEvent, Event, Line, Refusal, Register, ReturnBasis, ReturnOrigin, Returner,
-    UnreceiptedReturn,
+    CART_LINES_MAX, CartEvent, Event, Fund, FundOrigin, Line, Refusal, Register, ReturnBasis,
+    ReturnFunding, ReturnOrigin, Returner, UnreceiptedReturn,
 };
 use money::Money;
 use promotions::CompiledBook;
@@ -62,7 +62,7 @@ pub(crate) fn refund_deposit(
             ctx,
         )?;
         if !is_deposit {
-            line.unit_price = Money::zero(line.unit_price.currency());
+            line.set_price(Money::zero(line.unit_price.currency()).into());
         }
         Ok(deposit_refund_line(register, operator, line, ctx))
     });
@@ -99,12 +99,16 @@ fn deposit_refund_line(
     let cart = scratch_cart(register, vec![line.clone()], ctx);
     let costs = price_cart(&cart, &CompiledBook::empty(), ctx.now, currency);
     let whole = line.quantity.milli();
+    let refund = Fund::new(FundOrigin::BottleReturn, costs.lines[0].value_minor(&line));
     line.detail.returned = Some(Box::new(ReturnOrigin {
         basis: ReturnBasis::Unreceipted(UnreceiptedReturn {
             from: Returner::BottleReturn,
             by: operator.id(),
         }),
-        before_milli: 0,
+        funding: ReturnFunding {
+            funds: vec![refund],
+            ..ReturnFunding::default()
+        },
         cost: uniform_refund(&costs.lines[0], line.number, (0, whole), whole),
         reason: REASON.to_owned(),
         restock: false,

@@ -6,7 +6,7 @@
 
 use model::{
     CardPayment, CardTenderRef, Cart, Cashier, DuplicateReceipt, Event, OverrideReason, PostVoid,
-    Receipt, Refusal, Register, SaleEvent, Tender, parse_voucher_key,
+    Receipt, Refusal, Register, SaleEvent, Tender, TenderLocation, parse_voucher_key,
 };
 use money::Money;
 
@@ -105,10 +105,9 @@ fn ledger_only_reversals(
     };
     for (number, tender) in (1..).zip(&receipt.tenders) {
         match tender {
-            Tender::GiftCard { .. }
-            | Tender::StoreCredit { .. }
-            | Tender::Points { .. }
-            | Tender::Account { .. } => others.tenders.push(tender.clone()),
+            _ if tender.properties().location == TenderLocation::Ledger => {
+                others.tenders.push(tender.clone());
+            }
             _ if !posted_twice.contains(&number) => {}
             Tender::Card { amount, card } => {
                 let refund_of = Some(CardTenderRef {

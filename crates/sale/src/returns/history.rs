@@ -134,7 +134,7 @@ pub(crate) fn refreshed_snapshot(
     book: &CompiledBook,
     ctx: &Context<'_>,
 ) -> Option<Box<CustomerSnapshot>> {
-    let (customer, _, _) = cart
+    let (customer, _) = cart
         .customer
         .as_ref()
         .filter(|_| book.depends_on_history())?;

@@ -12,15 +12,38 @@ use crate::Context;
 
 /// Returns the number of the store credit issued by a receipt.
 pub(crate) fn store_credit_number(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -> BearerCode {
+    let label = format!("{STORE_CREDIT_PREFIX}{receipt_id}");
     // A receipt issues only one store credit number, even if the lane restarts between two refunds.
     let issued = cart.tenders.iter().find_map(|tender| match tender {
-        Tender::StoreCredit { number, amount } if amount.is_negative() => Some(number.clone()),
+        Tender::StoreCredit { number, amount }
+            if amount.is_negative() && number.store_credit_label() == label =>
+        {
+            Some(number.clone())
+        }
         _ => None,
     });
     issued.unwrap_or_else(|| {
         let secret = secret(&format!("credit note {receipt_id} {}", cart.id.number), ctx);
-        format!("{STORE_CREDIT_PREFIX}{receipt_id}-{secret}").into()
+        format!("{label}-{secret}").into()
     })
+}
+
+/// Names the store credit that the cart has refunded so far after the receipt that it finally gets. While the
+/// sale was suspended, another receipt may have taken the number that it expected. `tenders` starts with the
+/// cart's own tenders.
+pub(crate) fn renumber_store_credit(
+    tenders: &mut [Tender],
+    receipt_id: &str,
+    cart: &Cart,
+    ctx: &Context<'_>,
+) {
+    for tender in tenders.iter_mut().take(cart.tenders.len()) {
+        if let Tender::StoreCredit { number, amount } = tender
+            && amount.is_negative()
+        {
+            *number = store_credit_number(receipt_id, cart, ctx);
+        }
+    }
 }
 
 /// Derives a secret from `subject` that cannot be predicted outside this process.

@@ -1,22 +1,18 @@
 //! Returns with a receipt: the returnable quantities and the exact refund amounts.
 //!
-//! A line's amounts are divided among its units by a rule that does not depend on how many are returned at
-//! once. For the first `n` of `N` units, the price, deposit and tax are each `n/N` of the line's amount,
-//! rounded down. The price after promotions is also `n/N` of the line's amount, but rounded up. Partial
-//! returns in any order therefore add up to exactly what was paid for the line. Units with different prices
-//! are returned in the order set by [`catalog::PartialReturns`], each at its own price. These prices are
-//! stored on the receipt, so every lane in every store refunds the same amount.
+//! For `n` of a line's `N` remaining units, the price, deposit and tax are each `n/N` of the remaining amount,
+//! rounded down. The price after promotions is also `n/N`, but rounded up. Units with different prices are
+//! returned in the order set by [`catalog::PartialReturns`], each at its own price. These prices are stored on
+//! the receipt, so every lane in every store refunds the same amount. See the `portions` module for the rest.
 //!
-//! The stores in a chain accept each other's returns. Before a refund, head office reserves the items for the
-//! sale so that no other sale can refund them too. Items from another store are never refunded without a
-//! reservation. Items from this store can be refunded without one, because a sale must not wait for the WAN.
-//! Head office detects any duplicate refunds later.
+//! The stores in a chain accept each other's returns. A receipt is in one store at a time, and only that store
+//! refunds it. See `reservations::chain`.
 
 use catalog::Permission;
 use model::{
-    CART_LINES_MAX, Cart, CartEvent, CartPhase, Event, Line, LineData, LineDetail, LineTotal,
-    PromotionTotal, ReceiptCode, ReceiptId, Refusal, Register, ReturnBasis, ReturnOrigin,
-    TaxDetail, TaxPartTotal, truncate_text,
+    CART_LINES_MAX, Cart, CartEvent, Event, Line, LineData, LineDetail, LineTotal, PromotionTotal,
+    ReceiptCode, ReceiptId, Refusal, Register, ReturnBasis, ReturnOrigin, TaxDetail, TaxPartTotal,
+    portions_taken, truncate_text,
 };
 use money::{Money, Quantity, Rounding, Unit, apportion};
 
@@ -25,7 +21,7 @@ use crate::cart::items;
 use crate::cart::open::{refuse_if_paying, with_cart};
 use crate::context::Decision;
 use crate::input::parse_quantity;
-use crate::returns::lookup;
+use crate::returns::{lookup, portions};
 use crate::session::employees::{Operator, require_reason};
 
 pub(crate) struct ReturnArgs<'a> {
@@ -49,7 +45,6 @@ pub(crate) fn add_returns(
         .first()
         .ok_or(Refusal::NoSuchLine { line: 0 })?
         .receipt;
-    let lines: Vec<u32> = requests.iter().map(|request| request.line).collect();
     let (mut after, mut events, mut serials) = (register.clone(), Vec::new(), serials.iter());
     for request in requests {
         let added = match add_return(&after, operator, &request, ctx) {
@@ -64,9 +59,8 @@ pub(crate) fn add_returns(
             .for_each(|event| crate::evolve(&mut after, event));
         events.extend(added);
     }
-    // Reserve only after all checks have passed. A reservation is released when its sale ends, so one made
-    // for a refused command would never be released.
-    ctx.request_return(register, receipt, lines);
+    // Ask only after all checks have passed, so that a refused command moves nothing between stores.
+    ctx.borrow_receipt(receipt);
     Ok(events)
 }
 
@@ -88,28 +82,16 @@ fn add_return(
     }
     let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
     let line = return_line(register, args, number, ctx)?;
+    super::period::check_return_period(register, operator, &line, ctx)?;
     check_serial_not_returned(&line, register.cart.as_ref(), ctx)?;
     let others = register.cart.iter().flat_map(Cart::live_lines);
-    let refund = others.chain([&line]).map(refund_amount);
-    let refund = refund.fold(Money::zero(line.unit_price.currency()), |sum, one| {
-        sum + one
-    });
+    let receipted = (others.chain([&line])).filter(|line| line.receipted_return().is_some());
+    let refund = receipted.map(Line::refund_minor).sum();
+    let refund = Money::from_minor(refund, line.unit_price.currency());
     operator.check_limit(refund, |limits| limits.return_minor, ctx)?;
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::LineAdded { cart, line })
     })
-}
-
-/// Returns the amount to refund for a line that returns items with a receipt.
-fn refund_amount(line: &Line) -> Money {
-    let zero = Money::zero(line.unit_price.currency());
-    match &line.detail.returned {
-        Some(origin) if origin.sold_line().is_some() => {
-            // The amounts of returns are negative.
-            zero - origin.cost.net() - origin.cost.deposit - origin.cost.added_tax(&line.tax)
-        }
-        _ => zero,
-    }
 }
 
 fn return_line(
@@ -119,7 +101,7 @@ fn return_line(
     ctx: &Context<'_>,
 ) -> Result<Line, Refusal> {
     let reason = require_reason(args.reason)?;
-    let (name, sold) = lookup::find_receipt(args.receipt, ctx)?;
+    let (name, mut sold) = lookup::find_receipt(args.receipt, ctx)?;
     let id = name.as_str();
     if let Some(by) = &sold.receipt.detail.voided_by {
         return Err(Refusal::ReceiptVoided {
@@ -138,39 +120,31 @@ fn return_line(
         });
     }
     items::check_serial_matches(source, args.serial, ctx)?;
-    let before =
-        sold.returned_milli(args.line) + returned_in_cart(register.cart.as_ref(), id, args.line);
-    let whole = source.quantity.milli();
-    let left = whole - before;
+    let (source, gift) = (&source.clone(), ReceiptCode::is_gift(args.receipt));
+    let in_cart = portions_taken(register.cart.iter().flat_map(Cart::live_lines));
+    if let Some(taken) = in_cart.get(&ReceiptId::from(id)) {
+        sold.remainder.subtract(taken);
+    }
+    let left = sold.returnable_milli(source);
     let quantity = match args.quantity {
         Some(text) => parse_quantity(text, source.quantity.unit())?,
         None => quantity(left, source.quantity.unit()),
     };
-    if left <= 0 || quantity.milli() > left {
-        return Err(Refusal::AlreadyReturned {
-            description: source.description.clone(),
-            left: quantity_text(left.max(0), source.quantity.unit()),
-        });
-    }
-    let total = sold
-        .receipt
-        .totals
-        .lines
-        .iter()
-        .find(|l| l.line == args.line);
-    let total = total.ok_or(Refusal::NoSuchLine { line: args.line })?;
-    let part = (before, before + quantity.milli());
-    let cost = partial_refund(total, number, part, whole);
+    let value = portions::take(&mut sold, args.line, quantity.milli(), gift);
+    let value = value.ok_or_else(|| already_returned(source, left))?;
     let origin = ReturnOrigin {
         basis: ReturnBasis::Receipted {
             receipt: id.into(),
             line: args.line,
         },
-        before_milli: before,
-        cost,
+        funding: value.funding,
+        cost: LineTotal {
+            line: number,
+            ..value.cost
+        },
         reason: truncate_text(&reason),
         restock: args.restock,
-        gift: ReceiptCode::is_gift(args.receipt),
+        gift,
     };
     Ok(build_return_line(source, number, quantity, origin))
 }
@@ -192,7 +166,9 @@ pub(crate) fn build_return_line(
             returned: Some(Box::new(origin)),
             marks: sold.marks.clone(),
             kit: sold.kit.clone(),
+            serial_items: sold.serial_items.clone(),
             fee: sold.fee,
+            price_excess: sold.price_excess,
             package_quantity: sold.package_quantity,
             by_lot: sold.by_lot,
             gift_card: sold.gift_card.clone(),
@@ -214,43 +190,18 @@ fn quantity_text(milli: i64, unit: Unit) -> String {
     quantity(milli, unit).to_string()
 }
 
-/// Refuses a return whose refund amount is out of date. This happens if another lane has since returned some
-/// of the same items, or if an earlier return line was removed from this cart.
-pub(crate) fn check_still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let mut seen: Vec<(&ReceiptId, u32)> = Vec::new();
+/// Builds the refusal for a line of which only `left_milli` thousandths can still be returned.
+pub(crate) fn already_returned(line: &Line, left_milli: i64) -> Refusal {
+    Refusal::AlreadyReturned {
+        description: line.description.clone(),
+        left: quantity_text(left_milli.max(0), line.quantity.unit()),
+    }
+}
+
+/// Refuses a sale that returns a serialized item that another lane has returned in the meantime.
+pub(crate) fn check_serials(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     if failpoints::is("items-refunded-twice") {
         return Ok(());
-    }
-    for line in cart.live_lines() {
-        let Some(origin) = &line.detail.returned else {
-            continue;
-        };
-        let Some((receipt, number)) = origin.sold_line() else {
-            continue;
-        };
-        // When several lines return the same original line, only the first depends on returns outside this
-        // cart.
-        if seen.contains(&(receipt, number)) {
-            continue;
-        }
-        seen.push((receipt, number));
-        let sold = ctx.queries.receipt(receipt);
-        let known = sold.as_ref().map_or(0, |sold| sold.returned_milli(number));
-        let differ = sold.iter().any(|sold| sold.has_mixed_prices(number));
-        let mut source = sold.iter().flat_map(|sold| &sold.receipt.lines);
-        let source = source.find(|source| source.number == number);
-        let left = source.map(|source| source.quantity.milli() - known);
-        // Voiding a return line leaves a gap in the range of returned units. Checking where the first line
-        // starts is therefore not enough, so also check the total quantity.
-        let fits = left.is_none_or(|left| returned_in_cart(Some(cart), receipt, number) <= left);
-        if fits && known <= origin.before_milli && (!differ || are_contiguous(cart, origin, known))
-        {
-            continue;
-        }
-        return Err(Refusal::AlreadyReturned {
-            description: line.description.clone(),
-            left: quantity_text(left.unwrap_or(0).max(0), line.quantity.unit()),
-        });
     }
     let mut returns = cart
         .live_lines()
@@ -265,13 +216,17 @@ pub(crate) fn check_serial_not_returned(
     cart: Option<&Cart>,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
+    let units = line.serialized_items();
     let is_twin = |other: &Line| {
         other.number != line.number
             && other.detail.returned.is_some()
-            && other.serialized_item() == line.serialized_item()
+            && other
+                .serialized_items()
+                .iter()
+                .any(|unit| units.contains(unit))
     };
-    let is_twice = line.serialized_item().is_some()
-        && items::requires_serial(&line.item, ctx)
+    let is_twice = !units.is_empty()
+        && items::requires_serial(line, ctx)
         && cart.into_iter().flat_map(Cart::live_lines).any(is_twin);
     if is_twice
         || is_serial_returned(
@@ -293,73 +248,16 @@ pub(crate) fn check_serial_not_returned(
 /// Whether the ledger shows this line's serialized item as already returned. Items sold by another store are
 /// skipped, because this store's record of them may be out of date.
 pub(crate) fn is_serial_returned(line: &Line, receipt: Option<&str>, ctx: &Context<'_>) -> bool {
-    let piece = line
-        .serialized_item()
-        .filter(|_| !receipt.is_some_and(ReceiptCode::is_from_other_store));
-    piece.is_some_and(|piece| {
-        items::requires_serial(&line.item, ctx) && ctx.queries.is_serial_returned(&piece, receipt)
-    })
-}
-
-/// Whether the units that the cart returns from one original line form a range without gaps. The range must
-/// start right after `known_milli`, the quantity that was already returned.
-fn are_contiguous(cart: &Cart, line: &ReturnOrigin, known_milli: i64) -> bool {
-    let mut next = known_milli;
-    let lines = cart.live_lines();
-    let mut of_line = lines.filter_map(|own| {
-        let origin = own.detail.returned.as_ref()?;
-        let is_same = origin.sold_line() == line.sold_line();
-        is_same.then_some((origin.before_milli, own.quantity.milli()))
-    });
-    of_line.all(|(before, milli)| before == std::mem::replace(&mut next, before + milli))
-}
-
-/// Refuses to refund items that head office has not reserved for this sale. Either another sale has already
-/// returned them, or they are from another store and head office is unreachable.
-pub(crate) fn check_reserved(
-    register: &Register,
-    cart: &Cart,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
-    // Training mode refunds nothing, and a reservation made when payment began is still valid.
-    let is_settled = register.is_training || matches!(cart.phase, CartPhase::Paying { .. });
-    if is_settled || failpoints::is("items-refunded-twice") {
-        return Ok(());
-    }
-    for line in cart.live_lines() {
-        let Some((receipt, origin, _)) = line.receipted_return() else {
-            continue;
-        };
-        match ctx.queries.reserved_return_milli(cart.id, receipt, origin) {
-            Some(reserved) if reserved >= returned_in_cart(Some(cart), receipt, origin) => {}
-            Some(left) => {
-                return Err(Refusal::AlreadyReturned {
-                    description: line.description.clone(),
-                    left: quantity_text(left.max(0), line.quantity.unit()),
-                });
-            }
-            None if ReceiptCode::is_from_other_store(receipt) => {
-                let receipt = receipt.to_string();
-                return Err(Refusal::HeadOfficeUnreachable { receipt });
-            }
-            None => {}
-        }
-    }
-    Ok(())
-}
-
-/// Returns how much of a receipt line is already being returned in the open cart, in thousandths.
-fn returned_in_cart(cart: Option<&Cart>, receipt: &str, line: u32) -> i64 {
-    let lines = cart.into_iter().flat_map(Cart::live_lines);
-    lines
-        .filter_map(Line::receipted_return)
-        .filter(|(of, number, _)| *of == receipt && *number == line)
-        .map(|(.., milli)| milli)
-        .sum()
+    let is_returned = |unit| ctx.queries.is_serial_returned(unit, receipt);
+    let units = line.serialized_items();
+    !receipt.is_some_and(ReceiptCode::is_from_other_store)
+        && units.iter().any(is_returned)
+        && items::requires_serial(line, ctx)
 }
 
 /// Computes the refund for part of a line, as negative amounts. `part` is the range being returned and
-/// `whole` is the line's full quantity, both in thousandths.
+/// `whole` is the line's full quantity, both in thousandths. The result has the same
+/// [`LineTotal::amounts_mut`] as `total`, even those that are zero.
 pub(crate) fn partial_refund(
     total: &LineTotal,
     line: u32,
@@ -442,9 +340,7 @@ fn refund_before_tax(
         extended: share(total.extended, from) - share(total.extended, to),
         discount: off(from) - off(to),
         deposit: share(total.deposit, from) - share(total.deposit, to),
-        promotions: promotions
-            .filter(|promotion| !promotion.amount.is_zero())
-            .collect(),
+        promotions: promotions.collect(),
         units: Vec::new(),
         ..total.clone()
     }
@@ -452,21 +348,38 @@ fn refund_before_tax(
 
 /// Adds the proportional share of tax to a partial refund.
 fn add_tax_share(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Money) -> LineTotal {
-    let parts = total.tax_detail.parts.iter().map(|origin| TaxPartTotal {
-        taxable: part(origin.taxable),
-        amount: part(origin.amount),
-        ..origin.clone()
-    });
-    let parts: Vec<TaxPartTotal> = parts.collect();
     let zero = Money::zero(total.tax.currency());
+    // Each authority's tax is rounded separately, so the total tax is their sum.
+    let share = |tax: Money, parts: &[TaxPartTotal]| {
+        let parts = Vec::from_iter(parts.iter().map(|origin| TaxPartTotal {
+            taxable: part(origin.taxable),
+            amount: part(origin.amount),
+            ..origin.clone()
+        }));
+        let sum = parts
+            .iter()
+            .map(|one| one.amount)
+            .reduce(|sum, one| sum + one);
+        (sum.unwrap_or_else(|| part(tax)), parts)
+    };
+    let split = Vec::from_iter(total.tax_detail.split.iter().map(|origin| {
+        let (amount, parts) = share(origin.amount, &origin.parts);
+        model::TaxTotal {
+            taxable: part(origin.taxable),
+            amount,
+            parts,
+            ..origin.clone()
+        }
+    }));
+    let (mut tax, parts) = share(total.tax, &total.tax_detail.parts);
+    if !split.is_empty() {
+        tax = split.iter().fold(zero, |sum, one| sum + one.amount);
+    }
     LineTotal {
-        // Each authority's tax is rounded separately, so the total tax is their sum.
-        tax: match parts.first() {
-            Some(_) => parts.iter().fold(zero, |sum, p| sum + p.amount),
-            None => part(total.tax),
-        },
+        tax,
         tax_detail: TaxDetail {
             parts,
+            split,
             ebt_paid: total.tax_detail.ebt_paid.map(part),
             ..total.tax_detail.clone()
         },

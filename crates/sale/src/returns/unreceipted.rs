@@ -8,7 +8,7 @@
 use catalog::{Permission, UnreceiptedReturns};
 use model::{
     BusinessDay, CART_LINES_MAX, Cart, CartEvent, Event, Line, Reason, Refusal, Register,
-    ReturnBasis, ReturnOrigin, Returner, UnreceiptedReturn, truncate_text, unreceipted_refund,
+    ReturnBasis, ReturnOrigin, Returner, UnreceiptedReturn, unreceipted_refund,
 };
 use money::Money;
 
@@ -18,7 +18,8 @@ use crate::cart::items::ScanDetails;
 use crate::cart::open::{refuse_if_paying, scratch_cart, with_cart};
 use crate::cart::scan::build_line;
 use crate::context::Decision;
-use crate::office::drawer;
+use crate::office::day;
+use crate::returns::portions;
 use crate::returns::receipted::uniform_refund;
 use crate::session::employees::{Operator, require_reason};
 use crate::{Context, price_cart};
@@ -64,9 +65,11 @@ pub(crate) fn add_return(
         ctx.reference.settings().currency,
     );
     let whole = line.quantity.milli();
+    let mut cash_left = portions::unreceipted_cash_limit(ctx) - cart.map_or(0, total_refunds_minor);
+    let funding = portions::unreceipted_funding(sold.lines[0].value_minor(&line), &mut cash_left);
     line.detail.returned = Some(Box::new(ReturnOrigin {
         basis: ReturnBasis::Unreceipted(unreceipted),
-        before_milli: 0,
+        funding,
         cost: uniform_refund(&sold.lines[0], number, (0, whole), whole),
         reason,
         restock: args.restock,
@@ -74,7 +77,7 @@ pub(crate) fn add_return(
     }));
     let day = match cart {
         Some(cart) => cart.day,
-        None => drawer::day(register, ctx),
+        None => day::today(register, ctx),
     };
     check_limits(cart, &line, &day, ctx)?;
     with_cart(register, ctx, |cart| {
@@ -106,7 +109,7 @@ fn current_line(
 fn identify_returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Refusal> {
     let Some(text) = document else {
         let customer = cart.and_then(|cart| cart.customer.as_ref());
-        let (customer, _, _) = customer.ok_or(Refusal::NotIdentified)?;
+        let (customer, _) = customer.ok_or(Refusal::NotIdentified)?;
         return Ok(Returner::Customer {
             customer: customer.clone(),
         });
@@ -124,8 +127,23 @@ fn identify_returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Retu
         return Err(Refusal::bad_note(Reason::CardNumber));
     }
     Ok(Returner::Document {
-        note: truncate_text(&text),
+        note: shorten_document(&text),
     })
+}
+
+/// Reduces an identity document's number to what tells one day's returners apart, ignoring case and
+/// punctuation. The result is journaled and cannot be erased, so it must not reveal the number.
+fn shorten_document(text: &str) -> String {
+    const CHARS_KEPT: usize = 4;
+    let chars = text.chars().filter(|c| c.is_alphanumeric());
+    let chars = Vec::from_iter(chars.flat_map(char::to_uppercase));
+    let (dropped, kept) = chars.split_at(chars.len().saturating_sub(CHARS_KEPT));
+    let kept = String::from_iter(kept);
+    let checksum = (dropped.iter()).fold(0, |sum, c| (sum * 37 + u32::from(*c)) % 251);
+    match dropped {
+        [] => kept,
+        _ => format!("{kept}/{checksum:02X}"),
+    }
 }
 
 /// Returns the total that a sale refunds for items without a receipt, in minor units.
@@ -198,80 +216,4 @@ pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), 
         }
     }
     Ok(())
-}
-
-/// Returns how much of the amount owed is for items returned without a receipt, in minor units. If the sale
-/// also includes purchases, their cost is deducted from the other refunds first.
-pub(crate) fn owed_minor(cart: &Cart, owed: Money) -> i64 {
-    total_refunds_minor(cart).min(owed.minor()).max(0)
-}
-
-/// Returns the part of the amount owed that is for bottle returns, in minor units. It can be refunded to
-/// anyone with any tender.
-pub(crate) fn owed_for_bottles_minor(cart: &Cart, owed: Money) -> i64 {
-    let is_bottle_return = |line: &Line| {
-        let from = line
-            .unreceipted_return()
-            .map(|unreceipted| &unreceipted.from);
-        from == Some(&Returner::BottleReturn)
-    };
-    owed_for(
-        cart,
-        is_bottle_return,
-        owed.minor() - owed_minor(cart, owed),
-    )
-}
-
-/// Returns how much of the amount owed is for items returned with a gift receipt, in minor units.
-pub(crate) fn owed_for_gifts_minor(cart: &Cart, owed: Money) -> i64 {
-    let is_gift = |line: &Line| line.detail.returned.as_ref().is_some_and(|of| of.gift);
-    let others = owed_minor(cart, owed) + owed_for_bottles_minor(cart, owed);
-    owed_for(cart, is_gift, owed.minor() - others)
-}
-
-/// Returns the total refund of the matching lines, capped at `owed_minor`.
-fn owed_for(cart: &Cart, which: impl Fn(&Line) -> bool, owed_minor: i64) -> i64 {
-    let lines = cart.live_lines().filter(|line| which(line));
-    let sum = lines.fold(0_i64, |sum, line| sum.saturating_add(line.refund_minor()));
-    sum.min(owed_minor).max(0)
-}
-
-/// Checks that a tender may refund `amount`, which is positive. `owed` is the total that the sale owes the
-/// customer. Only returns without a receipt count toward the limits.
-pub(crate) fn check_refund_tender(
-    cart: &Cart,
-    tender: &str,
-    amount: Money,
-    owed: Money,
-    limits: &UnreceiptedReturns,
-) -> Result<(), Refusal> {
-    let bound = owed_minor(cart, owed);
-    if bound <= 0 {
-        return Ok(());
-    }
-    let free = owed.minor().saturating_sub(bound);
-    let refunded = |counts: &dyn Fn(&str) -> bool| -> i64 {
-        let tenders = cart.tenders.iter().filter(|t| counts(t.kind()));
-        tenders.fold(0, |sum: i64, t| sum.saturating_sub(t.amount().minor()))
-    };
-    let allowed = limits.tenders.contains(tender);
-    let max = match (allowed, tender) {
-        (true, "cash") => {
-            let of_cash = free.saturating_add(limits.cash_limit_minor(amount.currency()));
-            of_cash.saturating_sub(refunded(&|kind| kind == "cash"))
-        }
-        (true, _) => return Ok(()),
-        (false, _) => {
-            let other = |kind: &str| kind != "rounding" && !limits.tenders.contains(kind);
-            free.saturating_sub(refunded(&other))
-        }
-    };
-    if amount.minor() <= max {
-        Ok(())
-    } else {
-        Err(Refusal::RefundLimit {
-            tender: tender.to_owned(),
-            left: Money::from_minor(max.max(0), amount.currency()),
-        })
-    }
 }

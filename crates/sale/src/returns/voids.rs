@@ -13,20 +13,21 @@ use std::collections::BTreeMap;
 
 use catalog::Permission;
 use model::{
-    BusinessDay, CardEvent, CardOperation, CardPayment, CardTenderRef, Cart, CartEvent, CartId,
-    CartPhase, Event, Line, LineTotal, OverrideReason, PostVoid, PresentedCoupon, PrintedCoupon,
-    Reason, Receipt, Refusal, Register, ReturnBasis, ReturnOrigin, Returner, SaleEvent,
-    SoldReceipt, Tender, parse_gift_card_key, truncate_text,
+    Account, BusinessDay, CardCharge, CardEvent, CardOperation, CardPayment, CardTenderRef, Cart,
+    CartEvent, CartId, CartPhase, Event, Line, LineTotal, OverrideReason, PostVoid, Posting,
+    PresentedCoupon, PrintedCoupon, Reason, Receipt, ReceiptCode, Refusal, Register, ReturnBasis,
+    ReturnFunding, ReturnOrigin, SaleEvent, SoldReceipt, StoreId, Tender, TenderLocation,
+    truncate_text,
 };
 use money::Money;
 
 use crate::cart::open::open_cart;
 use crate::context::Decision;
-use crate::office::{customers, drawer};
+use crate::office::{customers, day, drawer};
 use crate::payment::tender::apply_accepted_tenders;
 use crate::payment::{gift_cards, points, tender};
-use crate::returns::lookup;
 use crate::returns::receipted::{build_return_line, uniform_refund};
+use crate::returns::{lookup, portions};
 use crate::session::employees::{Operator, require_reason};
 use crate::{Context, evolve, price_cart};
 
@@ -73,7 +74,6 @@ pub(crate) fn void(
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
-    // Check whether any items were returned in another store.
     ctx.request_receipt(receipt);
     operator.require(Permission::VoidReceipt, ctx)?;
     let reason = OverrideReason {
@@ -81,7 +81,7 @@ pub(crate) fn void(
         reason: require_reason(reason)?,
     };
     let (_, sold) = lookup::find_receipt(receipt, ctx)?;
-    check_voidable(&drawer::day(register, ctx), &sold, ctx)?;
+    check_voidable(&day::today(register, ctx), &sold, ctx)?;
     let receipt = &sold.receipt;
     operator.check_limit(receipt.totals.total, |limits| limits.return_minor, ctx)?;
     let settings = ctx.reference.settings();
@@ -94,31 +94,11 @@ pub(crate) fn void(
         build_post_void(receipt, reason, ctx),
         ctx,
     )?;
-    // Another store may be processing a return of these items right now.
-    let sold_lines = || {
-        receipt
-            .lines
-            .iter()
-            .filter(|line| line.detail.returned.is_none())
-    };
-    ctx.request_return(register, &receipt.id, sold_lines().map(|line| line.number));
-    ctx.request_points(receipt);
-    let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?.id;
-    let is_reserved_elsewhere = |line: &Line| {
-        ctx.queries
-            .reserved_return_milli(cart, &receipt.id, line.number)
-            .is_some_and(|kept| kept < line.quantity.milli())
-    };
-    if sold_lines().any(is_reserved_elsewhere) {
-        let (receipt, cause) = (
-            sold.local_id().to_string(),
-            Box::new(Reason::PartlyReturned),
-        );
-        return Err(Refusal::NotVoidable {
-            receipt,
-            why: cause,
-        });
+    let resource = model::LimitedResource::Refund(receipt.id.clone());
+    if ctx.queries.is_unconfirmed(&resource) {
+        return Err(crate::reservations::chain::in_use_elsewhere(&resource, ctx));
     }
+    ctx.request_points(receipt);
     events.extend(next_step(&after, operator, ctx)?);
     Ok(events)
 }
@@ -139,13 +119,11 @@ pub(crate) fn open_void(
     // Ignore a customer who has since been erased, because they have no balance to protect.
     let customer = receipt.customer.as_ref();
     events.extend(customer.and_then(|id| customers::set_customer_event(id, cart, ctx).ok()));
-    let lines = receipt.lines.iter().zip(&receipt.totals.lines);
-    events.extend(lines.map(|(line, total)| {
-        Event::Cart(CartEvent::LineAdded {
-            cart,
-            line: reversal_line(&receipt.id, line, total, &reason),
-        })
-    }));
+    let mut sold = SoldReceipt::new(receipt.clone());
+    for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
+        let line = reversal_line(&mut sold, line, total, &reason)?;
+        events.push(Event::Cart(CartEvent::LineAdded { cart, line }));
+    }
     let mut after = register.clone();
     events.iter().for_each(|event| evolve(&mut after, event));
     let open = after.cart.as_ref().ok_or(Refusal::NoSale)?;
@@ -184,7 +162,7 @@ pub(crate) fn check_voidable(
 
 fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<Reason> {
     let receipt = &sold.receipt;
-    let is_return = |line: &Line| line.detail.returned.is_some() && !is_bottle_return(line);
+    let is_return = |line: &Line| line.detail.returned.is_some() && !line.is_bottle_return();
 
     if sold.is_from_other_store {
         Some(Reason::FromOtherStore)
@@ -206,50 +184,72 @@ fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>)
     }
 }
 
-fn is_bottle_return(line: &Line) -> bool {
-    let from = line.unreceipted_return().map(|of| &of.from);
-    from == Some(&Returner::BottleReturn)
-}
-
-/// Checks whether the receipt added money to a gift card or store credit that has since been spent. If so,
-/// returns the reason for refusing the void.
+/// Checks whether reversing the receipt's postings would exceed an account's limit, because the value that it
+/// added has been spent since. If so, returns the reason for refusing the void.
 fn already_spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
-    let mut added: BTreeMap<String, i64> = BTreeMap::new();
-    for (key, minor) in receipt.credit_changes() {
-        let sum = added.entry(key).or_default();
-        *sum = sum.saturating_add(minor);
+    let postings = receipt.postings();
+    let mut credited: BTreeMap<&Account, i64> = BTreeMap::new();
+    for (account, debit) in postings.iter().flat_map(Posting::debits) {
+        let sum = credited.entry(account).or_default();
+        *sum = sum.saturating_sub(debit);
     }
-    let mut loaded = added.into_iter().filter(|(_, minor)| *minor > 0);
-    loaded.find_map(|(key, minor)| {
-        let number = parse_gift_card_key(&key).unwrap_or(&key).to_owned();
-        let held = ctx.queries.credit_minor(&key).unwrap_or(0);
-        let left = Money::from_minor(held.max(0), receipt.change.currency());
-        (held < minor).then_some(Reason::AlreadySpent { number, left })
+    let money = |minor| Money::from_minor(minor, receipt.change.currency());
+    let mut credited = credited.into_iter().filter(|(_, minor)| *minor > 0);
+    credited.find_map(|(account, minor)| {
+        let balance = ctx.queries.credit_minor(&account.balance_key()?);
+        let balance = balance.unwrap_or(0);
+        match account {
+            Account::GiftCard(number) | Account::StoreCredit(number) => {
+                (balance < minor).then(|| Reason::AlreadySpent {
+                    number: number.expose().to_owned(),
+                    left: money(balance.max(0)),
+                })
+            }
+            Account::Receivable(_) => {
+                let limit = ctx.reference.settings().account_limit_minor?;
+                let owed = balance.saturating_add(minor);
+                (owed > limit).then(|| Reason::OverCreditLimit {
+                    owed: money(owed),
+                    limit: money(limit),
+                })
+            }
+            // Points are taken back even if they were spent, as they are for a return.
+            _ => None,
+        }
     })
 }
 
-fn reversal_line(receipt: &str, line: &Line, total: &LineTotal, reason: &str) -> Line {
+fn reversal_line(
+    sold: &mut SoldReceipt,
+    line: &Line,
+    total: &LineTotal,
+    reason: &str,
+) -> Result<Line, Refusal> {
     let whole = line.quantity.milli();
-    let cost = uniform_refund(total, line.number, (0, whole), whole);
     let of = match &line.detail.returned {
         // Voiding a bottle return charges the deposit again.
         Some(bottle_return) => ReturnOrigin {
-            cost,
+            cost: uniform_refund(total, line.number, (0, whole), whole),
+            funding: ReturnFunding::default(),
             ..bottle_return.as_ref().clone()
         },
-        None => ReturnOrigin {
-            basis: ReturnBasis::Receipted {
-                receipt: receipt.into(),
-                line: line.number,
-            },
-            before_milli: 0,
-            cost,
-            reason: truncate_text(reason),
-            restock: true,
-            gift: false,
-        },
+        None => {
+            let value = portions::take(sold, line.number, whole, false);
+            let value = value.ok_or(Refusal::NoSuchLine { line: line.number })?;
+            ReturnOrigin {
+                basis: ReturnBasis::Receipted {
+                    receipt: sold.receipt.id.clone(),
+                    line: line.number,
+                },
+                funding: value.funding,
+                cost: value.cost,
+                reason: truncate_text(reason),
+                restock: true,
+                gift: false,
+            }
+        }
     };
-    build_return_line(line, line.number, line.quantity, of)
+    Ok(build_return_line(line, line.number, line.quantity, of))
 }
 
 /// Whether this cart is a void that can continue automatically. That is the case as long as only cards have
@@ -276,7 +276,7 @@ pub(crate) fn next_step(
     })?;
     // Recheck, because the void may have been open or suspended for a while.
     if cart.tenders.is_empty() {
-        check_voidable(&drawer::day(register, ctx), &sold, ctx)?;
+        check_voidable(&day::today(register, ctx), &sold, ctx)?;
     }
     let Some((of, amount, card)) = next_card(&sold.receipt, cart) else {
         let tenders = reversed_tenders(&sold.receipt, cart, ctx)?;
@@ -291,7 +291,7 @@ pub(crate) fn next_step(
             source: Some(of),
         }
     } else {
-        full_refund(of, amount, card, terminal)
+        full_refund(Some(of), None, amount, card, terminal)
     };
     let request = tender::card_request(register, operator, cart.id, terminal, operation, ctx);
     Ok(vec![Event::Card(CardEvent::CardRequested { request })])
@@ -319,8 +319,9 @@ fn next_card<'r>(
 }
 
 /// Builds a refund of a card's full charge, including the tip and any surcharge.
-fn full_refund(
-    source: CardTenderRef,
+pub(crate) fn full_refund(
+    source: Option<CardTenderRef>,
+    tender: Option<u32>,
     amount: Money,
     card: &CardPayment,
     terminal: &str,
@@ -330,6 +331,7 @@ fn full_refund(
         amount,
         tip: Some(card.approval.amount - amount).filter(|extra| extra.minor() > 0),
         source,
+        tender,
         original: card.approval.transaction.clone(),
         charged_at: (!is_here).then(|| card.terminal.clone()),
     }
@@ -342,7 +344,7 @@ pub(crate) fn fallback_refund(
     ctx: &Context<'_>,
 ) -> Option<CardOperation> {
     let (amount, card) = find_card_tender(of, ctx)?;
-    Some(full_refund(of.clone(), amount, &card, terminal))
+    Some(full_refund(Some(of.clone()), None, amount, &card, terminal))
 }
 
 /// Looks up a card tender and returns its amount and payment details.
@@ -358,17 +360,18 @@ pub(crate) fn find_card_tender(
     }
 }
 
+/// Returns the tender of a card charge, with the id that `store` uses for its receipt.
+pub(crate) fn local_source(charge: &CardCharge, store: StoreId) -> CardTenderRef {
+    CardTenderRef {
+        receipt: ReceiptCode::to_local_id(&charge.source.receipt, store).into(),
+        tender: charge.source.tender,
+    }
+}
+
 fn moves_cash(receipt: &Receipt) -> bool {
-    let in_drawer = |tender: &Tender| {
-        matches!(
-            tender,
-            Tender::Cash { .. }
-                | Tender::ForeignCash { .. }
-                | Tender::Voucher { .. }
-                | Tender::Check { .. }
-        )
-    };
-    receipt.tenders.iter().any(in_drawer)
+    receipt.tenders.iter().any(|tender| {
+        tender.properties().location == TenderLocation::Drawer || tender.cash_back().is_some()
+    })
 }
 
 /// Returns a receipt's non-card tenders, negated. Change is netted against cash.

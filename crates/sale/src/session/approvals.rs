@@ -42,7 +42,7 @@ impl OpenApprovalRequest {
         }
         let reason = crate::input::reject_card_data(
             &(command, reason),
-            employees::approval_reason(command, reason),
+            employees::approval_reason(command, reason, ctx),
         )?;
         let (required_role, events) = dry_run(register, cashier, command, ctx)?;
         let summary = summary::summarize(register, command, &events, ctx);

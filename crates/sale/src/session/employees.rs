@@ -136,14 +136,19 @@ pub(crate) fn attempt_counter_id(employee: &EmployeeId, ctx: &Context<'_>) -> Em
 }
 
 /// Returns the reason for an approval: the command's own reason if it has one, and `reason` otherwise.
-pub(crate) fn approval_reason(command: &Command, reason: &str) -> Result<String, Refusal> {
+pub(crate) fn approval_reason(
+    command: &Command,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Result<String, Refusal> {
     if !crate::session::summary::is_approvable(command) {
         return Err(Refusal::NotApprovable);
     }
-    match command.reason().map(str::trim) {
-        Some(own) if !own.is_empty() => Ok(truncate_text(own)),
-        _ => require_reason(reason),
-    }
+    let own = command.reason().filter(|own| !own.trim().is_empty());
+    let reason = own.unwrap_or(reason);
+    require_reason(&crate::office::customers::withhold_details(
+        command, reason, ctx,
+    ))
 }
 
 /// Trims and truncates a reason, and refuses an empty one.

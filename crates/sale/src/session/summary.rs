@@ -87,6 +87,7 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
             }
         },
         Command::Drawer(command) => classify_drawer(command),
+        Command::Stock(StockCommand::Transfer { .. }) => (action::TRANSFER_STOCK, Subject::Stock),
         Command::Stock(StockCommand::Stock { operation, .. }) => {
             (stock_action(operation), Subject::Stock)
         }
@@ -178,9 +179,6 @@ fn stock_action(operation: &StockOperation) -> Text {
         StockOperation::Receive { .. } => action::RECEIVE_STOCK,
         StockOperation::Count => action::COUNT_STOCK,
         StockOperation::Adjust { .. } => action::ADJUST_STOCK,
-        StockOperation::TransferIn { .. } | StockOperation::TransferOut { .. } => {
-            action::TRANSFER_STOCK
-        }
     }
 }
 
@@ -305,9 +303,12 @@ impl<'a> DryRun<'a> {
             }),
             Subject::Cash => (Vec::new(), self.events.iter().copied().find_map(cash)),
             Subject::Stock => {
-                let moved = self.events.iter().find_map(|event| moved_stock(event, ctx));
-                let value = moved.as_ref().and_then(|moved| moved.amount);
-                (moved.into_iter().collect(), value)
+                let changes = self.events.iter().flat_map(|event| stock_changes(event));
+                let moved = changes.filter_map(|(item, milli)| moved_stock(item, milli, ctx));
+                let moved = Vec::from_iter(moved);
+                let values = moved.iter().filter_map(|moved| moved.amount);
+                let value = values.reduce(Money::saturating_add);
+                (moved, value)
             }
         }
     }
@@ -365,7 +366,7 @@ impl<'a> DryRun<'a> {
         let new = self.after.as_ref()?.cart.line(number)?;
         let values = |line: &Line| {
             [
-                locale.format_money(line.unit_price),
+                locale.format_price(line.exact_price()),
                 locale.format_decimal(line.quantity),
                 line.tax.name.clone(),
             ]
@@ -406,17 +407,39 @@ fn cash(event: &Event) -> Option<Money> {
     }
 }
 
-fn moved_stock(event: &Event, ctx: &Context<'_>) -> Option<ApprovalItem> {
-    let Event::Stock(StockEvent::StockMoved { item, milli, .. }) = event else {
-        return None;
-    };
+/// Returns each item that an event concerns, and its quantity in thousandths. For a count, that is the variance
+/// that the lane expects.
+fn stock_changes(event: &Event) -> Vec<(&catalog::ItemId, i64)> {
+    match event {
+        Event::Stock(StockEvent::StockMoved { item, milli, .. }) => vec![(item, *milli)],
+        Event::Stock(StockEvent::StockCounted {
+            item,
+            count,
+            before_milli,
+            ..
+        }) => {
+            vec![(item, count.milli.saturating_sub(before_milli.unwrap_or(0)))]
+        }
+        Event::Stock(StockEvent::TransferRecorded { transfer, .. }) => {
+            let lines = transfer.lines().iter();
+            lines
+                .map(|line| (&line.item, line.quantity.milli()))
+                .collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn moved_stock(item: &catalog::ItemId, milli: i64, ctx: &Context<'_>) -> Option<ApprovalItem> {
     let item = ctx.reference.item(item)?;
     let quantity = match item.sold_by {
         money::Unit::Each => Quantity::each(milli / 1000),
-        unit => Quantity::from_milli(*milli, unit),
+        unit => Quantity::from_milli(milli, unit),
     };
-    let value = Line::is_cost_in_range(quantity, item.price, None)
-        .then(|| item.price.for_quantity(quantity, money::Rounding::Down));
+    let value = Line::is_cost_in_range(quantity, item.price, None).then(|| {
+        item.exact_price()
+            .for_quantity(quantity, money::Rounding::Down)
+    });
     Some(ApprovalItem {
         description: item.description,
         quantity,

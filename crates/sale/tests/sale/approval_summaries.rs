@@ -50,6 +50,7 @@ const CASES: &[(&str, &str, &str)] = &[
     ("drawer 200", r#"{"type":"count-drawer","counted":[{"value":"20","pieces":9}]}"#, "Close drawer |  |  | 180.00"),
     ("", "z", "Z report |  |  | "),
     ("", r#"{"type":"stock","code":"book","quantity":"-2","operation":{"adjust":{"reason":"why"}}}"#, "Adjust stock |  | -2 book | 21.40"),
+    ("", "stock ship book x 2 north", "Transfer stock |  | 2 book | 21.40"),
     ("", r#"{"type":"create-customer","fields":{"name":"Eva"}}"#, "Add customer | Eva |  | "),
     ("", r#"{"type":"edit-customer","customer":"701","fields":{"name":"Eva"}}"#, "Edit customer | Grace |  | "),
     ("", "merge 701 into 702 why", "Merge customers | Grace into Grace |  | "),

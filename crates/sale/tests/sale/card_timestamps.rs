@@ -22,6 +22,7 @@ fn a_card_number_in_a_timestamp_is_discarded() {
             slip: Vec::new(),
             customer_slip: Vec::new(),
             signature: false,
+            cash_back: None,
         };
         approval.sanitized().transaction.time
     };

@@ -290,11 +290,11 @@ fn overriding_a_price() {
 
 #[test]
 fn setting_the_customer() {
-    check(MILK, "customer 700", "customer Grace, Gold");
+    check(MILK, "customer 700", "customer 700, Gold");
     check(
         ADA,
         "customer 701",
-        "cart 1 opened, book 5, 2026-11-27, - / customer Grace, Basic",
+        "cart 1 opened, book 5, 2026-11-27, - / customer 701, Basic",
     );
     refuse(MILK, "customer 999", "There is no customer 999");
     refuse(PAYING, "customer 700", "Payment has started");

@@ -272,6 +272,7 @@ fn closes_the_store_despite_missing_lanes() {
         number,
         name: format!("Lane {number}"),
         status,
+        totals: None,
     });
     lane.shared.lanes = lanes.collect();
     let events = lane.submit("close store").unwrap();
@@ -282,12 +283,7 @@ fn closes_the_store_despite_missing_lanes() {
 }
 
 #[test]
-fn sales_belong_to_the_day_that_is_open() {
-    let lane = Lane::after("in 103 7391 / open day 2026-11-26 / scan yogurt / cash");
-    assert_eq!(
-        lane.register.last_receipt.unwrap().day.to_string(),
-        "2026-11-26"
-    );
+fn sales_before_the_cutoff_belong_to_the_previous_day() {
     let mut lane = Lane::after("in 103 7391");
     lane.reference.settings.day_starts_at_hour = 6;
     lane.run("scan yogurt / cash");

@@ -11,10 +11,10 @@ use catalog::{
     TaxThreshold, Tier,
 };
 use model::{
-    BusinessDay, CardRequest, Cart, CartEvent, CartId, Command, CustomerEvent, DrawerEvent, Event,
+    BusinessDay, CardRequest, Cart, CartEvent, Command, CustomerEvent, DrawerEvent, Event,
     LaneAtClose, LaneId, LimitedResource, LocalTime, OpenSale, PriceCheck, PromotionUses,
     PurchaseHistory, Receipt, ReceiptCode, Refusal, Register, SaleEvent, SoldReceipt, StoreId,
-    Totals, account_balance_key, points_key,
+    Totals,
 };
 use money::{Currency, Money, Quantity, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
@@ -54,6 +54,8 @@ pub fn at(second: u64) -> LocalTime {
 
 /// The store's reference data.
 pub struct TestCatalog {
+    /// Tax categories in addition to the built-in ones.
+    pub taxes: Vec<TaxCategory>,
     /// The price of bread before each of these versions, in ascending order.
     pub bread_before: Vec<(BookVersion, Money)>,
     pub version: BookVersion,
@@ -77,6 +79,7 @@ fn item(id: &str, code: &str, unit: Unit, minor: i64, tax: &str) -> Item {
         codes: vec![ItemCode::parse(code).unwrap()],
         selling: Default::default(),
         archived: false,
+        price_excess: 0,
     }
 }
 
@@ -183,6 +186,7 @@ impl TestCatalog {
                 cola,
                 bread,
             ],
+            taxes: Vec::new(),
         }
     }
 }
@@ -200,6 +204,7 @@ fn multi_part_tax(id: &TaxId) -> Option<TaxCategory> {
         rate: Rate::parse_percent(percent).unwrap(),
         threshold: None,
         holidays: Vec::new(),
+        compound: false,
     };
     let (rate, included, mut parts) = match id.0.as_str() {
         "local" => {
@@ -242,11 +247,11 @@ impl Reference for TestCatalog {
         self.version
     }
 
-    fn price_at(&self, item: &Item, version: BookVersion) -> Money {
+    fn price_at(&self, item: &Item, version: BookVersion) -> money::UnitPrice {
         let mut earlier = self.bread_before.iter().filter(|_| item.id.0 == "bread");
         earlier
             .find(|(until, _)| version < *until)
-            .map_or(item.price, |(_, price)| *price)
+            .map_or(item.exact_price(), |(_, price)| (*price).into())
     }
 
     fn item(&self, id: &ItemId) -> Option<Item> {
@@ -266,6 +271,9 @@ impl Reference for TestCatalog {
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
+        if let Some(added) = self.taxes.iter().rfind(|tax| tax.id == *id) {
+            return Some(added.clone());
+        }
         if let Some(shared) = multi_part_tax(id) {
             return Some(shared);
         }
@@ -367,15 +375,30 @@ pub struct FakeStoreState {
     pub lanes: Vec<LaneAtClose>,
     /// Receipts for which head office did not respond.
     pub unanswered: BTreeSet<String>,
-    /// The quantities that head office has reserved for the open sale, by receipt and line.
-    pub reserved_milli: BTreeMap<(String, u32), i64>,
+    /// The receipts that are in another store.
+    pub elsewhere: BTreeSet<String>,
     /// Serial numbers that were returned at another lane.
     pub returned_serials: BTreeSet<String>,
 }
 
 impl FakeStoreState {
     fn apply(&mut self, event: &Event, catalog_data: &TestCatalog) {
-        for moved in event.stock_moves() {
+        let mut moves = event.stock_moves();
+        if let Event::Stock(model::StockEvent::StockCounted {
+            item,
+            lot,
+            count,
+            before_milli,
+            ..
+        }) = event
+        {
+            let (lot, milli) = (
+                lot.as_deref(),
+                (count.milli - before_milli.unwrap_or(0)).into(),
+            );
+            moves.push(model::StockMove { item, lot, milli });
+        }
+        for moved in moves {
             let milli = i64::try_from(moved.milli).unwrap();
             *self.stock_milli.entry(moved.item.clone()).or_default() += milli;
             if let Some(lot) = moved.lot {
@@ -418,34 +441,18 @@ impl FakeStoreState {
 impl FakeStoreState {
     fn apply_receipt(&mut self, receipt: &Receipt) {
         self.unreplicated_receipts += 1;
-        for line in &receipt.lines {
-            if let Some((of, number, milli)) = line.receipted_return() {
-                let source = self.receipts.get_mut(of.as_str()).unwrap();
-                let before = source.receipt.points_to_deduct(&source.returned_milli);
-                *source.returned_milli.entry(number).or_default() += milli;
-                let back = source.receipt.points_to_deduct(&source.returned_milli) - before;
-                if let Some(customer) = &source.receipt.customer {
-                    let points = self.credit_minor.entry(points_key(customer));
-                    *points.or_default() -= back;
-                }
-            }
+        for (of, taken) in receipt.portions_taken() {
+            let sold = self.receipts.get_mut(of.as_str()).unwrap();
+            sold.record_return(&taken);
         }
         for (key, minor) in receipt.unreceipted_refunds() {
             let sum = self.unreceipted_minor.entry((receipt.day, key));
             *sum.or_default() += minor;
         }
-        for (key, added) in receipt.credit_changes() {
-            *self.credit_minor.entry(key).or_default() += added;
-        }
-        for (customer, added) in receipt.account_changes() {
-            *self
-                .credit_minor
-                .entry(account_balance_key(customer))
-                .or_default() += added;
-        }
-        for (of, tender, minor) in receipt.refunds() {
-            let source = self.receipts.get_mut(of.as_str()).unwrap();
-            *source.refunded_minor.entry(tender).or_default() += minor;
+        for (account, debit) in receipt.postings().iter().flat_map(model::Posting::debits) {
+            if let Some(key) = account.balance_key() {
+                *self.credit_minor.entry(key).or_default() += account.class().balance_of(debit);
+            }
         }
         for key in receipt.single_use_ids() {
             self.coupons.insert(key, receipt.id.to_string());
@@ -458,14 +465,28 @@ impl FakeStoreState {
         if let Some(customer) = &receipt.customer {
             let history = self.histories.entry(customer.clone()).or_default();
             sale::add_to_history(history, receipt);
-            let points = self.credit_minor.entry(points_key(customer));
-            *points.or_default() += receipt.totals.points_total();
-        }
-        for (customer, spent) in receipt.points_spent() {
-            *self.credit_minor.entry(points_key(customer)).or_default() -= spent;
         }
         let sold = SoldReceipt::new(receipt.clone());
         self.receipts.insert(receipt.id.to_string(), sold);
+    }
+}
+
+impl sale::StockQueries for FakeStoreState {
+    fn average_cost(&self, _item: &ItemId) -> Option<money::UnitCost> {
+        None
+    }
+
+    fn latest_count_rank_ms(&self, _item: &ItemId, _lot: Option<&str>) -> u64 {
+        0
+    }
+
+    fn chain_stores(&self) -> Vec<model::ChainStore> {
+        let (store, name) = (model::StoreId([0x4e; 16]), "North".to_owned());
+        vec![model::ChainStore { store, name }]
+    }
+
+    fn transfer_by_number(&self, _number: &str) -> Option<model::StockTransfer> {
+        None
     }
 }
 
@@ -476,6 +497,10 @@ impl StoreQueries for FakeStoreState {
 
     fn is_date_uncertain(&self) -> bool {
         self.is_date_uncertain
+    }
+
+    fn is_customer_erased(&self, id: &CustomerId) -> bool {
+        matches!(self.customers.get(id), Some(None))
     }
 
     fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
@@ -494,14 +519,12 @@ impl StoreQueries for FakeStoreState {
         self.unanswered.contains(receipt)
     }
 
-    fn reserved_return_milli(&self, _cart: CartId, receipt: &str, line: u32) -> Option<i64> {
-        self.reserved_milli
-            .get(&(receipt.to_owned(), line))
-            .copied()
-    }
-
     fn is_store_closed(&self, day: &BusinessDay) -> bool {
         self.closed.contains(day)
+    }
+
+    fn books_at_close(&self, _day: &BusinessDay) -> Option<model::ClosedBooks> {
+        None
     }
 
     fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
@@ -569,6 +592,10 @@ impl StoreQueries for FakeStoreState {
         self.stock_milli.get(item).copied()
     }
 
+    fn stock(&self) -> &dyn sale::StockQueries {
+        self
+    }
+
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
         let lot = (item.clone(), lot.to_owned());
         self.lots_milli.get(&lot).copied()
@@ -617,8 +644,8 @@ impl StoreQueries for FakeStoreState {
         false
     }
 
-    fn is_unconfirmed(&self, _what: &LimitedResource) -> bool {
-        false
+    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
+        matches!(resource, LimitedResource::Refund(id) if self.elsewhere.contains(id.as_str()))
     }
 
     fn reserved_by_orders(&self, _item: &ItemId) -> Option<(String, i64)> {
@@ -674,8 +701,6 @@ pub struct Lane {
 pub struct HeadOffice {
     /// Receipts by their codes.
     pub receipts: BTreeMap<String, SoldReceipt>,
-    /// The maximum quantity that head office will reserve for each line, in thousandths.
-    pub reservable_milli: i64,
 }
 
 impl Lane {
@@ -779,13 +804,6 @@ impl Lane {
                 let name = ReceiptCode::to_local_id(code, STORE);
                 let found = office.receipts.get(code).cloned();
                 self.shared.receipts.extend(found.map(|sold| (name, sold)));
-            }
-            Need::ReserveReturn { items, .. } => {
-                let held = items.iter().map(|of| {
-                    let line = (ReceiptCode::to_local_id(&of.receipt, STORE), of.line);
-                    (line, of.milli.min(office.reservable_milli))
-                });
-                self.shared.reserved_milli.extend(held);
             }
         }
     }

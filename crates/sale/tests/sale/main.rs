@@ -3,13 +3,17 @@
 mod approval_summaries;
 mod approvals;
 mod attempts;
+mod business_days;
 mod card_timestamps;
 mod commands;
 mod custom_amounts;
 mod day;
 mod duplicates;
 mod fixture;
+mod funding;
+mod imported;
 mod items;
+mod kits;
 mod languages;
 mod limits;
 mod lock;

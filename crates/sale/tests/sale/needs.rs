@@ -1,18 +1,18 @@
 //! Tests of commands that need external data. The data is fetched and the command is decided again. If the
 //! data is unavailable, the command is refused or proceeds without it.
 
-use model::{CartId, ReturnedQuantity, SoldReceipt};
+use model::SoldReceipt;
 use money::{Quantity, Unit};
 use sale::Need;
 
-use crate::fixture::{HeadOffice, LANE, Lane};
+use crate::fixture::{HeadOffice, Lane};
 
 /// The third line is a book for 10.70.
 const SOLD: &str = "in 102 7391 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
 /// The code of another store's receipt. This store has a receipt with the same number.
 const OTHER_STORE_RECEIPT: &str = "3-000001-K7QG";
 
-/// A head office that knows the other store's receipt and can reserve one book from it.
+/// A head office that knows the other store's receipt.
 fn head_office() -> HeadOffice {
     let mut sold = SoldReceipt::new(
         Lane::after(SOLD).shared.receipts["3-000001"]
@@ -24,21 +24,12 @@ fn head_office() -> HeadOffice {
     sold.receipt.store_name = "Harbour Street Market".to_owned();
     HeadOffice {
         receipts: [(OTHER_STORE_RECEIPT.to_owned(), sold)].into(),
-        reservable_milli: 1000,
     }
 }
 
 #[test]
 fn command_reports_the_data_it_needs() {
     let receipt = |code: &str| Need::Receipt(code.to_owned());
-    let hold = |code: &str, number, milli| Need::ReserveReturn {
-        cart: CartId { lane: LANE, number },
-        items: vec![ReturnedQuantity {
-            receipt: code.to_owned(),
-            line: 3,
-            milli,
-        }],
-    };
     let check = |before: &str, text: &str, expected: &[Need]| {
         let mut lane = Lane::after(&format!("{SOLD} / {before}"));
         lane.fetched.clear();
@@ -51,38 +42,18 @@ fn command_reports_the_data_it_needs() {
     check("", "scan 4011 x 0.5", &[]);
     check("", "scan 1-000042-K7QF", &[]);
     check("", "scan 1-000042-k7qg", &[receipt("1-000042-K7QG")]);
-    let own = "3-000001-K7QF";
-    let back = [receipt(own), hold(own, 2, i64::MAX)];
-    check("", "return 3-000001 3", &back);
-    check("scan book", "return 3-000001 3", &back);
-    // A refused command reserves nothing.
-    check("", "return 3-000001 3 x 2", &[receipt(own)]);
+    // A store needs nobody's help with a receipt that it has issued and still holds.
+    check("", "return 3-000001 3", &[]);
+    check("", "void receipt 3-000001 wrong sale", &[]);
+    check("return 3-000001 3", "cash", &[]);
+    check("", "return 2-000001 3", &[receipt("2-000001-K7QF")]);
     check(
         "",
         &format!("return {OTHER_STORE_RECEIPT} 3"),
         &[receipt(OTHER_STORE_RECEIPT)],
     );
     check("", "return milk 3", &[]);
-    let void = "void receipt 3-000001 wrong sale";
-    let goods = |line| ReturnedQuantity {
-        receipt: own.to_owned(),
-        line,
-        milli: i64::MAX,
-    };
-    let all = Need::ReserveReturn {
-        cart: CartId {
-            lane: LANE,
-            number: 2,
-        },
-        items: [1, 2, 3].map(goods).into(),
-    };
-    check("", void, &[receipt(own), all]);
     check("scan book", "cash", &[]);
-    check(
-        "return 3-000001 3",
-        "cash",
-        &[hold("3-000001-K7QF", 2, 1000)],
-    );
     check("train / return 3-000001 3", "cash", &[]);
     check("scan book", "with credit C1-000042", &[]);
     check("scan book", "with credit C1-000042-K7QF", &[]);
@@ -127,22 +98,4 @@ fn fetches_needed_data_or_refuses() {
     );
     let credit = format!("scan book / with credit C{OTHER_STORE_RECEIPT}");
     check(&credit, "Harbour Street Market", "another store: K7QG");
-}
-
-#[test]
-fn refuses_a_refund_that_head_office_has_not_reserved() {
-    let mut lane = Lane::after(SOLD);
-    lane.head_office = Some(HeadOffice {
-        reservable_milli: 0,
-        ..head_office()
-    });
-    lane.run(&format!("return {OTHER_STORE_RECEIPT} 3"));
-    let refusal = lane.submit("cash").unwrap_err().to_string();
-    assert!(
-        refusal.contains("only 0 can still be returned"),
-        "{refusal}"
-    );
-    // Each attempt asks head office again, because the other sale may have been abandoned.
-    lane.head_office = Some(head_office());
-    lane.run("cash");
 }

@@ -146,7 +146,7 @@ fn price_can_be_recomputed_from_the_receipt() {
         opened_at: receipt.opened_at,
         reference: None,
         lines: receipt.lines.clone(),
-        customer: Some(("700".into(), String::new(), Tier::Gold)),
+        customer: Some(("700".into(), Tier::Gold)),
         age_confirmed: 0,
         phase: CartPhase::Selling,
         tenders: Vec::new(),

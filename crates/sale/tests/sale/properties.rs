@@ -97,7 +97,7 @@ const COMMANDS: [&str; 90] = [
     "103: stock receive yogurt x 10 D-1",
     "103: stock count yogurt x 8",
     "103: stock adjust pen x -2 broken",
-    "103: stock out pen x 1 north",
+    "103: stock ship pen x 1 north",
     "103: back yogurt x 2 by ID-7 why sour",
     "103: back hamper by ID-8 damaged why wet",
     "103: close store",
@@ -208,6 +208,16 @@ fn check_stock(lane: &Lane) {
     let mut stock: BTreeMap<&str, i64> = BTreeMap::new();
     for event in &lane.journal {
         let receipt = match event {
+            Event::Stock(StockEvent::StockCounted { item, count, .. }) => {
+                stock.insert(&item.0, count.milli);
+                continue;
+            }
+            Event::Stock(StockEvent::TransferRecorded { transfer, .. }) => {
+                for line in transfer.shipped_lines() {
+                    *stock.entry(&line.item.0).or_default() -= line.quantity.milli();
+                }
+                continue;
+            }
             Event::Stock(StockEvent::StockMoved { item, milli, .. }) => {
                 *stock.entry(&item.0).or_default() += milli;
                 continue;

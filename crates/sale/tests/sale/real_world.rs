@@ -150,7 +150,7 @@ fn exchange_cannot_turn_ebt_or_a_gift_into_cash() {
     paid(&mut lane, "scan yogurt / with ebt");
     paid(&mut lane, "return 3-000001 1 / scan yogurt / cash");
     lane.run("return 3-000002 2 / scan pen");
-    refused(&mut lane, "cash", "EbtExchange");
+    refused(&mut lane, "cash", "RestrictedExchange");
     lane.run("void 2");
     refused(&mut lane, "cash", "RefundFirst");
     assert_eq!(paid(&mut lane, "with ebt").totals.total, usd(-100));
@@ -255,7 +255,7 @@ fn no_sale_starts_while_the_date_is_uncertain() {
 fn ebt_items_cannot_be_exchanged_for_ineligible_items() {
     let mut lane = lane_with(SNAP);
     lane.run("scan 4006381333931 / with ebt / return 3-000001 1 / scan pen x 2");
-    refused(&mut lane, "cash", "EbtExchange");
+    refused(&mut lane, "cash", "RestrictedExchange");
 }
 
 #[test]

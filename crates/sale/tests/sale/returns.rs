@@ -86,8 +86,7 @@ fn voided_return_line_does_not_hide_another_lanes_return() {
     let mut lane = Lane::after(&format!(
         "{SOLD} / scan book x 10 / cash / {back} x 9 / {back} x 1 / void 1 / {back} x 9"
     ));
-    let sold = lane.shared.receipts.get_mut("3-000002").unwrap();
-    sold.returned_milli.insert(1, 9_000);
+    return_elsewhere(&mut lane, "return 3-000002 1 x 9");
     let refusal = lane.submit("cash").unwrap_err().to_string();
     assert!(
         refusal.contains("only 1 can still be returned"),
@@ -119,33 +118,37 @@ fn serialized_item_returned_without_a_receipt_is_not_refunded_again() {
     ));
 }
 
+/// Completes a return at another lane of the same store.
+fn return_elsewhere(lane: &mut Lane, command: &str) {
+    let register = lane.register.clone();
+    (lane.register.cart, lane.register.receipts) = (None, 100);
+    lane.run(&format!("{command} / cash"));
+    lane.register = register;
+}
+
 #[test]
-fn refuses_items_that_another_lane_returned_in_the_meantime() {
-    let check = |meanwhile: u32, milli: i64, expected: Option<&str>| {
+fn a_return_is_valued_from_what_other_lanes_have_left() {
+    let check = |meanwhile: &str, expected: Result<i64, &str>| {
         for pay in ["cash", "with credit -"] {
             let mut lane = Lane::after(&format!("{SOLD} / return 3-000001 1 x 2"));
-            let sold = lane.shared.receipts.get_mut("3-000001").unwrap();
-            sold.returned_milli.insert(meanwhile, milli);
-            let refusal = lane.submit(pay).err().map(|refusal| refusal.to_string());
-            match (refusal, expected) {
-                (Some(refusal), Some(expected)) => assert!(refusal.contains(expected), "{refusal}"),
-                (refusal, expected) => assert_eq!(refusal.as_deref(), expected),
+            return_elsewhere(&mut lane, &format!("return 3-000001 {meanwhile}"));
+            match (lane.submit(pay), expected) {
+                (Err(refusal), Err(text)) => {
+                    assert!(refusal.to_string().contains(text), "{refusal}")
+                }
+                (Ok(_), Ok(minor)) => {
+                    let receipt = lane.register.last_receipt.unwrap();
+                    assert_eq!(receipt.totals.total.minor(), minor);
+                }
+                (result, _) => panic!("{meanwhile}: {result:?}"),
             }
         }
     };
-    check(1, 0, None);
-    check(2, 1_000, None);
-    check(1, 2_000, Some("only 1 can still be returned"));
-    check(1, 3_000, Some("only 0 can still be returned"));
-    // Two units remain, but another lane returned the first one, so the refund computed here is out of date.
-    check(1, 1_000, Some("only 2 can still be returned"));
-    // After the line is voided and entered again, the refund succeeds.
-    let mut lane = Lane::after(&format!("{SOLD} / return 3-000001 1 x 2"));
-    let sold = lane.shared.receipts.get_mut("3-000001").unwrap();
-    sold.returned_milli.insert(1, 1_000);
-    lane.run("void 1 / return 3-000001 1 x 2 / cash");
-    let receipt = lane.register.last_receipt.unwrap();
-    assert_eq!(receipt.totals.total.minor(), -167);
+    check("2 x 1", Ok(-166));
+    check("1 x 2", Err("only 1 can still be returned"));
+    check("1 x 3", Err("only 0 can still be returned"));
+    // The other lane refunded 0.83 of 2.50, so these two units now close the line.
+    check("1 x 1", Ok(-167));
 }
 
 #[test]

@@ -1,0 +1,180 @@
+//! Requests, ships and receives transfers of stock between stores. No step needs head office to be reachable.
+
+use catalog::Permission;
+use model::{
+    ChainStore, DeliveryNoteScans, EnteredStockLine, Event, Refusal, Register, StockEvent,
+    StockTransfer, StockTransferAction, StockTransferLine, StockTransferStage, StockTransferStep,
+    truncate_text,
+};
+
+use super::stock::{find_stocked, require_lots, stocked_parts};
+use crate::Context;
+use crate::context::Decision;
+use crate::input::{parse_number, parse_quantity};
+use crate::session::employees::Operator;
+
+pub(crate) fn decide(
+    register: &Register,
+    operator: &Operator<'_>,
+    action: &StockTransferAction,
+    entered: Option<&[EnteredStockLine]>,
+    ctx: &Context<'_>,
+) -> Decision {
+    use StockTransferStage::{Received, Requested, Shipped};
+    operator.require(Permission::TransferStock, ctx)?;
+    let own = ChainStore {
+        store: ctx.store,
+        name: truncate_text(&ctx.reference.settings().store_name),
+    };
+    let (mark, lane) = (ctx.store.mark(), ctx.lane_number);
+    let number = format!("T-{mark}-{lane}-{:04}", register.transfers + 1);
+    let (mut transfer, stage) = match action {
+        StockTransferAction::Request { from } => (
+            StockTransfer::new(number, find_store(from, ctx)?, own),
+            Requested,
+        ),
+        StockTransferAction::Ship { to } => (
+            StockTransfer::new(number, own, find_store(to, ctx)?),
+            Shipped,
+        ),
+        StockTransferAction::Fulfill { number } => (waiting(number, Requested, ctx)?, Shipped),
+        StockTransferAction::Receive { number } => (waiting(number, Shipped, ctx)?, Received),
+        StockTransferAction::ReceiveNote { codes } => (read_note(codes, ctx)?, Received),
+    };
+    let mut lines = match entered {
+        Some(entered) => parse_lines(entered, &transfer, stage, ctx)?,
+        None if stage == Shipped => parse_lines(&as_entered(&transfer), &transfer, stage, ctx)?,
+        None => transfer.lines().to_vec(),
+    };
+    let is_new = transfer.requested.is_none() && transfer.shipped.is_none();
+    if (is_new && lines.is_empty()) || lines.len() > StockTransfer::LINES_MAX {
+        return Err(Refusal::TransferLines);
+    }
+    for line in &mut lines {
+        let cost = ctx.queries.stock().average_cost(&line.item);
+        line.cost = cost.filter(|_| stage == Shipped);
+    }
+    let at_ms = ctx.now.unix_ms;
+    let step = match stage {
+        Requested => &mut transfer.requested,
+        Received => &mut transfer.received,
+        Shipped | StockTransferStage::Declined => &mut transfer.shipped,
+    };
+    *step = Some(StockTransferStep { at_ms, lines });
+    transfer.validate().map_err(|_| Refusal::TransferLines)?;
+    Ok(vec![Event::Stock(StockEvent::TransferRecorded {
+        transfer: Box::new(transfer),
+        is_new,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+/// Finds another store of the chain by its id, or by its name if no other store has the same one.
+fn find_store(text: &str, ctx: &Context<'_>) -> Result<ChainStore, Refusal> {
+    let wanted = text.trim().to_lowercase();
+    if wanted.is_empty() {
+        return Err(Refusal::TransferStoreNeeded);
+    }
+    let mut stores = ctx.queries.stock().chain_stores();
+    stores.retain(|one| one.name.to_lowercase() == wanted || one.store.to_string() == wanted);
+    let only = stores.pop().filter(|_| stores.is_empty());
+    only.ok_or_else(|| Refusal::UnknownStore {
+        store: truncate_text(text.trim()),
+    })
+}
+
+/// Returns a transfer that is at `stage`, and waits for this store to take the next step.
+fn waiting(
+    number: &str,
+    stage: StockTransferStage,
+    ctx: &Context<'_>,
+) -> Result<StockTransfer, Refusal> {
+    let number = truncate_text(number.trim()).to_ascii_uppercase();
+    let is_shipping = stage == StockTransferStage::Requested;
+    let known = ctx.queries.stock().transfer_by_number(&number);
+    match known.filter(|known| (known.from.store == ctx.store) == is_shipping) {
+        Some(known) if known.stage() == stage => Ok(known),
+        Some(known) if known.stage() != StockTransferStage::Requested => {
+            Err(Refusal::TransferDone { number })
+        }
+        _ => Err(Refusal::UnknownTransfer { number }),
+    }
+}
+
+fn read_note(codes: &[String], ctx: &Context<'_>) -> Result<StockTransfer, Refusal> {
+    let mut scans = DeliveryNoteScans::default();
+    let are_codes = codes.iter().all(|code| scans.add(code));
+    let note = scans.transfer().filter(|_| are_codes);
+    let note = note.ok_or(Refusal::BadDeliveryNote)?;
+    if note.to.store != ctx.store {
+        return Err(Refusal::TransferForOtherStore {
+            number: note.number,
+            store: note.to.name,
+        });
+    }
+    let known = ctx.queries.stock().transfer_by_number(&note.number);
+    if known.is_some_and(|known| known.from.store != note.from.store) {
+        return Err(Refusal::BadDeliveryNote);
+    }
+    // The copy that came through head office is authoritative, because anyone can print a QR code.
+    match waiting(&note.number, StockTransferStage::Shipped, ctx) {
+        Err(Refusal::UnknownTransfer { .. }) => Ok(note),
+        known => known,
+    }
+}
+
+fn as_entered(transfer: &StockTransfer) -> Vec<EnteredStockLine> {
+    let lines = transfer.lines().iter().map(|line| EnteredStockLine {
+        code: line.item.to_string(),
+        quantity: model::format_milli(line.quantity.milli()),
+        lot: line.lot.clone(),
+    });
+    lines.collect()
+}
+
+fn parse_lines(
+    entered: &[EnteredStockLine],
+    transfer: &StockTransfer,
+    stage: StockTransferStage,
+    ctx: &Context<'_>,
+) -> Result<Vec<StockTransferLine>, Refusal> {
+    if entered.len() > StockTransfer::LINES_MAX {
+        return Err(Refusal::TransferLines);
+    }
+    let mut lines = Vec::new();
+    for EnteredStockLine {
+        code,
+        quantity,
+        lot,
+    } in entered
+    {
+        // A shipped item can be received even if it is not in this store's catalog yet.
+        let mut shipped = transfer.shipped_lines().iter();
+        if let Some(line) = shipped.find(|line| line.item.0 == *code && line.lot == *lot) {
+            let quantity = parse_quantity(quantity, line.quantity.unit())?;
+            lines.push(StockTransferLine {
+                quantity,
+                ..line.clone()
+            });
+            continue;
+        }
+        let mut found = find_stocked(code, ctx)?;
+        if let (None, Some(lot)) = (&found.marks.lot, lot) {
+            found.marks.lot = Some(parse_number(lot)?);
+        }
+        let quantity = parse_quantity(quantity, found.item.sold_by)?;
+        let parts = stocked_parts(found, quantity, ctx)?;
+        // The sender chooses the lots.
+        if stage != StockTransferStage::Requested {
+            require_lots(&parts, code)?;
+        }
+        lines.extend(parts.into_iter().map(|part| StockTransferLine {
+            item: part.item.id,
+            lot: part.lot,
+            quantity: part.quantity,
+            cost: None,
+        }));
+    }
+    Ok(lines)
+}

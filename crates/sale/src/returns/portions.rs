@@ -1,0 +1,234 @@
+//! The value of a return: the part of its receipt that it takes, and the funds that it brings into the sale.
+//!
+//! Units are valued at their share of the line's *remaining* amounts, so the last unit closes the line exactly,
+//! whichever lanes and stores returned the others. Their value is drawn from the funding of their own receipt:
+//! first from the funds tied to the line, in proportion, and then from the shared funds in refund order.
+
+use std::collections::BTreeMap;
+
+use model::{
+    Cart, CartEvent, Fund, FundOrigin, Line, LinePortion, LineTotal, Portion, ReceiptId, Refusal,
+    ReturnFunding, ReturnOrigin, SoldReceipt, proportion,
+};
+use money::Money;
+
+use crate::Context;
+use crate::returns::receipted::{already_returned, partial_refund, uniform_refund};
+
+/// Some units of one line, split off a receipt's remainder.
+pub(crate) struct ReturnValue {
+    /// The amounts to refund, which are negative.
+    pub cost: LineTotal,
+    pub funding: ReturnFunding,
+}
+
+/// Splits `milli` thousandths of a line off a receipt's remainder. Returns `None` if fewer remain.
+pub(crate) fn take(
+    sold: &mut SoldReceipt,
+    number: u32,
+    milli: i64,
+    is_gift: bool,
+) -> Option<ReturnValue> {
+    let (line, total) = (sold.receipt.sold_lines()).find(|(line, _)| line.number == number)?;
+    let left = sold.remainder.line(number)?;
+    if milli <= 0 || milli > left.milli {
+        return None;
+    }
+    let remaining = remaining_total(line, total, left);
+    let mut cost = if milli == left.milli {
+        uniform_refund(&remaining, number, (0, milli), milli)
+    } else {
+        partial_refund(&remaining, number, (0, milli), left.milli)
+    };
+    let (value, line_value) = (-cost.value_minor(line), remaining.value_minor(line));
+    let mut pieces = milli / 1000;
+    let units = left.units.iter().map(|count| {
+        let taken = pieces.min(*count).max(0);
+        pieces -= taken;
+        taken
+    });
+    let part = LinePortion {
+        line: number,
+        milli,
+        amounts: cost.amounts_mut().iter().map(|one| -one.minor()).collect(),
+        units: units.collect(),
+        points: if milli == left.milli {
+            left.points.max(0)
+        } else {
+            proportion(left.points.max(0), value, line_value)
+        },
+    };
+    cost.promotions.retain(|off| !off.amount.is_zero());
+    let (drawn, funds) = draw_funds(sold, number, value, line_value, is_gift);
+    let mut taken = Portion::default();
+    taken.add(&Portion {
+        lines: vec![part],
+        funds: drawn,
+    });
+    sold.remainder.subtract(&taken);
+    if failpoints::is("refund-keeps-funding") {
+        taken.funds.clear();
+    }
+    let funding = ReturnFunding { taken, funds };
+    Some(ReturnValue { cost, funding })
+}
+
+/// Returns the amounts of a line that have not been returned yet.
+fn remaining_total(line: &Line, total: &LineTotal, left: &LinePortion) -> LineTotal {
+    // Other lanes report what they took, and a defective entry must not make the arithmetic overflow.
+    let parts = [total.extended, total.deposit, total.tax];
+    let max: i64 = parts.iter().map(|part| part.minor().abs()).sum();
+    let with_amounts = |amounts: &[i64]| {
+        let mut remaining = total.clone();
+        for (place, amount) in remaining.amounts_mut().into_iter().enumerate() {
+            let minor = amounts
+                .get(place)
+                .map_or(0, |minor| (*minor).clamp(-max, max));
+            *amount = Money::from_minor(minor, amount.currency());
+        }
+        remaining
+    };
+    let mut remaining = with_amounts(&left.amounts);
+    // Two disconnected lanes may both have refunded the most expensive unit.
+    if remaining.value_minor(line) < 0 {
+        return LineTotal {
+            units: Vec::new(),
+            ..with_amounts(&[])
+        };
+    }
+    for (place, units) in remaining.units.iter_mut().enumerate() {
+        let count = left.units.get(place).copied().unwrap_or(0);
+        units.count = units.count.min(u32::try_from(count).unwrap_or(0));
+    }
+    remaining
+}
+
+/// Draws `value` for a line that had `line_value` left. Returns the amount drawn by fund index, and the funds.
+fn draw_funds(
+    sold: &SoldReceipt,
+    line: u32,
+    value: i64,
+    line_value: i64,
+    is_gift: bool,
+) -> (Vec<(u32, i64)>, Vec<Fund>) {
+    let mut funding = Vec::from_iter((0_u32..).zip(sold.receipt.funding()));
+    funding.retain(|(_, fund)| fund.line.is_none_or(|own| own == line));
+    funding.sort_by_key(|(_, fund)| (fund.line.is_none(), fund.origin.properties().refund));
+    let left = |index: u32| sold.remainder.fund_minor(index).max(0);
+    let tied = funding.iter().filter(|(_, fund)| fund.line.is_some());
+    let tied = tied.fold(0_i64, |sum, (index, _)| sum.saturating_add(left(*index)));
+    let mut tied = proportion(tied, value, line_value);
+    let (mut missing, mut drawn, mut funds) = (value, Vec::new(), Vec::new());
+    for (index, fund) in &funding {
+        let mut minor = missing.min(left(*index));
+        if fund.line.is_some() {
+            minor = minor.min(tied);
+            tied -= minor;
+        }
+        missing -= minor;
+        drawn.push((*index, minor));
+        let mut part = fund.part(left(*index), minor);
+        if is_gift && !survives_gift(fund) {
+            part.origin = FundOrigin::CreditOnly;
+        }
+        part.add_to(&mut funds);
+    }
+    // The funding falls short only after disconnected lanes took a risk and refunded too much. The customer
+    // is not left empty-handed, and the ledger reports the overdrawn fund.
+    if missing > 0 {
+        drawn.push((drawn.last().map_or(0, |(index, _)| *index), missing));
+        Fund::new(FundOrigin::CreditOnly, missing).add_to(&mut funds);
+    }
+    (drawn, funds)
+}
+
+/// Whether a receipt's fund keeps its origin when a gift is returned. Most become store credit, because somebody
+/// else paid. That would lift the restrictions of a tender that may only pay for certain items.
+fn survives_gift(fund: &Fund) -> bool {
+    match fund.origin {
+        FundOrigin::Ebt => !failpoints::is("gift-receipt-converts-ebt"),
+        FundOrigin::Voucher => true,
+        FundOrigin::Custom { .. } | FundOrigin::GiftCard { .. } => fund.line.is_some(),
+        _ => false,
+    }
+}
+
+/// Returns the funds that a sale's return lines bring into it.
+pub(crate) fn brought<'a>(lines: impl Iterator<Item = &'a Line>) -> Vec<Fund> {
+    let mut funds = Vec::new();
+    for origin in lines.filter_map(|line| line.detail.returned.as_ref()) {
+        for fund in &origin.funding.funds {
+            fund.clone().add_to(&mut funds);
+        }
+    }
+    funds
+}
+
+/// Splits the value of a return without a receipt. `cash_left` is the part of the sale's cash limit that
+/// earlier lines have not used, and is reduced by this line.
+pub(crate) fn unreceipted_funding(minor: i64, cash_left: &mut i64) -> ReturnFunding {
+    let cash = minor.min(*cash_left).max(0);
+    *cash_left -= cash;
+    let mut funds = Vec::new();
+    Fund::new(FundOrigin::NoReceipt { cash: true }, cash).add_to(&mut funds);
+    Fund::new(FundOrigin::NoReceipt { cash: false }, minor - cash).add_to(&mut funds);
+    ReturnFunding {
+        funds,
+        ..ReturnFunding::default()
+    }
+}
+
+/// Returns the most that one sale may refund in cash for items without a receipt, in minor units.
+pub(crate) fn unreceipted_cash_limit(ctx: &Context<'_>) -> i64 {
+    let settings = ctx.reference.settings();
+    let limits = &settings.unreceipted_returns;
+    if limits.tenders.contains("cash") {
+        limits.cash_limit_minor(settings.currency)
+    } else {
+        0
+    }
+}
+
+/// Values the sale's returns from what remains of their receipts now. Another lane may have returned other
+/// units since a line was added, or an earlier line may have been voided. Returns an event if anything changed.
+///
+/// # Errors
+///
+/// Refuses a line whose units are no longer there.
+pub(crate) fn revalue(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent>, Refusal> {
+    let mut receipts: BTreeMap<&ReceiptId, Option<SoldReceipt>> = BTreeMap::new();
+    let mut cash_left = None;
+    let mut lines = Vec::new();
+    for line in cart.live_lines().filter(|line| !line.is_bottle_return()) {
+        let Some(origin) = &line.detail.returned else {
+            continue;
+        };
+        let mut valued = ReturnOrigin::clone(origin);
+        if let Some((receipt, number, milli)) = line.receipted_return() {
+            let sold = receipts.entry(receipt);
+            let Some(sold) = sold.or_insert_with(|| ctx.queries.receipt(receipt)) else {
+                continue;
+            };
+            let Some(value) = take(sold, number, milli, origin.gift) else {
+                if failpoints::is("items-refunded-twice") {
+                    continue;
+                }
+                let left = sold.receipt.whole_portion().milli(number) - sold.returned_milli(number);
+                return Err(already_returned(line, left));
+            };
+            valued.cost = LineTotal {
+                line: line.number,
+                ..value.cost
+            };
+            valued.funding = value.funding;
+        } else {
+            let cash_left = cash_left.get_or_insert_with(|| unreceipted_cash_limit(ctx));
+            valued.funding = unreceipted_funding(line.refund_minor(), cash_left);
+        }
+        lines.extend((valued != **origin).then_some((line.number, valued)));
+    }
+    Ok((!lines.is_empty()).then_some(CartEvent::ReturnsValued {
+        cart: cart.id,
+        lines,
+    }))
+}

@@ -1,0 +1,158 @@
+//! Tests of kits that pass on their components' age limits, recalls, serial numbers and taxes.
+
+use catalog::{Item, ItemId, KitPart, SellingOptions};
+use model::{Event, LimitedResource, Refusal, StockEvent};
+use testkit::syntax::format_event;
+use testkit::totals::assert_receipt_balances;
+
+use crate::fixture::{Lane, usd};
+
+/// A kit's id, its price in cents and its components.
+type Kit<'a> = (&'a str, i64, &'a [(&'a str, i64)]);
+
+fn lane_with(kits: &[Kit<'_>]) -> Lane {
+    let mut lane = Lane::after("in 103 7391");
+    for (id, minor, parts) in kits {
+        let kit = parts.iter().map(|(item, units)| KitPart {
+            item: (*item).into(),
+            milli: units * 1000,
+        });
+        let item = Item {
+            id: (*id).into(),
+            description: (*id).to_owned(),
+            price: usd(*minor),
+            codes: vec![catalog::ItemCode::parse(&format!("i:{id}")).unwrap()],
+            selling: SellingOptions {
+                kit: kit.collect(),
+                ..SellingOptions::default()
+            },
+            ..lane.reference.items[0].clone()
+        };
+        lane.reference.items.push(item);
+    }
+    lane
+}
+
+fn stock(lane: &Lane, item: &str) -> Option<i64> {
+    lane.shared.stock_milli.get(&ItemId::from(item)).copied()
+}
+
+#[test]
+fn a_nested_kit_checks_age_and_recalls_and_takes_100_cans_to_76() {
+    let mut lane = lane_with(&[
+        ("six", 600, &[("wine", 6)]),
+        ("case", 2000, &[("six", 4)]),
+        ("pallet", 9000, &[("bad-kit", 10)]),
+        ("loop", 100, &[("loop", 1)]),
+    ]);
+    lane.run("stock receive 96385074 x 100");
+    assert!(matches!(
+        lane.submit("scan case"),
+        Err(Refusal::AgeCheck { years: 21, .. })
+    ));
+    assert_eq!(lane.price_check("case").unwrap().age_min, Some(21));
+    lane.run("open / age 21 / scan case / cash");
+    assert_eq!(
+        (stock(&lane, "wine"), stock(&lane, "six")),
+        (Some(76_000), None)
+    );
+    assert!(matches!(
+        lane.submit("scan pallet"),
+        Err(Refusal::Recalled { .. })
+    ));
+    assert!(matches!(
+        lane.submit("scan loop"),
+        Err(Refusal::KitInvalid { .. })
+    ));
+}
+
+#[test]
+fn receiving_two_six_packs_adds_twelve_cans_at_a_sixth_of_the_cost() {
+    let mut lane = lane_with(&[
+        ("six", 600, &[("wine", 6)]),
+        ("duo", 1000, &[("wine", 1), ("yogurt", 3)]),
+    ]);
+    let events = lane.submit("stock receive six x 2 at 5.00").unwrap();
+    let shown = Vec::from_iter(events.iter().map(format_event));
+    assert_eq!(shown, ["+12000 of wine at 0.8333 by 103, received, -"]);
+    // The wine is 12.00 of the regular price of 15.00.
+    let costs = lane
+        .submit("stock receive duo x 2 at 10")
+        .unwrap()
+        .into_iter()
+        .map(|event| match event {
+            Event::Stock(StockEvent::StockMoved { cost, .. }) => cost.unwrap().to_string(),
+            other => panic!("{other:?}"),
+        });
+    assert_eq!(Vec::from_iter(costs), ["8.0000", "0.6667"]);
+    assert_eq!(
+        lane.submit("stock receive six x 1 at -1"),
+        Err(Refusal::BadCost)
+    );
+}
+
+#[test]
+fn a_kit_records_the_serial_numbers_of_its_components() {
+    let mut lane = lane_with(&[("pair", 50_000, &[("phone", 2), ("yogurt", 1)])]);
+    assert!(matches!(
+        lane.submit("scan pair"),
+        Err(Refusal::SerialNeeded { .. })
+    ));
+    for wrong in ["A1", "A1,a1"] {
+        let refusal = lane.submit(&format!("sell pair no {wrong}"));
+        assert!(
+            matches!(refusal, Err(Refusal::KitSerials { .. })),
+            "{refusal:?}"
+        );
+    }
+    lane.run("sell pair no A1,b2");
+    assert!(matches!(
+        lane.submit("sell phone no B2"),
+        Err(Refusal::DuplicateSerial { .. })
+    ));
+    lane.run("cash");
+    let units = ["A1", "B2"].map(|serial| LimitedResource::Serial {
+        item: "phone".into(),
+        serial: serial.to_owned(),
+    });
+    let receipt = lane.register.last_receipt.clone().unwrap();
+    assert_eq!(receipt.lines[0].serialized_items(), units);
+    assert!(matches!(
+        lane.submit("return 3-000001 1 no A1"),
+        Err(Refusal::SerialMismatch { .. })
+    ));
+    lane.run("return 3-000001 1 no B2,A1 / cash");
+}
+
+#[test]
+fn a_kit_of_9_00_is_taxed_as_5_40_of_food_and_3_60_of_beer() {
+    let mut lane = lane_with(&[
+        ("meal", 600, &[]),
+        ("beer", 400, &[]),
+        ("menu", 900, &[("meal", 1), ("beer", 1)]),
+    ]);
+    let meal = lane
+        .reference
+        .items
+        .iter_mut()
+        .find(|item| item.id.0 == "meal");
+    meal.unwrap().tax = "local".into();
+    let taxes = |lane: &Lane| {
+        let receipt = lane.register.last_receipt.clone().unwrap();
+        assert_receipt_balances(&receipt);
+        let taxes = receipt.totals.taxes.iter();
+        Vec::from_iter(
+            taxes.map(|tax| (tax.tax.0.clone(), tax.taxable.minor(), tax.amount.minor())),
+        )
+    };
+    lane.run("scan menu / cash");
+    let sold = taxes(&lane);
+    lane.run("scan meal / scan beer / price 1 5.40 / price 2 3.60 / cash");
+    assert_eq!(sold, taxes(&lane));
+    assert_eq!(Vec::from_iter(sold.iter().map(|tax| tax.1)), [540, 360]);
+    lane.run("return 3-000001 1 / cash");
+    let refunded = sold
+        .into_iter()
+        .map(|(tax, taxable, amount)| (tax, -taxable, -amount));
+    assert_eq!(taxes(&lane), Vec::from_iter(refunded));
+}
