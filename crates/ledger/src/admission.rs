@@ -65,6 +65,8 @@ impl Rules<'_, '_> {
         let node = failpoints::instead("node-id-reused", FOUNDER_NODE, self.index);
         let outcome = self.admit(lane, lane_name, peer, node, now_ms)?;
         if let Some(record) = StoreView::new(self.tables).lane(lane)? {
+            let name = record.name.clone();
+            self.report_access(vec![crate::AccessGrant::Lane { name }], lane, "", now_ms)?;
             self.record_decision(Decision::Admitted(Box::new(record)))?;
         }
         self.retire_previous_lanes(peer, lane, now_ms)?;

@@ -3,27 +3,37 @@
 use std::collections::{BTreeMap, btree_map};
 
 use i18n::exception;
-use model::{Event, FiscalEvent, LaneId, Receipt, SaleEvent, SessionEvent, StockEvent};
+use model::{Event, FiscalEvent, LaneId, SaleEvent, SessionEvent};
 
 use crate::book::RecordScope;
-use crate::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, day_key, encode, row, salvaged_key};
+use crate::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, encode, salvaged_key};
 use crate::{
-    DayTotal, Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord,
-    Outcome, Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError, Tables,
+    Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord, Outcome,
+    Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError, Tables,
 };
 
 /// The Raft node id of the lane that created the store. Every later lane uses the log index of its admission
 /// as its node id, which is always larger.
 pub(crate) const FOUNDER_NODE: u64 = 1;
 
-/// Applies the command at log position `index`. Fails only if the state cannot be read or written.
+/// Applies the command at log position `index`, trusting its contents. Lanes use [`crate::apply_signed`].
+/// Fails only if the state cannot be read or written.
 pub fn apply(
     tables: &mut dyn Tables,
     index: u64,
     command: &Proposal,
 ) -> Result<Outcome, TableError> {
+    apply_rule(tables, index, |rules| rules.apply(command))
+}
+
+/// Runs the rule for log position `index` atomically, and updates the state hash.
+pub(crate) fn apply_rule(
+    tables: &mut dyn Tables,
+    index: u64,
+    rule: impl FnOnce(&mut Rules<'_, '_>) -> Result<Outcome, TableError>,
+) -> Result<Outcome, TableError> {
     let mut hashed = HashedTables::new(tables)?;
-    let outcome = Rules::new(&mut hashed, index).isolate(|rules| rules.apply(command))?;
+    let outcome = Rules::new(&mut hashed, index).isolate(rule)?;
     hashed.save_hash(index)?;
     outcome.map_or_else(
         || refused(format!("Nothing was changed: {RULE_FAILED}.")),
@@ -54,7 +64,7 @@ pub(crate) fn refused(reason: impl Into<String>) -> Result<Outcome, TableError> 
 }
 
 impl Rules<'_, '_> {
-    fn apply(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
+    pub(crate) fn apply(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
         match command {
             Proposal::CreateStore { .. } if self.store()?.is_some() => {
                 refused("This store already exists.")
@@ -79,7 +89,7 @@ impl Rules<'_, '_> {
                 refused("The store is still catching up. Try again in a moment.")
             }
             Proposal::Ingest { entries } => self.ingest(entries),
-            Proposal::Replay { entries } => self.replay(entries),
+            Proposal::Replay { entries, .. } => self.replay(entries),
             Proposal::Invite {
                 invitation,
                 code_hash,
@@ -109,7 +119,11 @@ impl Rules<'_, '_> {
             } => self
                 .ingest(entries)
                 .and_then(|_| self.claim_shares(*lane, requests)),
-            Proposal::Transfer { incoming, outgoing } => self.transfer(incoming, outgoing),
+            Proposal::Transfer {
+                day,
+                incoming,
+                outgoing,
+            } => self.transfer(*day, incoming, outgoing),
             Proposal::LaneUnreachable {
                 lane,
                 next_seq,
@@ -251,7 +265,7 @@ impl Rules<'_, '_> {
         };
         match read {
             Ok(body) => {
-                if let Some(reason) = self.foreign_receipt_reason(&body.fact)? {
+                if let Some(reason) = self.foreign_currency_reason(&body.fact)? {
                     return self.quarantine(entry, &reason);
                 }
                 match body.fact {
@@ -266,6 +280,7 @@ impl Rules<'_, '_> {
                     Fact::Register { .. }
                     | Fact::StatusChanged { .. }
                     | Fact::ClockCorrected { .. }
+                    | Fact::StockNews(_)
                     | Fact::SharesReturned { .. }
                     | Fact::Audit { .. }
                     | Fact::ChangePart(_)
@@ -275,6 +290,7 @@ impl Rules<'_, '_> {
                     | Fact::Rejoined { .. }
                     | Fact::Salvaged { .. } => {}
                 }
+                self.apply_stock_fact(entry, body.hlc, &body.fact)?;
                 self.apply_fact(entry, global, &body.fact)
             }
             Err(reason) => {
@@ -298,8 +314,13 @@ impl Rules<'_, '_> {
             | Fact::ChangeSet(_)
             | Fact::ChangeSetDue { .. }
             | Fact::LaneStarted { .. } => self.apply_change_fact(entry, fact),
+            Fact::Audit {
+                by,
+                action: crate::AuditAction::ReviewedAccess(times_ms),
+            } => self.record_access_review(entry.lane, by, times_ms),
             Fact::LaneClosed => self.return_shares_at_close(entry.lane, entry.seq),
             Fact::Decided(_)
+            | Fact::StockNews(_)
             | Fact::StatusChanged { .. }
             | Fact::Audit { .. }
             | Fact::SellingResumed { .. } => Ok(()),
@@ -307,17 +328,14 @@ impl Rules<'_, '_> {
     }
 
     fn apply_event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<(), TableError> {
+        let new_balances = self.open_balances(entry, event)?;
+        self.post_event(entry, new_balances.as_ref().unwrap_or(event))?;
         match event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                self.record_sale(entry, receipt)?;
                 self.apply_receipt(entry, global, receipt)?;
                 self.check_offers(entry, receipt)?;
                 self.track_serials(entry, receipt)?;
                 self.record_unknown_codes(receipt)?;
-            }
-            Event::Stock(StockEvent::StockMoved { item, .. }) => {
-                self.clear_last_unit(item)?;
-                self.move_stock(&event.stock_moves())?;
             }
             Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) => {
                 self.record_signature(global, signing)?
@@ -365,28 +383,5 @@ impl Rules<'_, '_> {
             lane,
         };
         self.raise_for_entry(ExceptionKind::SoldOnClone, Some(entry), sold.note())
-    }
-
-    fn record_sale(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
-        let key = day_key(&receipt.day, entry.lane);
-        let mut total = row::<DayTotal>(self.tables, Table::Total, &key)?
-            .unwrap_or_else(|| DayTotal::zero(receipt.totals.total.currency()));
-        match total.add_receipt(receipt) {
-            Ok(()) => self.put_row(Table::Total, &key, &total)?,
-            Err(reason) => {
-                let uncounted = exception::NotCounted {
-                    receipt: &receipt.id,
-                    lane: self.lane_number(entry.lane)?,
-                    day: &receipt.day,
-                    reason,
-                };
-                self.raise_for_entry(ExceptionKind::NotCounted, Some(entry), uncounted.note())?;
-            }
-        }
-        let skipped = usize::from(failpoints::is("stock-skips-a-line"));
-        for line in receipt.lines.iter().skip(skipped) {
-            self.deduct_sold_stock(entry, receipt, line)?;
-        }
-        Ok(())
     }
 }

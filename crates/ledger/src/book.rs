@@ -13,7 +13,6 @@ use model::LaneId;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
-use crate::change_set::is_shared;
 use crate::store::{LISTING_ROWS_MAX, decode, encode, row};
 use crate::{
     ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, HashedTables, RecordChange,
@@ -177,18 +176,32 @@ impl StoreView<'_> {
 }
 
 /// Applies an edit without journaling it, as if lane 1 had made it at `now_ms`. This is for previews and
-/// tests. The inner error is the reason for refusing the edit.
+/// tests, so `tables` also serve as the customer directory. The inner error is the reason for refusing the edit.
 pub fn apply_edit(
     tables: &mut dyn Tables,
     index: u64,
     edit: Edit,
     now_ms: u64,
 ) -> Result<Result<BookVersion, String>, TableError> {
+    let own = StoreView::new(tables)
+        .store()?
+        .map_or(crate::StoreId([0; 16]), |it| it.store);
+    let customers = match StoreView::new(tables).records_for_edit(&edit, own, now_ms)? {
+        Ok(customers) => customers,
+        Err(reason) => return Ok(Err(reason)),
+    };
     let set = match StoreView::new(tables).prepare_change_set(edit, 1, now_ms)? {
         Ok(set) => set,
         Err(reason) => return Ok(Err(reason)),
     };
     let mut hashed = HashedTables::new(tables)?;
+    for record in customers {
+        hashed.set(
+            Table::Customer,
+            record.id.0.as_bytes(),
+            Some(&record.to_bytes()),
+        )?;
+    }
     Rules::new(&mut hashed, index).receive_change_set(LaneId([0; 16]), &set)?;
     hashed.save_hash(index)?;
     Ok(Ok(StoreView::new(tables).version()))
@@ -257,7 +270,7 @@ impl Rules<'_, '_> {
     }
 
     fn take_effect(&mut self, lane: LaneId, set: &ChangeSet) -> Result<(), TableError> {
-        if self.scope == RecordScope::Shared && !set.has_shared_records {
+        if self.scope == RecordScope::Shared && set.stock_import.is_none() {
             return Ok(());
         }
         let Some(from_parts) = self.take_parts(lane, &set.parts)? else {
@@ -274,9 +287,9 @@ impl Rules<'_, '_> {
         self.record_author(set.id, &set.author)?;
         let scope = self.scope;
         let changes = set.changes.iter().chain(&from_parts);
-        let mut changes = Vec::from_iter(
-            changes.filter(|change| scope == RecordScope::All || is_shared(&change.record)),
-        );
+        let mut changes = Vec::from_iter(changes.filter(|change| {
+            scope == RecordScope::All || matches!(change.record, catalog::Record::Stock { .. })
+        }));
         // The author has validated the records, but a damaged or modified lane may not have.
         let mut invalid = None;
         changes.retain(|change| {
@@ -293,9 +306,14 @@ impl Rules<'_, '_> {
         {
             changes.truncate(changes.len().div_ceil(2));
         }
+        let access = self.log_change_set(lane, set, &changes)?;
         let conflicts = self.merge_changes(set, &changes)?;
+        self.import_stock(set, &changes)?;
         self.merge_credentials(set)?;
         self.keep_a_manager(set)?;
+        if let Some(before) = access {
+            self.report_access_since(&before, lane, set)?;
+        }
         self.update_head(|head| head.version = with_change_set(head.version, &set.id))?;
         if let ChangeSource::Publication {
             number,

@@ -142,11 +142,17 @@ pub(crate) fn in_doubt_note(request: &CardRequest) -> Note {
             amount,
             tip: Some(tip),
         } => exception::MaybeChargedWithTip { amount, tip }.note(),
-        CardOperation::Refund { amount, source, .. } => {
+        CardOperation::Refund {
+            amount,
+            source: Some(source),
+            ..
+        } => {
             let receipt = &source.receipt;
             exception::MaybeRefunded { amount, receipt }.note()
         }
-        CardOperation::Reverse { amount, .. } => exception::MaybeReversed { amount }.note(),
+        CardOperation::Refund { amount, .. } | CardOperation::Reverse { amount, .. } => {
+            exception::MaybeReversed { amount }.note()
+        }
     }
 }
 

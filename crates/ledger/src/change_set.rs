@@ -111,9 +111,7 @@ impl Revisions {
 /// A write to some of a record's fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordChange {
-    /// The complete record, so that the change can be applied before the one that created the record. A stock
-    /// record holds [`StoreView::imported_milli`] instead of the stock on hand, so that it commutes with
-    /// sales.
+    /// The complete record, so that the change can be applied before the one that created the record.
     pub record: Record,
     pub revisions: Revisions,
 }
@@ -132,7 +130,7 @@ pub enum ChangeSource {
         /// When it was published, by head office's clock.
         at_ms: u64,
     },
-    /// Published records that were held back until a manager accepted them.
+    /// Published records that were held back until a manager accepted them, or until their `valid_from`.
     Accepted,
 }
 
@@ -189,8 +187,9 @@ pub struct ChangeSet {
     pub changes: Vec<RecordChange>,
     /// The [`Fact::ChangePart`] entries of the same journal that together hold the encoded changes.
     pub parts: Vec<Seq>,
-    /// Whether any change concerns a customer or stock, which registers also change.
-    pub has_shared_records: bool,
+    /// Set if any change concerns stock, which registers also change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stock_import: Option<crate::StockImport>,
     pub credentials: Vec<(CredentialHolder, Revision, Option<Credential>)>,
     /// The managers that this change set demotes or deactivates.
     pub removed_managers: Vec<EmployeeId>,
@@ -215,11 +214,6 @@ impl ChangeSet {
         let parts = bytes.chunks(CHANGE_PART_BYTES);
         parts.map(|part| Fact::ChangePart(part.to_vec())).collect()
     }
-}
-
-/// Returns whether a record is of a kind that registers also change.
-pub(crate) fn is_shared(record: &Record) -> bool {
-    matches!(record, Record::Customer(_) | Record::Stock { .. })
 }
 
 /// Rejects records that are invalid, or that would give the store two currencies. A lane cannot add amounts in
@@ -259,7 +253,7 @@ impl RecordCheck {
     }
 }
 
-/// Keeps only the last version of each record.
+/// Keeps only the last version of each record, and drops those that a change set cannot hold.
 fn last_versions(mut records: Vec<Record>) -> Vec<Record> {
     let mut seen = BTreeSet::new();
     records.reverse();
@@ -304,10 +298,7 @@ impl StoreView<'_> {
             _ => None,
         });
         let removed_managers = removed_managers.map(|old| old.id).collect();
-        let mut changes = Vec::with_capacity(records.len());
-        for record in records {
-            changes.extend(self.prepare_change(record, &edit, id)?);
-        }
+        let (changes, stock_import) = self.prepare_changes(records, &edit, (id, now_ms))?;
         let known = self.credential_revisions()?;
         let credentials = edit.credentials.into_iter().map(|(holder, credential)| {
             let seen = known.get(&holder).map(|(seen, _)| *seen);
@@ -318,13 +309,40 @@ impl StoreView<'_> {
             id,
             author: edit.author,
             source: edit.source,
-            has_shared_records: changes.iter().any(|change| is_shared(&change.record)),
+            stock_import,
             changes,
             parts: Vec::new(),
             credentials: credentials.collect(),
             removed_managers,
             rejected,
         }))
+    }
+
+    fn prepare_changes(
+        &self,
+        records: Vec<Record>,
+        edit: &Edit,
+        (id, now_ms): (Revision, u64),
+    ) -> Result<(Vec<RecordChange>, Option<crate::StockImport>), TableError> {
+        let is_stock = |record: &Record| matches!(record, Record::Stock { .. });
+        let has_stock = records.iter().any(is_stock);
+        let import = has_stock
+            .then(|| self.stock_import(edit, now_ms))
+            .transpose()?;
+        let mut changes = Vec::with_capacity(records.len());
+        for record in records {
+            match import.as_ref().filter(|_| is_stock(&record)) {
+                Some(import) => {
+                    changes.push(self.prepare_stock_change(
+                        record,
+                        edit.source,
+                        (import, id.lane),
+                    )?);
+                }
+                None => changes.extend(self.prepare_change(record, edit, id)?),
+            }
+        }
+        Ok((changes, import))
     }
 
     /// Removes the records that this store cannot accept, and returns the reasons.
@@ -366,6 +384,14 @@ impl StoreView<'_> {
     /// Adds records that remove each reassigned code from the item that had it before. Otherwise, importing
     /// that item again would reclaim the code.
     fn release_moved_codes(&self, records: &mut Vec<Record>) -> Result<(), TableError> {
+        // If several of the new records list a code, the last one gets it.
+        let mut taken = BTreeSet::new();
+        for record in records.iter_mut().rev() {
+            if let Record::Item(item) = record {
+                item.codes.retain(|code| !taken.contains(&code.key()));
+                taken.extend(item.codes.iter().map(catalog::ItemCode::key));
+            }
+        }
         let items = records.iter().filter_map(|record| match record {
             Record::Item(item) => Some(item),
             _ => None,
@@ -399,26 +425,15 @@ impl StoreView<'_> {
     /// Returns the write that turns the store's record into `record`, or `None` if there is nothing to write.
     fn prepare_change(
         &self,
-        mut record: Record,
+        record: Record,
         edit: &Edit,
         id: Revision,
     ) -> Result<Option<RecordChange>, TableError> {
-        if let Record::Stock { item, milli } = &mut record {
-            let added = milli.saturating_sub(self.stock_milli(item)?);
-            *milli = added.saturating_add(self.imported_milli(item)?);
-        }
         let seen = self.record_history(&record)?.revisions;
         let revise = |field: &str, seen: Revision, differs: bool| match edit.source {
             ChangeSource::Publication { number, at_ms, .. } => {
-                // Registers order their edits of customers by their own clocks, so head office's clock must
-                // not be ahead of those.
-                let ms = if is_shared(&record) {
-                    at_ms.min(id.ms)
-                } else {
-                    at_ms
-                };
                 let published = Revision {
-                    ms,
+                    ms: at_ms,
                     publication: number,
                     ..Revision::default()
                 };
@@ -448,9 +463,7 @@ impl StoreView<'_> {
                 }
             }
         }
-        // Publishing a customer makes their points valid in all stores, even if no field changes.
-        let is_needed = revisions != Revisions::default()
-            || (edit.source != ChangeSource::Store && matches!(record, Record::Customer(_)));
+        let is_needed = revisions != Revisions::default();
         Ok(is_needed.then_some(RecordChange { record, revisions }))
     }
 }

@@ -60,7 +60,13 @@ pub enum Proposal {
     /// only through [`Proposal::Replay`], and nothing is granted or transferred.
     BeginEpoch(EpochCause),
     /// Applies entries from earlier epochs, in causal order.
-    Replay { entries: Vec<Entry> },
+    Replay {
+        entries: Vec<Entry>,
+        /// The entries that lead from each lane's last one in `entries` to a signature. They are not applied
+        /// yet, because their turn has not come.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        proof: Vec<Entry>,
+    },
     /// Ends the replay. This is refused while entries that the closing record names are missing.
     EndReplay,
     /// Fences the second of two processes that claimed the same lane at the same time.
@@ -88,6 +94,8 @@ pub enum Proposal {
     },
     /// Moves balances between this store and other stores, as directed by head office.
     Transfer {
+        /// The business day that the postings count toward.
+        day: model::BusinessDay,
         incoming: Vec<Transfer>,
         outgoing: Vec<Transfer>,
     },
@@ -151,11 +159,11 @@ impl Outcome {
     }
 }
 
-fn encode<T: Serialize>(value: &T) -> Vec<u8> {
+pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     cbor4ii::serde::to_vec(vec![COMMAND_FORMAT], value).expect("plain data always encodes")
 }
 
-fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CommandError> {
+pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CommandError> {
     match bytes.split_first() {
         Some((&COMMAND_FORMAT, body)) => cbor4ii::serde::from_slice(body)
             .map_err(|error| CommandError::Unreadable(error.to_string())),

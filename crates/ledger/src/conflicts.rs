@@ -40,9 +40,10 @@ pub(crate) fn rule_kind(record: &Record, field: &str) -> Option<RecordKind> {
         Record::Tax(_) => Some(RecordKind::Taxes),
         Record::Department(_) => Some(RecordKind::Departments),
         Record::Employee(_) => Some(RecordKind::Employees),
-        Record::Customer(_) => Some(RecordKind::Customers),
         Record::Recall(_) => Some(RecordKind::Recalls),
-        Record::Stock { .. } | Record::Row(_) | Record::SettingsPatch(_) => None,
+        Record::Stock { .. } | Record::Customer(_) | Record::Row(_) | Record::SettingsPatch(_) => {
+            None
+        }
     }
 }
 
@@ -56,7 +57,10 @@ impl Conflict {
         let name = match (&self.versions.theirs, &self.versions.ours) {
             (Record::Item(theirs), Record::Item(ours)) => {
                 let (item, description) = (&theirs.id, &theirs.description);
-                let (theirs, ours) = (theirs.price, ours.price);
+                let (theirs, ours) = (
+                    theirs.exact_price().to_string(),
+                    ours.exact_price().to_string(),
+                );
                 return exception::PriceConflict {
                     item,
                     description,
@@ -70,7 +74,6 @@ impl Conflict {
             (Record::Tax(tax), _) => record::Tax { name: &tax.name }.note(),
             (Record::Department(one), _) => record::Department { name: &one.name }.note(),
             (Record::Employee(one), _) => record::Employee { number: &one.id }.note(),
-            (Record::Customer(one), _) => record::Customer { number: &one.id }.note(),
             (Record::Recall(one), _) => record::Recall { item: &one.item }.note(),
             (Record::Promotions(_), _) => record::PROMOTIONS.note(),
             _ => record::SETTINGS.note(),

@@ -1,82 +1,41 @@
-//! Rules for merging customer changes from different lanes, in whatever order they reach the store.
+//! The store's rules for customer numbers. The customers' fields are in the directory (see `directory`).
 //!
-//! - For each field, the last write wins. Writes are ordered by timestamp ([`Hlc`]) and then by lane id. If
-//!   two lanes changed a field from the same value to different values, an exception is raised.
-//! - An import or a head office publication writes fields in the same way, ordered by [`Revision`].
-//! - If two lanes created different customers with the same number, the fields are merged as above and an
-//!   exception is raised.
-//! - Merging one customer into another permanently makes the first number an alias of the second. The alias
-//!   also applies to imports and to changes from lanes that have not seen the merge. The first customer's
-//!   purchases and redemptions move to the second. If the second customer lacks contact details or a
-//!   birthday, they are copied from the first. Fields that affect prices are never copied.
-//! - Erasing a customer also deletes their purchases and redemptions. The store then ignores earlier changes,
-//!   changes from lanes that have not seen the erasure, and later imports. A lane can reuse the number for a
-//!   new customer.
-//!
-//! The original entries remain in the lanes' journals, because removing them would break the hash chains.
+//! - Merging one customer into another permanently makes the first number an alias of the second. The first
+//!   customer's purchases, redemptions and balances move to the second.
+//! - Erasing a customer deletes their purchases and redemptions, and retires the number.
+//! - An exception is raised if two lanes created the same number, changed a field without seeing each other's
+//!   change, or changed an erased customer.
 
 use std::collections::BTreeMap;
 
-use catalog::{Customer, CustomerField, CustomerId, Record};
+use catalog::{CustomerField, CustomerId};
 use i18n::{Note, exception};
-use model::{
-    CustomerEvent, Event, LaneId, PurchaseHistory, Receipt, account_balance_key, points_key,
-};
+use model::{CustomerConcern, CustomerEvent, Event, LaneId, PurchaseHistory, Receipt};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
 use crate::limits::redemption_key;
+use crate::post::move_balances;
 use crate::purchases::customer_prefix;
 use crate::store::{decode, encode, row};
-use crate::{
-    Entry, ExceptionKind, Hlc, RedemptionRecord, Revision, Revisions, StoreView, Table, TableError,
-    Tables,
-};
+use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, StoreView, Table, TableError, Tables};
 
-/// The timestamp and lane of a write. Together, they determine the order of concurrent writes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct WriteVersion {
-    at: Hlc,
-    lane: LaneId,
-}
-
-impl WriteVersion {
-    /// Returns the revision that orders this write among those of change sets.
-    fn revision(self) -> Revision {
-        Revision {
-            ms: self.at.wall_ms,
-            step: self.at.counter,
-            lane: u32::MAX,
-            publication: 0,
-            is_local: true,
-        }
-    }
-}
-
-/// Replication metadata for a customer.
+/// The state of a customer number according to the journals.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct CustomerMetadata {
-    /// The most recent write that any lane made to each field.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_created: bool,
+    /// For each field, the lane that changed it last and the time of the write that it replaced.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    last_write: BTreeMap<CustomerField, WriteVersion>,
-    /// The value of each field before the write recorded in `last_write`.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    base: BTreeMap<CustomerField, String>,
+    last_change: BTreeMap<CustomerField, (LaneId, u64)>,
     /// The customer that this one was merged into.
     #[serde(skip_serializing_if = "Option::is_none")]
     merged_into: Option<CustomerId>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    erased: Option<WriteVersion>,
+    erased: Option<Hlc>,
 }
-
-/// The fields that a merge copies if the surviving customer has no value for them.
-const MERGED_FIELDS: [CustomerField; 3] = [
-    CustomerField::Phone,
-    CustomerField::Email,
-    CustomerField::Birthday,
-];
 
 /// Follows merges and returns the current id of `customer`.
 pub(crate) fn resolve_merged(
@@ -107,8 +66,6 @@ fn notes(tables: &dyn Tables, id: &CustomerId) -> Result<CustomerMetadata, Table
 
 struct Customers<'a>(&'a mut dyn Tables);
 
-type Fields = BTreeMap<CustomerField, String>;
-
 /// The message of an exception to raise, if any.
 type Conflict = Option<Note>;
 
@@ -117,37 +74,24 @@ impl Customers<'_> {
         self.0.set(table, key, Some(&encode(value)))
     }
 
-    fn load(&self, id: &CustomerId) -> Result<Option<Customer>, TableError> {
-        row(self.0, Table::Customer, id.0.as_bytes())
-    }
-
-    fn revisions(&self, id: &CustomerId) -> Result<Revisions, TableError> {
-        let record = Record::Customer(Customer::new(id.clone()));
-        Ok(StoreView::new(self.0).record_history(&record)?.revisions)
-    }
-
-    fn put_revisions(&mut self, id: &CustomerId, revisions: Revisions) -> Result<(), TableError> {
-        let record = Record::Customer(Customer::new(id.clone()));
-        Rules::new(self.0, 0).put_history(&record, &revisions.into())
-    }
-
-    /// Applies a customer event. Other events are ignored.
-    fn apply(&mut self, event: &Event, version: WriteVersion) -> Result<Conflict, TableError> {
+    fn apply(
+        &mut self,
+        event: &CustomerEvent,
+        lane: LaneId,
+        at: Hlc,
+    ) -> Result<Conflict, TableError> {
         match event {
-            Event::Customer(CustomerEvent::CustomerSaved {
+            CustomerEvent::CustomerSaved {
                 customer,
                 created,
-                fields,
                 base,
                 ..
-            }) => self.save(customer, *created, (base, fields), version),
-            Event::Customer(CustomerEvent::CustomersMerged { from, into, .. }) => {
-                self.merge(from, into)
+            } => self.save(customer, *created, base, (lane, at)),
+            CustomerEvent::CustomersMerged { from, into, .. } => self.merge(from, into, at),
+            CustomerEvent::CustomerErased { customer, .. } => {
+                self.erase(customer, at).map(|()| None)
             }
-            Event::Customer(CustomerEvent::CustomerErased { customer, .. }) => {
-                self.erase(customer, version).map(|()| None)
-            }
-            _ => Ok(None),
+            CustomerEvent::CustomerFlagged { customer, concern } => self.flag(customer, concern),
         }
     }
 
@@ -155,135 +99,100 @@ impl Customers<'_> {
         &mut self,
         customer: &CustomerId,
         created: bool,
-        (base, fields): (&Fields, &Fields),
-        version: WriteVersion,
+        base: &BTreeMap<CustomerField, u64>,
+        (lane, at): (LaneId, Hlc),
     ) -> Result<Conflict, TableError> {
         let id = resolve_merged(self.0, customer)?;
         let mut notes = notes(self.0, &id)?;
-        match notes.erased {
-            Some(erased) if created && version > erased => notes = CustomerMetadata::default(),
-            Some(erased) if version > erased => {
-                let erased = exception::CustomerErased { customer: id };
-                return Ok(Some(erased.note()));
-            }
-            Some(_) => return Ok(None),
-            None => {}
+        if let Some(erased) = notes.erased {
+            return Ok((at > erased).then(|| exception::CustomerErased { customer: id }.note()));
         }
-        let known = self.load(&id)?;
         let twice = || exception::CustomerTwice { customer: &id }.note();
-        let mut conflict = (created && known.is_some()).then(twice);
-        let mut known = known.unwrap_or_else(|| Customer::new(id.clone()));
-        let mut written = self.revisions(&id)?;
-        for (field, text) in fields {
-            if let Some(other) = notes
-                .last_write
-                .get(field)
-                .filter(|other| other.lane != version.lane)
-                && base
-                    .get(field)
-                    .is_some_and(|base| notes.base.get(field) == Some(base))
-                && known.field_text(*field) != *text
+        let mut conflict = (created && notes.is_created).then(twice);
+        notes.is_created |= created;
+        for (field, replaced) in base {
+            if let Some((other, also_replaced)) =
+                notes.last_change.insert(*field, (lane, *replaced))
+                && other != lane
+                && also_replaced == *replaced
             {
                 let number = |lane| {
-                    StoreView::new(self.0)
-                        .lane(lane)
-                        .map(|lane| lane.map_or(0, |lane| lane.number))
+                    let record = StoreView::new(self.0).lane(lane);
+                    record.map(|lane| lane.map_or(0, |lane| lane.number))
                 };
                 let twice = exception::CustomerChangedTwice {
-                    first: number(other.lane)?,
-                    second: number(version.lane)?,
+                    first: number(other)?,
+                    second: number(lane)?,
                     field: field.name(),
                     customer: &id,
                 };
                 conflict.get_or_insert(twice.note());
             }
-            let is_newest = notes
-                .last_write
-                .get(field)
-                .is_none_or(|before| *before < version)
-                && written.of(field.name()) <= version.revision();
-            // Skip a value that this release cannot parse. A newer release may have written it.
-            if is_newest && known.set_field(*field, text).is_ok() {
-                written.raise(field.name(), version.revision());
-                notes.last_write.insert(*field, version);
-                notes.base.remove(field);
-                notes
-                    .base
-                    .extend(base.get(field).map(|base| (*field, base.clone())));
-            }
         }
-        self.put(Table::Customer, id.0.as_bytes(), &known)?;
         self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
-        self.put_revisions(&id, written)?;
         Ok(conflict)
     }
 
-    fn merge(&mut self, from: &CustomerId, into: &CustomerId) -> Result<Conflict, TableError> {
+    fn merge(
+        &mut self,
+        from: &CustomerId,
+        into: &CustomerId,
+        at: Hlc,
+    ) -> Result<Conflict, TableError> {
         let (from, into) = (resolve_merged(self.0, from)?, resolve_merged(self.0, into)?);
         if from == into {
             return Ok(None);
         }
-        let mut from_notes = notes(self.0, &from)?;
-        let mut into_notes = notes(self.0, &into)?;
-        if into_notes.erased.is_some() || from_notes.erased.is_some() {
+        if notes(self.0, &into)?.erased.is_some() || notes(self.0, &from)?.erased.is_some() {
+            // Both numbers belong to the person who asked to be erased.
+            self.erase(&from, at)?;
+            self.erase(&into, at)?;
             return Ok(Some(exception::MergedErased { from, into }.note()));
         }
-        let mut known = self
-            .load(&into)?
-            .unwrap_or_else(|| Customer::new(into.clone()));
-        if let Some(old) = self.load(&from)? {
-            for field in MERGED_FIELDS {
-                if known.field_text(field).is_empty()
-                    && known.set_field(field, &old.field_text(field)).is_ok()
-                {
-                    let version = from_notes.last_write.get(&field).copied();
-                    into_notes
-                        .last_write
-                        .extend(version.map(|version| (field, version)));
-                }
-            }
-            if known.name.is_empty() {
-                known.name = old.name;
-            }
-        }
-        self.put(Table::Customer, into.0.as_bytes(), &known)?;
-        self.put(Table::CustomerMetadata, into.0.as_bytes(), &into_notes)?;
-        from_notes = CustomerMetadata {
+        let alias = CustomerMetadata {
             merged_into: Some(into.clone()),
             ..CustomerMetadata::default()
         };
-        self.put(Table::CustomerMetadata, from.0.as_bytes(), &from_notes)?;
-        self.0.set(Table::Customer, from.0.as_bytes(), None)?;
+        self.put(Table::CustomerMetadata, from.0.as_bytes(), &alias)?;
+        move_balances(self.0, &from, Some(&into))?;
         let taken = self.take_history(&from)?;
         self.add_history(&into, taken)?;
         Ok(None)
     }
 
-    fn erase(&mut self, customer: &CustomerId, version: WriteVersion) -> Result<(), TableError> {
+    fn erase(&mut self, customer: &CustomerId, at: Hlc) -> Result<(), TableError> {
         let id = resolve_merged(self.0, customer)?;
-        self.0.set(Table::Customer, id.0.as_bytes(), None)?;
         let erased = CustomerMetadata {
-            erased: Some(version),
+            erased: notes(self.0, &id)?.erased.or(Some(at)),
             ..CustomerMetadata::default()
         };
         self.put(Table::CustomerMetadata, id.0.as_bytes(), &erased)?;
-        self.take_history(&id)?;
-        // If the number is reused, an older import must not bring the erased details back.
-        self.put_revisions(&id, Revisions::of_all_fields(version.revision()))
+        move_balances(self.0, &id, None)?;
+        self.take_history(&id).map(drop)
     }
 
-    /// Removes and returns a balance from the credit table.
-    fn take_credit(&mut self, key: &str) -> Result<i64, TableError> {
-        let held = row(self.0, Table::Credit, key.as_bytes())?.unwrap_or(0);
-        self.0.set(Table::Credit, key.as_bytes(), None)?;
-        Ok(held)
+    fn flag(
+        &mut self,
+        customer: &CustomerId,
+        concern: &CustomerConcern,
+    ) -> Result<Conflict, TableError> {
+        if StoreView::new(self.0).is_flagged(customer, concern)? {
+            return Ok(None);
+        }
+        self.put(Table::CustomerFlag, &flag_key(customer, concern), &true)?;
+        Ok(Some(match concern {
+            CustomerConcern::DuplicateOf(other) => {
+                exception::CustomerDuplicate { customer, other }.note()
+            }
+            CustomerConcern::NumberTaken => exception::CustomerNumberTaken { customer }.note(),
+        }))
     }
 
-    /// Removes and returns a customer's balances and purchase history.
+    /// Removes and returns a customer's purchase history.
     fn take_history(&mut self, id: &CustomerId) -> Result<CustomerActivity, TableError> {
         let key = id.0.as_bytes();
         let history: PurchaseHistory = row(self.0, Table::History, key)?.unwrap_or_default();
-        self.0.set(Table::History, key, None)?;
+        put_history(self.0, id, &PurchaseHistory::default())?;
         let mut redemptions = BTreeMap::new();
         for promotion in history.redemptions.keys() {
             let key = redemption_key(promotion, Some(id));
@@ -293,8 +202,6 @@ impl Customers<'_> {
             }
         }
         Ok(CustomerActivity {
-            points: self.take_credit(&points_key(id))?,
-            owed: self.take_credit(&account_balance_key(id))?,
             history,
             redemptions,
             bought: self.take_rows(Table::Bought, id)?,
@@ -329,18 +236,7 @@ impl Customers<'_> {
         let key = id.0.as_bytes();
         let mut history: PurchaseHistory = row(self.0, Table::History, key)?.unwrap_or_default();
         history.merge(more.history);
-        if history != PurchaseHistory::default() {
-            self.put(Table::History, key, &history)?;
-        }
-        for (key, added) in [
-            (points_key(id), more.points),
-            (account_balance_key(id), more.owed),
-        ] {
-            if added != 0 {
-                let before: i64 = row(self.0, Table::Credit, key.as_bytes())?.unwrap_or(0);
-                self.put(Table::Credit, key.as_bytes(), &before.saturating_add(added))?;
-            }
-        }
+        put_history(self.0, id, &history)?;
         for (promotion, record) in more.redemptions {
             let key = redemption_key(&promotion, Some(id));
             let sum = row::<RedemptionRecord>(self.0, Table::Redemptions, &key)?;
@@ -361,14 +257,42 @@ impl Customers<'_> {
     }
 }
 
+/// Returns the key of a concern. Both customers of a duplicate have the same key.
+fn flag_key(customer: &CustomerId, concern: &CustomerConcern) -> Vec<u8> {
+    match concern {
+        CustomerConcern::DuplicateOf(other) => encode(&(customer.min(other), customer.max(other))),
+        CustomerConcern::NumberTaken => encode(customer),
+    }
+}
+
+/// Replaces a customer's purchase history, and moves the customer to the end of the list of changes.
+pub(crate) fn put_history(
+    tables: &mut dyn Tables,
+    id: &CustomerId,
+    history: &PurchaseHistory,
+) -> Result<(), TableError> {
+    let value = (*history != PurchaseHistory::default()).then(|| encode(history));
+    tables.set(Table::History, id.0.as_bytes(), value.as_deref())?;
+    let key = customer_prefix(id);
+    if let Some(old) = row::<u64>(tables, Table::HistoryPosition, &key)? {
+        tables.set(Table::HistoryChange, &old.to_be_bytes(), None)?;
+    }
+    let position = row::<u64>(tables, Table::HistoryPosition, LAST_POSITION_KEY)?.unwrap_or(0) + 1;
+    for key in [LAST_POSITION_KEY, &key] {
+        tables.set(Table::HistoryPosition, key, Some(&encode(&position)))?;
+    }
+    let change = encode(&(position, id));
+    tables.set(Table::HistoryChange, &position.to_be_bytes(), Some(&change))
+}
+
+/// The key of the last position in [`Table::HistoryPosition`]. Unlike a customer's, it does not end in zero.
+const LAST_POSITION_KEY: &[u8] = b"last";
+
 /// The number of rows read per scan.
 const PAGE_SIZE: usize = 1000;
 
-/// A customer's balances and purchase history.
+/// A customer's purchase history.
 struct CustomerActivity {
-    points: i64,
-    /// The amount owed on account, in minor units.
-    owed: i64,
     history: PurchaseHistory,
     redemptions: BTreeMap<String, RedemptionRecord>,
     /// The number of units bought, by encoded item id.
@@ -384,19 +308,13 @@ impl Rules<'_, '_> {
         entry: &Entry,
         event: &Event,
     ) -> Result<(), TableError> {
-        if !event.changes_customers() {
+        let Event::Customer(event) = event else {
             return Ok(());
-        }
-        // An entry with a readable body always has a timestamp.
-        let version = WriteVersion {
-            at: entry.timestamp().unwrap_or_default(),
-            lane: entry.lane,
         };
-        let conflict = Customers(self.tables).apply(event, version)?;
-        if let Event::Customer(CustomerEvent::CustomerSaved { by, .. }) = event {
-            self.record_author(version.revision(), &by.0)?;
-        }
-        if let Event::Customer(CustomerEvent::CustomersMerged { .. }) = event {
+        // An entry with a readable body always has a timestamp.
+        let at = entry.timestamp().unwrap_or_default();
+        let conflict = Customers(self.tables).apply(event, entry.lane, at)?;
+        if let CustomerEvent::CustomersMerged { .. } = event {
             self.merge_escrows()?;
         }
         match conflict {
@@ -416,21 +334,9 @@ impl Rules<'_, '_> {
             None => Ok(None),
         }
     }
-
-    /// Returns whether imports and publications must ignore this customer number.
-    pub(crate) fn is_merged_or_erased(&self, id: &CustomerId) -> Result<bool, TableError> {
-        let notes = notes(self.tables, id)?;
-        Ok(notes.merged_into.is_some() || notes.erased.is_some())
-    }
 }
 
 impl StoreView<'_> {
-    /// Looks up a customer by number, following merges.
-    pub fn resolve_customer(&self, number: &CustomerId) -> Result<Option<Customer>, TableError> {
-        let id = resolve_merged(self.tables, number)?;
-        row(self.tables, Table::Customer, id.0.as_bytes())
-    }
-
     /// Returns the customer who is credited with activity under this number, or `None` if that customer was
     /// erased.
     pub fn attributed_customer(
@@ -440,17 +346,31 @@ impl StoreView<'_> {
         attributed_customer(self.tables, number)
     }
 
-    /// Returns up to `limit` customers whose numbers come after `after`, in order.
-    pub fn customers_after(
+    /// Returns whether this number stands for the same customer in all stores, and is not an alias.
+    pub fn is_chain_customer(&self, id: &CustomerId) -> Result<bool, TableError> {
+        Ok(self.attributed_customer(id)?.as_ref() == Some(id)
+            && !self.is_flagged(id, &CustomerConcern::NumberTaken)?)
+    }
+
+    /// Returns whether this concern has raised an exception.
+    pub fn is_flagged(
         &self,
-        after: Option<&CustomerId>,
+        id: &CustomerId,
+        concern: &CustomerConcern,
+    ) -> Result<bool, TableError> {
+        let flag = self.tables.get(Table::CustomerFlag, &flag_key(id, concern));
+        Ok(flag?.is_some())
+    }
+
+    /// Returns up to `limit` customers whose purchase history last changed after `position`, each with the
+    /// position of that change. Merges and erasures count as changes.
+    pub fn history_changes_after(
+        &self,
+        position: u64,
         limit: usize,
-    ) -> Result<Vec<Customer>, TableError> {
-        let from = match after {
-            Some(id) => [id.0.as_bytes(), &[0]].concat(),
-            None => Vec::new(),
-        };
-        let rows = self.tables.scan(Table::Customer, &from, limit)?;
+    ) -> Result<Vec<(u64, CustomerId)>, TableError> {
+        let from = position.saturating_add(1).to_be_bytes();
+        let rows = self.tables.scan(Table::HistoryChange, &from, limit)?;
         rows.iter().map(|(_, value)| decode(value)).collect()
     }
 }

@@ -1,12 +1,12 @@
 //! Rules for report tallies, suspended sales, and business days (both per lane and store-wide).
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use catalog::{EmployeeId, Reference};
 use i18n::exception;
 use model::{
-    BusinessDay, CardEvent, Cart, CartEvent, CustomerEvent, DrawerEvent, Event, LaneDayStatus,
-    LaneId, LocalTime, Receipt, SaleEvent, SessionEvent, StockEvent, Tally, TrainingEvent,
+    BusinessDay, CardEvent, Cart, CartEvent, CustomerEvent, DrawerEvent, Event, LaneId, LocalTime,
+    SaleEvent, SessionEvent, StockEvent, Sum, Tally, TrainingEvent,
 };
 
 use crate::apply::Rules;
@@ -44,19 +44,25 @@ impl Rules<'_, '_> {
                 ..
             }) => self.resume_sale(entry, ticket, open),
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                self.record_late_receipt(entry, receipt)
+                self.report_late_receipts(entry, &receipt.day)
             }
             Event::Drawer(DrawerEvent::StoreClosed {
-                day, lanes, by, at, ..
+                day,
+                lanes,
+                books,
+                by,
+                at,
+                ..
             }) => {
                 let record = StoreDayRecord {
                     closed_on: entry.lane,
                     by: by.clone(),
                     at: *at,
                     lanes: lanes.clone(),
-                    late: BTreeMap::new(),
+                    books: books.clone(),
+                    reported_late: BTreeSet::new(),
                 };
-                self.close_store_day(day, &record)
+                self.close_store_day(entry, day, &record)
             }
             _ => Ok(()),
         }
@@ -66,45 +72,43 @@ impl Rules<'_, '_> {
     /// appears first in the log wins.
     fn close_store_day(
         &mut self,
+        entry: &Entry,
         day: &BusinessDay,
         record: &StoreDayRecord,
     ) -> Result<(), TableError> {
-        match StoreView::new(self.tables).store_day(day)? {
-            Some(_) => Ok(()),
-            None => self.put_row(Table::StoreDay, day.to_string().as_bytes(), record),
+        if let Some(first) = StoreView::new(self.tables).store_day(day)? {
+            let twice = exception::ClosedTwice {
+                day,
+                first: self.lane_number(first.closed_on)?,
+                second: self.lane_number(entry.lane)?,
+            };
+            return self.raise_for_entry(ExceptionKind::LateReceipts, Some(entry), twice.note());
         }
+        self.put_row(Table::StoreDay, day.to_string().as_bytes(), record)?;
+        self.report_late_receipts(entry, day)
     }
 
-    /// Records a receipt that arrived after its business day was closed. It still counts toward that day.
-    fn record_late_receipt(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
-        let Some(mut record) = StoreView::new(self.tables).store_day(&receipt.day)? else {
+    /// If `day` is closed, raises one exception for each lane that has receipts which the Z report lacks. The
+    /// store may apply such receipts before or after the close.
+    fn report_late_receipts(&mut self, entry: &Entry, day: &BusinessDay) -> Result<(), TableError> {
+        let Some(mut record) = StoreView::new(self.tables).store_day(day)? else {
             return Ok(());
         };
-        let lane = self.lane_number(entry.lane)?;
-        let was_away = record
-            .lanes
-            .iter()
-            .any(|at| at.number.to_string() == lane && at.status == LaneDayStatus::Missing);
-        if was_away && !record.late.contains_key(&entry.lane) {
-            let message = exception::ClosedWithout {
-                day: &receipt.day,
-                lane,
-                receipt: &receipt.id,
+        for (lane, tally) in StoreView::new(self.tables).tallies(day)? {
+            let Some(lane) = StoreView::new(self.tables).lane(lane)? else {
+                continue;
             };
-            self.raise_for_entry(ExceptionKind::LateReceipts, Some(entry), message.note())?;
+            let lane = lane.number;
+            if record.late_receipts(lane, &tally).is_some() && record.reported_late.insert(lane) {
+                let message = exception::ClosedWithout { day, lane }.note();
+                self.raise_for_entry(ExceptionKind::LateReceipts, Some(entry), message)?;
+                self.put_row(Table::StoreDay, day.to_string().as_bytes(), &record)?;
+            }
         }
-        let late = record.late.entry(entry.lane).or_default();
-        late.add(receipt.totals.total.minor());
-        self.put_row(Table::StoreDay, receipt.day.to_string().as_bytes(), &record)
+        Ok(())
     }
 
-    /// Updates the lane's day state and returns the business day and the cashier of `event`. The day is the
-    /// first of these that exists:
-    ///
-    ///  1. The day named in the event.
-    ///  2. The lane's open day.
-    ///  3. The day of the event's time.
-    ///  4. The day of the lane's last activity.
+    /// Updates the lane's day state and returns the business day and the cashier of `event`.
     fn track_business_day(
         &mut self,
         lane: LaneId,
@@ -112,36 +116,8 @@ impl Rules<'_, '_> {
     ) -> Result<(Option<BusinessDay>, Option<EmployeeId>), TableError> {
         let before: LaneDayRecord = row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default();
         let mut after = before.clone();
-        let day = match event {
-            Event::Sale(SaleEvent::CartOpened { day, .. }) => Some(*day),
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                after.unclosed.get_or_insert(receipt.day);
-                Some(receipt.day)
-            }
-            Event::Drawer(DrawerEvent::DayOpened { day, .. }) => {
-                after.open = Some(*day);
-                Some(*day)
-            }
-            Event::Drawer(DrawerEvent::DayClosed { day, .. }) => {
-                (after.open, after.unclosed) = (None, None);
-                after.closed = Some(*day);
-                Some(*day)
-            }
-            _ => match (&before.open, event_time(event)) {
-                (Some(open), _) => Some(*open),
-                (None, Some(at)) => {
-                    let settings = StoreView::new(self.tables).settings();
-                    Some(at.business_day_starting_at(settings.day_starts_at_hour))
-                }
-                (None, None) => before.last,
-            },
-        };
-        if day.is_some() {
-            after.last = day;
-        }
-        if let Event::Session(SessionEvent::SignedIn { employee, .. }) = event {
-            after.cashier = Some(employee.clone());
-        }
+        let cutoff = || StoreView::new(self.tables).settings().day_starts_at_hour;
+        let day = after.advance_with(event, cutoff);
         if after != before {
             self.put_row(Table::LaneDay, &lane.0, &after)?;
         }
@@ -185,6 +161,77 @@ impl Rules<'_, '_> {
     }
 }
 
+impl LaneDayRecord {
+    /// Applies the next event of the lane's journal and returns its business day. The result depends on no
+    /// other journal, so every lane and head office agree on it. It is the first of these that exists:
+    ///
+    ///  1. The day named in the event.
+    ///  2. The day of the lane's open sale.
+    ///  3. The day of the event's time, or the next one if the lane has already started it.
+    ///  4. The day of the lane's last activity.
+    pub fn advance(&mut self, event: &Event, day_starts_at_hour: u8) -> Option<BusinessDay> {
+        self.advance_with(event, || day_starts_at_hour)
+    }
+
+    /// Like [`LaneDayRecord::advance`], but reads the cutoff only if the event needs it.
+    fn advance_with(&mut self, event: &Event, cutoff: impl FnOnce() -> u8) -> Option<BusinessDay> {
+        let day = match event {
+            Event::Sale(SaleEvent::CartOpened { day, .. })
+            | Event::Cart(CartEvent::DayChanged { day, .. }) => Some(*self.sale.insert(*day)),
+            Event::Sale(SaleEvent::Resumed { open, .. }) => Some(*self.sale.insert(open.day)),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                self.unclosed.get_or_insert(receipt.day);
+                Some(receipt.day)
+            }
+            Event::Drawer(DrawerEvent::DayOpened { day, .. }) => Some(*self.open.insert(*day)),
+            Event::Drawer(DrawerEvent::DayClosed { day, .. }) => {
+                (self.open, self.unclosed) = (None, None);
+                Some(*self.closed.insert(*day))
+            }
+            _ => event
+                .posting_day()
+                .or(self.sale)
+                .or_else(|| match event_time(event) {
+                    Some(at) => Some(
+                        at.business_day_starting_at(cutoff())
+                            .or_started_early(self.last),
+                    ),
+                    None => self.last,
+                }),
+        };
+        self.last = day.or(self.last);
+        match event {
+            Event::Session(SessionEvent::SignedIn { employee, .. }) => {
+                self.cashier = Some(employee.clone())
+            }
+            Event::Sale(SaleEvent::CartOpened { .. } | SaleEvent::Resumed { .. }) => {}
+            // A cart that holds only a refused scan closes when that scan is dismissed.
+            Event::Sale(_) | Event::Cart(CartEvent::ScanDismissed { .. }) => self.sale = None,
+            _ => {}
+        }
+        day
+    }
+}
+
+impl StoreDayRecord {
+    /// Returns the totals that the Z report holds for the lane with this number.
+    pub fn totals_of(&self, lane: u32) -> Option<&Tally> {
+        let closed = self.lanes.iter().find(|closed| closed.number == lane)?;
+        closed.totals.as_deref()
+    }
+
+    /// Returns the receipts that are in a lane's `current` totals for the day but not in the Z report.
+    pub fn late_receipts(&self, lane: u32, current: &Tally) -> Option<Sum> {
+        let reported = self
+            .totals_of(lane)
+            .map_or(Sum::default(), |at| at.receipts);
+        (current.receipts.count > reported.count).then(|| Sum {
+            count: current.receipts.count - reported.count,
+            amount: current.receipts.amount.saturating_sub(reported.amount),
+        })
+    }
+}
+
 impl StoreView<'_> {
     /// Returns the closing record of a business day, if the store has closed it.
     pub fn store_day(&self, day: &BusinessDay) -> Result<Option<StoreDayRecord>, TableError> {
@@ -216,7 +263,10 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
         | Event::Drawer(DrawerEvent::PrepaymentRefunded { at, .. })
         | Event::Drawer(DrawerEvent::DrawerCounted { at, .. })
         | Event::Drawer(DrawerEvent::ReportedZ { at, .. })
+        | Event::Drawer(DrawerEvent::BalancesOpened { at, .. })
         | Event::Stock(StockEvent::StockMoved { at, .. })
+        | Event::Stock(StockEvent::StockCounted { at, .. })
+        | Event::Stock(StockEvent::TransferRecorded { at, .. })
         | Event::Customer(CustomerEvent::CustomerSaved { at, .. })
         | Event::Customer(CustomerEvent::CustomersMerged { at, .. })
         | Event::Customer(CustomerEvent::CustomerErased { at, .. })

@@ -35,6 +35,7 @@ pub enum Decision {
     },
     /// The new cumulative amounts that were received from and sent to other stores.
     Transferred {
+        day: model::BusinessDay,
         received: Vec<Transfer>,
         sent: Vec<Transfer>,
     },
@@ -137,7 +138,11 @@ impl Rules<'_, '_> {
                 }
             }
             Decision::Enrolled(enrollment) => self.restore_enrollment(enrollment),
-            Decision::Transferred { received, sent } => self.restore_transfers(received, sent),
+            Decision::Transferred {
+                day,
+                received,
+                sent,
+            } => self.restore_transfers(*day, received, sent),
             Decision::ContinuedWithout { epoch, lanes, by } => lanes
                 .iter()
                 .try_for_each(|lane| self.report_missing(*lane, *epoch, by)),

@@ -9,7 +9,7 @@ use std::fmt;
 use model::{Event, LaneId, StoreId};
 use serde::{Deserialize, Serialize};
 
-use crate::{CLUSTER_VERSION, Fact};
+use crate::{CLUSTER_VERSION, Fact, LaneSignature};
 
 /// The maximum size of an entry in bytes.
 pub const ENTRY_BYTES_MAX: usize = 1024 * 1024;
@@ -109,12 +109,22 @@ pub struct EntryBody {
 
 /// An entry in stored form: its encoded bytes, plus the lane and sequence number so that it can be ordered
 /// without decoding.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Eq, Serialize, Deserialize)]
 pub struct Entry {
     pub lane: LaneId,
     pub seq: Seq,
     #[serde(with = "serde_bytes")]
     pub bytes: Vec<u8>,
+    /// The lane's signature of its journal up to this entry. Copies of a journal are signed at different
+    /// entries, so this is not hashed, and comparisons ignore it. See [`crate::sign_entries`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signature: Option<LaneSignature>,
+}
+
+impl PartialEq for Entry {
+    fn eq(&self, other: &Entry) -> bool {
+        (self.lane, self.seq, &self.bytes) == (other.lane, other.seq, &other.bytes)
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -165,6 +175,7 @@ impl Entry {
             lane: body.lane,
             seq: body.seq,
             bytes,
+            signature: None,
         }
     }
 
@@ -223,6 +234,16 @@ impl Entry {
 
     fn link(&self) -> Result<ChainLink, EntryError> {
         cbor4ii::serde::from_slice(&self.bytes).map_err(|e| self.unreadable_error(e))
+    }
+
+    /// Returns the hash of the previous entry. Parsing is needed only if the entry has an unusual layout.
+    pub(crate) fn prev_hash(&self) -> Option<EntryHash> {
+        // The field follows the sequence number, which has 1 to 9 bytes.
+        let found = (54..=62).find_map(|at| {
+            let value = self.bytes.get(at..)?.strip_prefix(b"dprevX\x20")?;
+            value.first_chunk().copied().map(EntryHash)
+        });
+        found.or_else(|| Some(self.link().ok()?.prev))
     }
 
     /// Returns the entry's hybrid logical clock timestamp. This also works for entries written by later

@@ -21,6 +21,8 @@ use crate::store::{encode, row};
 use crate::{LaneRecord, Outcome, Seq, StoreView, Table, TableError};
 
 const TOTALS_KEY: &[u8] = b"reservation-totals";
+/// Stands in for the quantity sold on another store's receipt, which is not in this ledger. In thousandths.
+const BORROWED_UNITS: i64 = 1 << 32;
 
 /// A lane's request for a share.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -115,7 +117,9 @@ impl StoreView<'_> {
     /// overspent.
     pub fn supply(&self, resource: &LimitedResource) -> Result<i64, TableError> {
         let credit = |key: &str| Ok(self.credit_minor(key)?.unwrap_or(0));
-        let unused = |key: &str| Ok(i64::from(self.coupon_receipt_id(key)?.is_none()));
+        let unused = |key: &str| {
+            Ok((self.coupon_receipt_id(key)?.is_none() && !self.is_handed_over(resource)?).into())
+        };
         let merged = |customer: &CustomerId| resolve_merged(self.tables, customer);
         match resource {
             LimitedResource::Offer {
@@ -191,20 +195,25 @@ impl StoreView<'_> {
         ))
     }
 
-    fn refundable_units(&self, receipt: &str) -> Result<i64, TableError> {
-        let known = self
-            .receipt(receipt)?
-            .filter(|r| r.entry.is_some() && r.voided_by.is_none());
-        // The supply is the unreturned quantity plus one, so it decreases with every return. A lane that has
-        // not seen the latest return requests the old, larger supply, which is more than is available.
-        Ok(known.map_or(0, |record| {
-            let returned = |line| record.returned_milli.get(line).copied().unwrap_or(0);
-            let left = record
-                .sold_milli
-                .iter()
-                .map(|(line, sold)| sold.saturating_sub(returned(line)).max(0));
+    /// Returns a supply that decreases with every return, and whenever the receipt leaves this store. A lane that
+    /// has not seen the latest change requests the old, larger supply, which is more than is available.
+    fn refundable_units(&self, receipt: &model::ReceiptId) -> Result<i64, TableError> {
+        let record = self.receipt(receipt)?.unwrap_or_default();
+        let returned = |line| record.returned_milli.get(line).copied().unwrap_or(0);
+        let left = if model::ReceiptCode::is_from_other_store(receipt) {
+            let returned = record.returned_milli.values().copied();
+            returned.fold(BORROWED_UNITS, i64::saturating_sub)
+        } else if record.entry.is_none() || record.voided_by.is_some() {
+            return Ok(0);
+        } else {
+            let lines = record.sold_milli.iter();
+            let left = lines.map(|(line, sold)| sold.saturating_sub(returned(line)).max(0));
             left.fold(1, i64::saturating_add)
-        }))
+        };
+        let resource = LimitedResource::Refund(receipt.clone());
+        let departures = self.custody(&resource)?.departures;
+        let departures = failpoints::instead("receipt-kept-after-handover", 0, departures);
+        Ok(left.saturating_sub(departures).max(1))
     }
 
     pub fn escrow(&self, resource: &LimitedResource) -> Result<EscrowRecord, TableError> {

@@ -51,13 +51,15 @@ pub enum Fact {
     Rejoined { epoch: crate::Epoch },
     /// The lane will never draw on these shares again.
     SharesReturned { shares: Vec<ShareId> },
+    /// Head office's news about transfers of stock and about the chain's stores.
+    StockNews(crate::StockNews),
     /// The machine's clock was wrong. It read `machine_ms` when other machines or a person gave the time as
     /// `now_ms`.
     ClockCorrected { machine_ms: u64, now_ms: u64 },
 }
 
 impl Fact {
-    /// Removes the contents of change sets, which include PIN hashes, credential hashes and personal details.
+    /// Removes the contents of change sets, which include PIN hashes and credential hashes.
     /// Call this before showing a fact to anyone. The audit trail describes the same changes without them.
     pub fn redacted(mut self) -> Fact {
         match &mut self {
@@ -83,6 +85,7 @@ impl Fact {
     pub fn validate(&self) -> Result<(), InvalidData> {
         match self {
             Fact::Register { event, .. } => event.validate(),
+            Fact::StockNews(news) => news.validate(),
             _ => Ok(()),
         }
     }
@@ -101,6 +104,8 @@ pub enum AuditAction {
         reason: String,
     },
     ViewedCustomers(Vec<CustomerId>),
+    /// A manager reviewed the access changes with these times. See [`crate::AccessChange::at_ms`].
+    ReviewedAccess(Vec<u64>),
 }
 
 /// A value before and after a change. `None` means that the value was absent.

@@ -75,7 +75,7 @@ impl Rules<'_, '_> {
         self.release_redemptions(receipt, freed)
     }
 
-    /// Reverses the effect that returned items had on points, purchase history and redemptions. `before` and
+    /// Reverses the effect that returned items had on purchase history and redemptions. `before` and
     /// `after` are the original receipt's record before and after the return.
     pub(crate) fn reverse_benefits(
         &mut self,
@@ -89,7 +89,6 @@ impl Rules<'_, '_> {
         let Some(receipt) = view.receipt_in_entry(global)? else {
             return Ok(());
         };
-        self.reverse_points(&receipt, before, after)?;
         self.reverse_history(&receipt, before, after)?;
         let mut more = released_redemptions(&receipt, &after.returned_milli);
         for (promotion, times) in released_redemptions(&receipt, &before.returned_milli) {
@@ -116,7 +115,7 @@ impl Rules<'_, '_> {
                     *given = given.saturating_sub(times);
                 }
             }
-            self.put_row(Table::History, key, &history)?;
+            crate::customers::put_history(self.tables, &customer, &history)?;
         }
         self.update_redemptions(receipt, times, RedemptionRecord::subtract)
     }

@@ -7,11 +7,10 @@ use catalog::{
     BookVersion, Employee, EmployeeId, Item, ItemCode, ItemId, Recall, Record, Role, Settings,
 };
 use i18n::exception;
-use money::Money;
+use money::UnitPrice;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
-use crate::change_set::is_shared;
 use crate::conflicts::Conflict;
 use crate::store::{SETTINGS_KEY, decode, encode, row};
 use crate::{
@@ -33,7 +32,7 @@ pub(crate) struct RecordHistory {
     pub revisions: Revisions,
     /// An item's latest prices in ascending order of revision, each with the id of its change set.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    prices: Vec<(Revision, Revision, Money)>,
+    prices: Vec<(Revision, Revision, UnitPrice)>,
 }
 
 impl From<Revisions> for RecordHistory {
@@ -49,31 +48,25 @@ impl From<Revisions> for RecordHistory {
 type Claims = Vec<(Revision, ItemId)>;
 
 /// Returns a record's table and its key in that table. Patches have neither, because lanes convert them to
-/// complete records before journaling them.
+/// complete records before journaling them. Customers have neither, because they are never journaled.
 pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
     let (table, id) = match record {
         Record::Item(item) => (Table::Item, item.id.0.as_bytes()),
         Record::Department(one) => (Table::Department, one.id.0.as_bytes()),
         Record::Tax(tax) => (Table::Tax, tax.id.0.as_bytes()),
         Record::Employee(one) => (Table::Employee, one.id.0.as_bytes()),
-        Record::Customer(one) => (Table::Customer, one.id.0.as_bytes()),
         Record::Promotions(_) => (Table::Promotions, [].as_slice()),
         Record::Settings(_) => (Table::Settings, SETTINGS_KEY),
         Record::Recall(recall) => (Table::Recall, recall.item.0.as_bytes()),
-        Record::Stock { item, .. } => (Table::StockImported, item.0.as_bytes()),
-        Record::Row(_) | Record::SettingsPatch(_) => return None,
+        Record::Stock { item, .. } => (Table::Stock, item.0.as_bytes()),
+        Record::Customer(_) | Record::Row(_) | Record::SettingsPatch(_) => return None,
     };
     Some((table, id.to_vec()))
 }
 
 fn history_key(record: &Record) -> (Table, Vec<u8>) {
     let key = record_key(record).map(|(table, id)| [&[table as u8], id.as_slice()].concat());
-    let table = if is_shared(record) {
-        Table::SharedHistory
-    } else {
-        Table::RecordHistory
-    };
-    (table, key.unwrap_or_default())
+    (Table::RecordHistory, key.unwrap_or_default())
 }
 
 /// Returns `old` with the fields of `change` that have a higher revision than in `known`.
@@ -114,7 +107,6 @@ impl StoreView<'_> {
             Record::Department(_) => row(tables, table, &key)?.map(Record::Department),
             Record::Tax(_) => row(tables, table, &key)?.map(Record::Tax),
             Record::Employee(one) => self.employee_in_effect(&one.id)?.map(Record::Employee),
-            Record::Customer(_) => row(tables, table, &key)?.map(Record::Customer),
             Record::Recall(_) => row(tables, table, &key)?.map(Record::Recall),
             Record::Promotions(_) => self
                 .promotions_at(BookVersion(u64::MAX))?
@@ -123,28 +115,22 @@ impl StoreView<'_> {
                 let stored: Option<Settings> = row(tables, table, &key)?;
                 Some(Record::Settings(stored.unwrap_or_default()))
             }
-            Record::Stock { item, .. } => row(tables, table, &key)?.map(|milli| Record::Stock {
-                item: item.clone(),
-                milli,
-            }),
-            Record::Row(_) | Record::SettingsPatch(_) => None,
+            Record::Stock { .. }
+            | Record::Customer(_)
+            | Record::Row(_)
+            | Record::SettingsPatch(_) => None,
         })
     }
 
-    /// Returns the records as they would be after applying `changes`. Stock records hold the stock on hand.
+    /// Returns the records as they would be after applying `changes`.
     pub fn preview_changes(&self, changes: &[RecordChange]) -> Result<Vec<Record>, TableError> {
         let preview = |change: &RecordChange| {
             let known = self.record_history(&change.record)?.revisions;
             let old = self.stored_record(&change.record)?;
-            let mut new = old.map_or_else(
+            Ok(old.map_or_else(
                 || change.record.clone(),
                 |old| merge_fields(&old, &known, change),
-            );
-            if let Record::Stock { item, milli } = &mut new {
-                let added = milli.saturating_sub(self.imported_milli(item)?);
-                *milli = added.saturating_add(self.stock_milli(item)?);
-            }
-            Ok(new)
+            ))
         };
         changes.iter().map(preview).collect()
     }
@@ -162,17 +148,17 @@ impl StoreView<'_> {
         &self,
         item: &Item,
         version: BookVersion,
-    ) -> Result<Money, TableError> {
+    ) -> Result<UnitPrice, TableError> {
         let ignored = self.change_sets_since(version)?;
         if ignored.is_empty() {
-            return Ok(item.price);
+            return Ok(item.exact_price());
         }
         let prices = self.record_history(&Record::Item(item.clone()))?.prices;
         let pinned = prices.iter().rfind(|(_, set, _)| !ignored.contains(set));
         let price = pinned.or(prices.first()).map(|(_, _, price)| *price);
         Ok(price
-            .filter(|price| price.currency() == item.price.currency())
-            .unwrap_or(item.price))
+            .filter(|price| price.ceiling.currency() == item.price.currency())
+            .unwrap_or(item.exact_price()))
     }
 
     /// Returns the promotion file that was in effect at a price book version.
@@ -238,15 +224,8 @@ impl Rules<'_, '_> {
         changes: &[&RecordChange],
     ) -> Result<Vec<Conflict>, TableError> {
         let (mut conflicts, mut new_items) = (Vec::new(), 0);
-        for change in changes {
-            if let Record::Customer(customer) = &change.record {
-                if matches!(set.source, ChangeSource::Publication { .. }) {
-                    self.mark_published(&customer.id)?;
-                }
-                if self.is_merged_or_erased(&customer.id)? {
-                    continue;
-                }
-            }
+        let is_merged = |change: &&&RecordChange| !matches!(change.record, Record::Stock { .. });
+        for change in changes.iter().filter(is_merged) {
             let store = StoreView::new(self.tables);
             let old = match &change.record {
                 // Merge with the stored employee, even if they stay in office as the last manager.
@@ -283,7 +262,7 @@ impl Rules<'_, '_> {
             {
                 self.claim_codes(old.as_ref(), item, codes)?;
             }
-            if let Some(new) = new.filter(|new| Some(new) != old.as_ref() || is_shared(new)) {
+            if let Some(new) = new.filter(|new| Some(new) != old.as_ref()) {
                 self.put_record(&new)?;
             }
             self.put_history(&change.record, &history)?;
@@ -313,7 +292,7 @@ impl Rules<'_, '_> {
         match &change.record {
             Record::Item(item) if change.revisions.of(Record::PRICE) != Revision::default() => {
                 let prices = &mut history.prices;
-                prices.push((change.revisions.of(Record::PRICE), set, item.price));
+                prices.push((change.revisions.of(Record::PRICE), set, item.exact_price()));
                 prices.sort_by_key(|(revision, set, _)| (*revision, *set));
                 prices.drain(..prices.len().saturating_sub(PRICES_KEPT));
             }
@@ -347,7 +326,6 @@ impl Rules<'_, '_> {
             Record::Department(department) => self.put_row(table, &key, department),
             Record::Tax(tax) => self.put_row(table, &key, tax),
             Record::Employee(employee) => self.put_row(table, &key, employee),
-            Record::Customer(customer) => self.put_row(table, &key, customer),
             Record::Settings(settings) => self.put_row(table, &key, settings),
             Record::Recall(Recall {
                 all_lots: false,
@@ -355,9 +333,12 @@ impl Rules<'_, '_> {
                 ..
             }) if lots.is_empty() => self.tables.set(table, &key, None),
             Record::Recall(recall) => self.put_row(table, &key, recall),
-            Record::Stock { item, milli } => self.import_stock(item, *milli),
             // The promotions in effect are the last ones in their history.
-            Record::Promotions(_) | Record::Row(_) | Record::SettingsPatch(_) => Ok(()),
+            Record::Promotions(_)
+            | Record::Stock { .. }
+            | Record::Customer(_)
+            | Record::Row(_)
+            | Record::SettingsPatch(_) => Ok(()),
         }
     }
 

@@ -199,14 +199,10 @@ impl Rules<'_, '_> {
         entry: &Entry,
         receipt: &Receipt,
     ) -> Result<(), TableError> {
-        let mut units = Vec::from_iter(receipt.lines.iter().filter_map(|line| {
+        let mut units = Vec::from_iter(receipt.lines.iter().flat_map(|line| {
             let original = line.receipted_return().map(|(receipt, ..)| receipt);
-            Some((
-                line.detail.returned.is_none(),
-                line.serialized_item()?,
-                original,
-                line.number,
-            ))
+            let (is_sold, units) = (line.detail.returned.is_none(), line.serialized_items());
+            (units.into_iter()).map(move |unit| (is_sold, unit, original, line.number))
         }));
         units.sort();
         for (is_sold, resource, original, number) in units {

@@ -103,21 +103,27 @@ impl Rules<'_, '_> {
         self.raise_for_entry(ExceptionKind::Quarantined, Some(entry), message.note())
     }
 
-    /// Returns a reason to quarantine a receipt that is entirely in a currency other than the store's. It
+    /// Returns a reason to quarantine an event whose postings are in a currency other than the store's. It
     /// would otherwise change balances, and set the currency of its day's totals.
-    pub(crate) fn foreign_receipt_reason(&self, fact: &Fact) -> Result<Option<String>, TableError> {
-        let Fact::Register {
-            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
-            ..
-        } = fact
-        else {
+    pub(crate) fn foreign_currency_reason(
+        &self,
+        fact: &Fact,
+    ) -> Result<Option<String>, TableError> {
+        let Fact::Register { event, .. } = fact else {
             return Ok(None);
         };
-        let found = receipt.change.currency();
+        let Some(found) = event.posting_currency() else {
+            return Ok(None);
+        };
         let expected = StoreView::new(self.tables).fixed_currency()?;
         Ok(expected.filter(|it| *it != found).map(|expected| {
-            let id = truncate_text(&receipt.id);
-            format!("receipt {id}: it is in {found}, not in {expected}")
+            let reason = format!("it is in {found}, not in {expected}");
+            match event {
+                Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                    format!("receipt {}: {reason}", truncate_text(&receipt.id))
+                }
+                _ => reason,
+            }
         }))
     }
 }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerId, ItemId, Reference};
 use model::{
-    BusinessDay, CardTransaction, Cart, CartId, Event, FiscalEvent, LaneAtClose, LaneDayStatus,
-    LaneId, LimitedResource, OpenSale, PriorRedemptions, PromotionUses, PurchaseHistory, Receipt,
+    BusinessDay, CardTransaction, Cart, Event, FiscalEvent, LaneAtClose, LaneDayStatus, LaneId,
+    LimitedResource, OpenSale, PriorRedemptions, PromotionUses, PurchaseHistory, Receipt,
     ReceiptCode, SaleEvent, Signature, SigningEvent, SoldReceipt, Tender,
 };
 
@@ -56,10 +56,12 @@ impl StoreView<'_> {
         for (tender, charge) in record.charged {
             attach_charge(&mut receipt, tender, charge);
         }
+        let mut remainder = receipt.whole_portion();
+        remainder.subtract(&record.taken);
         Ok(Some(SoldReceipt {
             receipt,
             returned_milli: record.returned_milli,
-            refunded_minor: record.refunded_minor,
+            remainder,
             is_from_other_store: ReceiptCode::is_from_other_store(name),
         }))
     }
@@ -90,18 +92,21 @@ impl StoreView<'_> {
         Ok(Some(receipts))
     }
 
-    /// Returns each lane's status for a business day, in order of lane number. `is_known` tells whether all
+    /// Returns each lane's status and totals for a business day, in order of lane number. `is_known` tells whether all
     /// of a lane's sales are known.
     pub fn lanes_at_close(
         &self,
         day: &BusinessDay,
         is_known: impl Fn(&LaneRecord) -> bool,
     ) -> Result<Vec<LaneAtClose>, TableError> {
-        let lanes = self.lanes()?.into_iter().filter(LaneRecord::is_member);
+        let tallies = BTreeMap::from_iter(self.tallies(day)?);
+        let lanes = self.lanes()?.into_iter();
+        let lanes = lanes.filter(|lane| lane.is_member() || tallies.contains_key(&lane.lane));
         let statuses = lanes.map(|lane| {
             let record = self.lane_day(lane.lane)?;
             let open = record.open.or(record.unclosed);
             let status = match (is_known(&lane), open) {
+                _ if !lane.is_member() => LaneDayStatus::Closed,
                 (false, _) => LaneDayStatus::Missing,
                 (true, Some(open)) if open <= *day => LaneDayStatus::Open,
                 (true, _) => LaneDayStatus::Closed,
@@ -110,6 +115,7 @@ impl StoreView<'_> {
                 number: lane.number,
                 name: lane.name,
                 status,
+                totals: tallies.get(&lane.lane).cloned().map(Box::new),
             })
         });
         statuses.collect()
@@ -125,7 +131,7 @@ impl StoreView<'_> {
         let (mut on_day, mut in_all) = (0, 0);
         if let Some(customer) = customer {
             on_day = StoreView::redemptions(self, promotion, Some(customer))?.count_on(day);
-            let history = StoreView::history(self, customer)?;
+            let history = self.chain_history(customer)?;
             in_all = history.redemptions.get(promotion).copied().unwrap_or(0);
         }
         Ok(PromotionUses {
@@ -151,6 +157,24 @@ fn attach_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
 
 /// Answers queries as if all of this store's sales were known and no other stores existed. Read errors are
 /// reported by [`StoreView::check_read_errors`].
+impl sale::StockQueries for StoreView<'_> {
+    fn average_cost(&self, item: &ItemId) -> Option<money::UnitCost> {
+        self.defer_error(self.stock_level(item))??.cost
+    }
+
+    fn latest_count_rank_ms(&self, item: &ItemId, lot: Option<&str>) -> u64 {
+        self.defer_error(self.count_rank_ms(item, lot)).unwrap_or(0)
+    }
+
+    fn chain_stores(&self) -> Vec<model::ChainStore> {
+        self.defer_error(self.other_stores()).unwrap_or_default()
+    }
+
+    fn transfer_by_number(&self, number: &str) -> Option<model::StockTransfer> {
+        self.defer_error(self.stock_transfer(number))?
+    }
+}
+
 impl sale::StoreQueries for StoreView<'_> {
     fn unspent_units(&self, resource: &LimitedResource) -> i64 {
         self.defer_error(StoreView::supply(self, resource))
@@ -195,6 +219,15 @@ impl sale::StoreQueries for StoreView<'_> {
 
     fn unreplicated_receipts(&self) -> u64 {
         0
+    }
+
+    fn books_at_close(&self, day: &BusinessDay) -> Option<model::ClosedBooks> {
+        let books = self.defer_error(self.day_books(day))?;
+        Some(model::ClosedBooks {
+            receipts: books.receipts,
+            changes: books.changes,
+            settings: model::BookSettings::of(&self.settings()),
+        })
     }
 
     fn is_store_closed(&self, day: &BusinessDay) -> bool {
@@ -248,7 +281,7 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn purchase_history(&self, customer: &CustomerId) -> PurchaseHistory {
-        self.defer_error(StoreView::history(self, customer))
+        self.defer_error(self.chain_history(customer))
             .unwrap_or_default()
     }
 
@@ -261,9 +294,17 @@ impl sale::StoreQueries for StoreView<'_> {
         self.defer_error(self.tracked_stock_milli(item)).flatten()
     }
 
+    fn stock(&self) -> &dyn sale::StockQueries {
+        self
+    }
+
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
         self.defer_error(StoreView::lot_milli(self, item, lot))
             .flatten()
+    }
+
+    fn is_customer_erased(&self, id: &CustomerId) -> bool {
+        self.defer_error(self.is_erased(id)).unwrap_or(false)
     }
 
     fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
@@ -282,8 +323,9 @@ impl sale::StoreQueries for StoreView<'_> {
         false
     }
 
-    fn is_unconfirmed(&self, _what: &LimitedResource) -> bool {
-        false
+    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
+        matches!(resource, LimitedResource::Refund(_))
+            && self.defer_error(self.has_custody(resource)) != Some(true)
     }
 
     fn journal_ends(&self) -> Vec<(LaneId, u64)> {
@@ -292,9 +334,5 @@ impl sale::StoreQueries for StoreView<'_> {
 
     fn is_unanswered(&self, _receipt: &str) -> bool {
         false
-    }
-
-    fn reserved_return_milli(&self, _cart: CartId, _receipt: &str, _line: u32) -> Option<i64> {
-        None
     }
 }

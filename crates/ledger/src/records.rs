@@ -6,9 +6,8 @@ use catalog::EmployeeId;
 use i18n::Note;
 use model::{
     BusinessDay, CardTransaction, Cart, LaneAtClose, LaneId, LocalTime, OfflineCardPayment,
-    Receipt, ReceiptId, StoreId, Sum,
+    Portion, ReceiptId, StoreId,
 };
-use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -85,114 +84,6 @@ pub struct InvitationRecord {
     pub used_by: Option<LaneId>,
 }
 
-/// A lane's sales totals for one business day, in minor units of the store's currency.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct DayTotal {
-    pub currency: Currency,
-    pub receipts: u64,
-    pub lines: u64,
-    pub gross: i64,
-    pub discount: i64,
-    pub deposits: i64,
-    pub tax_added: i64,
-    pub tax_included: i64,
-    pub total: i64,
-    /// The net amount per kind of tender: the amount tendered minus change.
-    pub tenders: BTreeMap<String, i64>,
-}
-
-impl DayTotal {
-    pub fn zero(currency: Currency) -> DayTotal {
-        DayTotal {
-            currency,
-            receipts: 0,
-            lines: 0,
-            gross: 0,
-            discount: 0,
-            deposits: 0,
-            tax_added: 0,
-            tax_included: 0,
-            total: 0,
-            tenders: BTreeMap::new(),
-        }
-    }
-
-    /// Adds a receipt. On error, the totals are unchanged.
-    pub fn add_receipt(&mut self, receipt: &Receipt) -> Result<(), TotalError> {
-        let one = DayTotal::from_receipt(receipt).ok_or(TotalError::TooLarge)?;
-        self.add(&one)
-    }
-
-    /// Adds another total. On error, the totals are unchanged.
-    pub fn add(&mut self, other: &DayTotal) -> Result<(), TotalError> {
-        if self.currency != other.currency {
-            return Err(TotalError::CurrencyMismatch {
-                expected: self.currency,
-                found: other.currency,
-            });
-        }
-        *self = self.checked_add(other).ok_or(TotalError::TooLarge)?;
-        Ok(())
-    }
-
-    /// Returns the totals for one receipt, or `None` if the sum of its tenders overflows.
-    fn from_receipt(receipt: &Receipt) -> Option<DayTotal> {
-        let totals = &receipt.totals;
-        let mut tenders: BTreeMap<String, i64> = BTreeMap::new();
-        for tender in &receipt.tenders {
-            let sum = tenders.entry(tender.kind().to_owned()).or_default();
-            *sum = sum.checked_add(tender.amount().minor())?;
-        }
-        // Change is always given in cash.
-        if !receipt.change.is_zero() && !failpoints::is("change-stays-in-drawer") {
-            let cash = tenders.entry("cash".to_owned()).or_default();
-            *cash = cash.checked_sub(receipt.change.minor())?;
-        }
-        Some(DayTotal {
-            currency: totals.total.currency(),
-            receipts: 1,
-            lines: receipt.lines.len() as u64,
-            gross: totals.gross.minor(),
-            discount: totals.discount.minor(),
-            deposits: totals.deposits.minor(),
-            tax_added: totals.tax_added.minor(),
-            tax_included: totals.tax_included.minor(),
-            total: totals.total.minor(),
-            tenders,
-        })
-    }
-
-    fn checked_add(&self, other: &DayTotal) -> Option<DayTotal> {
-        let mut tenders = self.tenders.clone();
-        for (kind, amount) in &other.tenders {
-            let sum = tenders.entry(kind.clone()).or_default();
-            *sum = sum.checked_add(*amount)?;
-        }
-        Some(DayTotal {
-            currency: self.currency,
-            receipts: self.receipts.checked_add(other.receipts)?,
-            lines: self.lines.checked_add(other.lines)?,
-            gross: self.gross.checked_add(other.gross)?,
-            discount: self.discount.checked_add(other.discount)?,
-            deposits: self.deposits.checked_add(other.deposits)?,
-            tax_added: self.tax_added.checked_add(other.tax_added)?,
-            tax_included: self.tax_included.checked_add(other.tax_included)?,
-            total: self.total.checked_add(other.total)?,
-            tenders,
-        })
-    }
-}
-
-/// An error from adding to a [`DayTotal`]. Only a corrupt or forged receipt can cause it. Callers must skip
-/// that receipt and keep counting the others.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum TotalError {
-    #[error("it is in {found}, but the total is in {expected}")]
-    CurrencyMismatch { expected: Currency, found: Currency },
-    #[error("the sum is too large")]
-    TooLarge,
-}
-
 /// A suspended sale. The record is retained after the sale is resumed, so that it cannot be resumed again.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SuspendedRecord {
@@ -211,10 +102,9 @@ pub struct ReceiptRecord {
     pub sold_milli: BTreeMap<u32, i64>,
     /// The quantity returned per line, in thousandths.
     pub returned_milli: BTreeMap<u32, i64>,
-    /// The amount refunded per tender, in minor units. Tenders are numbered from 1. All cash refunds are
-    /// attributed to the first cash tender.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub refunded_minor: BTreeMap<u32, i64>,
+    /// The units, amounts, points and funds that returns have taken from the receipt.
+    #[serde(default, skip_serializing_if = "Portion::is_empty")]
+    pub taken: Portion,
     /// The completed charges for the receipt's offline card payments, keyed by tender number. Tenders are
     /// numbered from 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -266,6 +156,9 @@ impl RedemptionRecord {
 pub struct LaneDayRecord {
     /// The business day that is currently open on the lane.
     pub open: Option<BusinessDay>,
+    /// The business day of the lane's open sale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale: Option<BusinessDay>,
     /// The business day of the lane's last activity.
     pub last: Option<BusinessDay>,
     /// The most recently closed business day.
@@ -284,8 +177,9 @@ pub struct StoreDayRecord {
     pub by: EmployeeId,
     pub at: LocalTime,
     pub lanes: Vec<LaneAtClose>,
-    /// The count and total of receipts that arrived after the close, by lane.
-    pub late: BTreeMap<LaneId, Sum>,
+    pub books: Option<Box<model::ClosedBooks>>,
+    /// The numbers of the lanes whose late receipts have been reported in an exception.
+    pub reported_late: BTreeSet<u32>,
 }
 
 /// The head office publications that the store has applied.
@@ -318,6 +212,8 @@ pub enum ExceptionKind {
     Quarantined,
     /// An entry does not continue its lane's hash chain and was rejected.
     BrokenChain,
+    /// Entries were offered in a lane's name without its signature, and were rejected.
+    Forged,
     /// Two items claim the same code. The newer item gets it.
     CodeMoved,
     /// A receipt cannot be added to its day's totals. It is still stored and uploaded.
@@ -327,6 +223,8 @@ pub enum ExceptionKind {
     /// The quantity returned on a receipt line exceeds the quantity sold, because two partitioned lanes both
     /// accepted the return.
     ReturnedTwice,
+    /// Disconnected lanes refunded more of one payment than it paid.
+    RefundedTwice,
     /// A person exceeded the daily limit for returns without a receipt. Either lanes were partitioned or the
     /// limit was lowered that day.
     ReturnedOverLimit,
@@ -381,10 +279,15 @@ pub enum ExceptionKind {
     StrayCharge,
     /// An item was sold again after its last unit in stock had been sold.
     StockBelowZero,
+    /// At least one count cannot be trusted. See [`crate::StoreView::recounts`].
+    StockRecount,
+    /// Another store has requested, shipped or declined a transfer of stock.
+    TransferWaiting,
+    /// A transfer arrived with other quantities than were shipped, or was recorded twice.
+    TransferDiffers,
     /// Head office published a record that the store had also changed. See [`catalog::ConflictRule`].
     RecordConflict,
-    /// Receipts arrived for a business day that was already closed. Their lane was unreachable when the day
-    /// was closed.
+    /// Receipts arrived for a business day that was already closed, so its Z report does not include them.
     LateReceipts,
     /// A lane's system clock is wrong, so the lane uses the store's time instead.
     ClockWrong,

@@ -1,4 +1,4 @@
-//! Applies a receipt's effects on returnable quantities, store credit, coupons, vouchers and the customer's
+//! Applies a receipt's effects on returnable quantities, coupons, vouchers and the customer's
 //! purchase history.
 
 use std::collections::BTreeMap;
@@ -6,13 +6,11 @@ use std::collections::BTreeMap;
 use catalog::{CustomerId, ItemId, Reference};
 use i18n::{Note, exception};
 use model::{
-    LimitedResource, PostVoid, PurchaseHistory, Receipt, ReceiptId, SigningEvent, Tender,
-    account_balance_key, parse_gift_card_key, parse_points_key, parse_voucher_key, points_key,
+    Portion, PostVoid, PurchaseHistory, Receipt, ReceiptId, SigningEvent, Tender, parse_voucher_key,
 };
 use money::Money;
 
 use crate::apply::Rules;
-use crate::customers::attributed_customer;
 use crate::exceptions::with_amount_at_stake;
 use crate::purchases::customer_prefix;
 use crate::store::{offline_card_key, row, unreceipted_key};
@@ -24,7 +22,7 @@ pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
 }
 
 impl Rules<'_, '_> {
-    /// Indexes a receipt and applies its returns, refunds and balance changes. `global` is the global
+    /// Indexes a receipt and applies its returns, refunds and single-use codes. `global` is the global
     /// sequence number of its entry.
     pub(crate) fn apply_receipt(
         &mut self,
@@ -33,9 +31,14 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
     ) -> Result<(), TableError> {
         let mut record = self.receipt_record(&receipt.id)?;
-        record.entry = Some(global);
-        let sold = receipt.lines.iter().filter(|l| l.detail.returned.is_none());
-        record.sold_milli = sold.map(|l| (l.number, l.quantity.milli())).collect();
+        // A lane must not replace a peer's receipt by reusing its number.
+        if record.entry.is_none()
+            || (receipt.id).starts_with(&format!("{}-", self.lane_number(entry.lane)?))
+        {
+            record.entry = Some(global);
+            let sold = receipt.lines.iter().filter(|l| l.detail.returned.is_none());
+            record.sold_milli = sold.map(|l| (l.number, l.quantity.milli())).collect();
+        }
         let over = record.over_returned_lines();
         self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
         self.add_to_history(receipt)?;
@@ -61,18 +64,10 @@ impl Rules<'_, '_> {
         for (key, minor) in receipt.unreceipted_refunds() {
             self.record_unreceipted_return(entry, receipt, &key, minor)?;
         }
-        // Apply credits before debits, so that no balance is temporarily negative.
-        let mut moves = receipt.credit_changes();
-        moves.sort_by_key(|(_, added)| *added < 0);
-        for (key, added) in moves {
-            self.adjust_balance(entry, receipt, &key, added)?;
-        }
-        self.apply_points(entry, receipt, &record)?;
-        for (customer, added) in receipt.account_changes() {
-            self.adjust_account(entry, receipt, customer, added)?;
-        }
-        for (of, tender, minor) in receipt.refunds() {
-            self.record_refund(of, tender, minor)?;
+        self.check_funding(entry, receipt, &Portion::default(), &record)?;
+        for (of, taken) in receipt.portions_taken() {
+            self.take_portion(entry, of, &taken)?;
+            self.track_borrowed(of, None)?;
         }
         for payment in receipt.offline_card_payments() {
             let (lane, key) = (entry.lane, offline_card_key(&payment.source));
@@ -138,7 +133,7 @@ impl Rules<'_, '_> {
         let mut history: PurchaseHistory =
             row(self.tables, Table::History, key)?.unwrap_or_default();
         sale::add_to_history(&mut history, receipt);
-        self.put_row(Table::History, key, &history)?;
+        crate::customers::put_history(self.tables, &customer, &history)?;
         self.update_units_bought(&customer, receipt.units_bought())
     }
 
@@ -160,7 +155,7 @@ impl Rules<'_, '_> {
         let mut history: PurchaseHistory =
             row(self.tables, Table::History, key)?.unwrap_or_default();
         sale::deduct_returns(&mut history, receipt, before, after);
-        self.put_row(Table::History, key, &history)?;
+        crate::customers::put_history(self.tables, &customer, &history)?;
         self.update_units_bought(&customer, receipt.units_bought_change(before, after))
     }
 
@@ -294,12 +289,53 @@ impl Rules<'_, '_> {
         self.raise_for_entry(ExceptionKind::ReturnedOverLimit, Some(entry), over.note())
     }
 
-    /// Records an amount refunded to one of a receipt's tenders.
-    fn record_refund(&mut self, receipt: &str, tender: u32, minor: i64) -> Result<(), TableError> {
-        let mut record = self.receipt_record(receipt)?;
-        let sum = record.refunded_minor.entry(tender).or_default();
-        *sum = sum.saturating_add(minor);
-        self.put_row(Table::Receipt, receipt.as_bytes(), &record)
+    /// Records the part of a receipt that a return took. The receipt itself may not have been applied yet.
+    fn take_portion(&mut self, entry: &Entry, id: &str, taken: &Portion) -> Result<(), TableError> {
+        let mut record = self.receipt_record(id)?;
+        let before = record.taken.clone();
+        record.taken.add(taken);
+        self.put_row(Table::Receipt, id.as_bytes(), &record)?;
+        let Some(global) = record.entry else {
+            return Ok(());
+        };
+        match StoreView::new(self.tables).receipt_in_entry(global)? {
+            Some(receipt) => self.check_funding(entry, &receipt, &before, &record),
+            None => Ok(()),
+        }
+    }
+
+    /// Raises an exception if the returns since `before` have drawn more from one of a receipt's funds than it
+    /// paid. Lanes that are disconnected can do so by returning different units.
+    fn check_funding(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+        before: &Portion,
+        record: &ReceiptRecord,
+    ) -> Result<(), TableError> {
+        // A unit that was returned twice has its own exception, which covers the money.
+        if record.taken == *before
+            || !record.over_returned_lines().is_empty()
+            || failpoints::is("conflict-unnoticed")
+        {
+            return Ok(());
+        }
+        let whole = receipt.whole_portion();
+        let excess = |taken: &Portion| {
+            let funds = taken.funds.iter();
+            let over = funds.map(|(index, minor)| minor.saturating_sub(whole.fund_minor(*index)));
+            over.fold(0_i64, |sum, minor| sum.saturating_add(minor.max(0)))
+        };
+        let minor = excess(&record.taken) - excess(before);
+        if minor <= 0 {
+            return Ok(());
+        }
+        let twice = exception::RefundedTwice {
+            amount: Money::from_minor(minor, receipt.change.currency()),
+            receipt: &receipt.id,
+            lane: self.lane_number(entry.lane)?,
+        };
+        self.raise_for_entry(ExceptionKind::RefundedTwice, Some(entry), twice.note())
     }
 
     fn report_over_return(
@@ -319,149 +355,5 @@ impl Rules<'_, '_> {
         };
         let message = amount.into_iter().fold(twice.note(), Note::followed_by);
         self.raise_for_entry(ExceptionKind::ReturnedTwice, Some(entry), message)
-    }
-
-    /// Applies the points earned and spent on a receipt. Returns against the receipt may have been applied
-    /// before it.
-    fn apply_points(
-        &mut self,
-        entry: &Entry,
-        receipt: &Receipt,
-        record: &ReceiptRecord,
-    ) -> Result<(), TableError> {
-        let moved = StoreView::new(self.tables).point_changes(receipt)?;
-        for (customer, points) in moved.into_iter().filter(|(_, points)| *points != 0) {
-            self.adjust_balance(entry, receipt, &points_key(&customer), points)?;
-        }
-        for (customer, points) in &receipt.detail.points_lost {
-            self.deduct_points(attributed_customer(self.tables, customer)?, *points)?;
-        }
-        self.reverse_points(receipt, &ReceiptRecord::default(), record)
-    }
-
-    /// Deducts the points earned on returned items. `before` and `after` are the original receipt's record
-    /// before and after the return.
-    pub(crate) fn reverse_points(
-        &mut self,
-        receipt: &Receipt,
-        before: &ReceiptRecord,
-        after: &ReceiptRecord,
-    ) -> Result<(), TableError> {
-        let known = receipt.points_to_deduct(&before.returned_milli);
-        let back = receipt.points_to_deduct(&after.returned_milli) - known;
-        self.deduct_points(self.receipt_customer(receipt)?, back)
-    }
-
-    fn deduct_points(&mut self, customer: Option<CustomerId>, back: i64) -> Result<(), TableError> {
-        let Some(customer) = customer.filter(|_| back != 0) else {
-            return Ok(());
-        };
-        // An open sale may already have reserved these points. Mark the supply as reduced, so that completing
-        // that sale is not reported as overspending.
-        let mut escrow =
-            StoreView::new(self.tables).escrow(&LimitedResource::Points(customer.clone()))?;
-        escrow.has_shrunk = true;
-        self.put_escrow(escrow)?;
-        let key = points_key(&customer);
-        let held: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
-        self.put_row(Table::Credit, key.as_bytes(), &held.saturating_sub(back))
-    }
-
-    /// Adds to the amount that a customer owes on account. A negative amount is a payment.
-    fn adjust_account(
-        &mut self,
-        entry: &Entry,
-        receipt: &Receipt,
-        customer: &CustomerId,
-        added: i64,
-    ) -> Result<(), TableError> {
-        let Some(customer) = attributed_customer(self.tables, customer)? else {
-            let lost = exception::AccountErased {
-                receipt: &receipt.id,
-                amount: Money::from_minor(added, receipt.change.currency()),
-            };
-            return self.raise_for_entry(ExceptionKind::AccountErased, Some(entry), lost.note());
-        };
-        let key = account_balance_key(&customer);
-        let before: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
-        let owed = before.saturating_add(added);
-        self.put_row(Table::Credit, key.as_bytes(), &owed)?;
-        let settings = StoreView::new(self.tables).settings();
-        let limit = settings.account_limit_minor.unwrap_or(i64::MAX);
-        if added <= 0 || owed <= limit {
-            return Ok(());
-        }
-        let amount = |minor| Money::from_minor(minor, settings.currency);
-        let over = exception::AccountOverLimit {
-            customer: &customer,
-            owed: amount(owed),
-            most: amount(limit),
-            lane: self.lane_number(entry.lane)?,
-        };
-        self.report_overspend(
-            entry,
-            LimitedResource::Account(customer.clone()),
-            ExceptionKind::AccountOverLimit,
-            over.note(),
-        )
-    }
-
-    /// Adds to a store credit, gift card or points balance. A negative amount spends from it.
-    fn adjust_balance(
-        &mut self,
-        entry: &Entry,
-        receipt: &Receipt,
-        key: &str,
-        added: i64,
-    ) -> Result<(), TableError> {
-        if added < 0 && failpoints::is("spent-credit-stays") {
-            return Ok(());
-        }
-        let held: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
-        let left = held.saturating_add(added);
-        self.put_row(Table::Credit, key.as_bytes(), &left)?;
-        if left >= 0 || added >= 0 {
-            return Ok(());
-        }
-        let lane = self.lane_number(entry.lane)?;
-        let value = match (parse_gift_card_key(key), parse_points_key(key)) {
-            (_, Some(customer)) => LimitedResource::Points(customer.into()),
-            (Some(number), None) => LimitedResource::GiftCard(number.into()),
-            (None, None) => LimitedResource::StoreCredit(key.into()),
-        };
-        let over = exception::Overspent {
-            receipt: &receipt.id,
-            lane,
-            amount: value
-                .format_amount(left.max(added).saturating_neg(), receipt.change.currency()),
-        };
-        let message = value.display_name().followed_by(over.note());
-        self.report_overspend(entry, value, ExceptionKind::CreditOverspent, message)
-    }
-}
-
-impl StoreView<'_> {
-    /// Returns the net change in each customer's points for a receipt: points earned minus points spent. A
-    /// refund to points counts as negative spending.
-    pub fn point_changes(
-        &self,
-        receipt: &Receipt,
-    ) -> Result<BTreeMap<CustomerId, i64>, TableError> {
-        let mut moved: BTreeMap<CustomerId, i64> = BTreeMap::new();
-        let own = receipt
-            .customer
-            .as_ref()
-            .map(|id| self.attributed_customer(id));
-        let own = own.transpose()?.flatten();
-        if let Some(customer) = own {
-            moved.insert(customer, receipt.totals.points_total());
-        }
-        for (payer, points) in receipt.points_spent() {
-            if let Some(customer) = self.attributed_customer(payer)? {
-                let sum = moved.entry(customer).or_default();
-                *sum = sum.saturating_sub(points);
-            }
-        }
-        Ok(moved)
     }
 }

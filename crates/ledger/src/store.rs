@@ -1,7 +1,6 @@
 //! Typed read access to the replicated state.
 
 use std::cell::{OnceCell, RefCell};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use catalog::{
@@ -92,11 +91,6 @@ fn key_after(item: Option<&ItemId>) -> Vec<u8> {
         Some(item) => [item.0.as_bytes(), &[0]].concat(),
         None => Vec::new(),
     }
-}
-
-/// Returns the key of a lot. Item ids never contain a zero byte.
-pub(crate) fn lot_key(item: &ItemId, lot: &str) -> Vec<u8> {
-    [item.0.as_bytes(), &[0], lot.as_bytes()].concat()
 }
 
 /// A read-only view of the store's state as applied on this lane.
@@ -357,54 +351,6 @@ impl<'a> StoreView<'a> {
         Ok(row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default())
     }
 
-    /// Returns an item's stock in thousandths of its unit. The result is negative if more was sold than
-    /// received, and 0 if the item has no stock movements.
-    pub fn stock_milli(&self, item: &ItemId) -> Result<i64, TableError> {
-        Ok(self.tracked_stock_milli(item)?.unwrap_or(0))
-    }
-
-    /// Like [`StoreView::stock_milli`], but returns `None` if the item has no stock movements.
-    pub fn tracked_stock_milli(&self, item: &ItemId) -> Result<Option<i64>, TableError> {
-        row(self.tables, Table::Stock, item.0.as_bytes())
-    }
-
-    /// Returns up to `limit` of an item's lots and their stock, in thousandths of the item's unit. Lots with
-    /// zero stock are omitted.
-    pub fn lots(&self, item: &ItemId, limit: usize) -> Result<BTreeMap<String, i64>, TableError> {
-        let of_item = lot_key(item, "");
-        let rows = self.tables.scan(Table::Lot, &of_item, limit)?;
-        let rows = rows.into_iter().filter_map(|(key, value)| {
-            let lot = key.strip_prefix(of_item.as_slice())?;
-            Some((String::from_utf8_lossy(lot).into_owned(), value))
-        });
-        rows.map(|(lot, value)| Ok((lot, decode(&value)?)))
-            .collect()
-    }
-
-    /// Returns the stock of one lot in thousandths, or `None` if it is zero.
-    pub fn lot_milli(&self, item: &ItemId, lot: &str) -> Result<Option<i64>, TableError> {
-        row(self.tables, Table::Lot, &lot_key(item, lot))
-    }
-
-    /// Returns the stock levels for up to `limit` items in id order, starting after the item `after`. Items
-    /// without stock movements are omitted.
-    pub fn stock_after(
-        &self,
-        after: Option<&ItemId>,
-        limit: usize,
-    ) -> Result<Vec<(ItemId, i64)>, TableError> {
-        let rows = self.tables.scan(Table::Stock, &key_after(after), limit)?;
-        rows.into_iter()
-            .map(|(key, value)| {
-                let item = String::from_utf8(key).map_err(|_| TableError {
-                    action: "read",
-                    reason: "an item id in the stock table is not valid UTF-8".to_owned(),
-                })?;
-                Ok((ItemId(item), decode(&value)?))
-            })
-            .collect()
-    }
-
     /// Returns up to `limit` catalog items in id order, starting after the item `after`.
     pub fn items_after(
         &self,
@@ -423,9 +369,9 @@ impl Reference for StoreView<'_> {
             .version
     }
 
-    fn price_at(&self, item: &Item, version: BookVersion) -> money::Money {
+    fn price_at(&self, item: &Item, version: BookVersion) -> money::UnitPrice {
         self.defer_error(self.pinned_price(item, version))
-            .unwrap_or(item.price)
+            .unwrap_or(item.exact_price())
     }
 
     fn item(&self, id: &ItemId) -> Option<Item> {

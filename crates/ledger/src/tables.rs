@@ -35,13 +35,14 @@ pub enum Table {
     Department = 6,
     Tax = 7,
     Employee = 8,
+    /// The customer directory, by number. It is not part of the committed state. See [`crate::CustomerRecord`].
     Customer = 9,
     /// The latest promotion files, in order of revision.
     Promotions = 10,
     Settings = 11,
-    /// Stock by item id, in thousandths of the item's unit.
+    /// The stock and average cost of each item, by item id.
     Stock = 12,
-    /// Totals by business day and lane.
+    /// Sums of postings by business day and lane.
     Total = 13,
     /// Exceptions by number (big-endian u64).
     Exception = 14,
@@ -59,7 +60,7 @@ pub enum Table {
     LaneDay = 20,
     /// Receipts by number, with their entries and returned quantities.
     Receipt = 21,
-    /// Balances in minor units: store credit by number, and gift cards by [`model::gift_card_key`].
+    /// The balances of limited accounts, by [`model::Account::balance_key`].
     Credit = 22,
     /// The receipt on which each single-use coupon or voucher was used. Vouchers are keyed by
     /// [`model::voucher_key`].
@@ -74,8 +75,7 @@ pub enum Table {
     CustomerMetadata = 27,
     /// Refunds without a receipt in minor units, by business day and person.
     Unreceipted = 28,
-    /// Stock levels for lot-tracked items, keyed by item id and lot. Values are in thousandths of the item's
-    /// unit. A lot with zero stock has no row.
+    /// The stock of lot-tracked items, by item id and lot.
     Lot = 29,
     /// An index of receipts by customer, newest first.
     Purchase = 30,
@@ -93,8 +93,6 @@ pub enum Table {
     Finished = 36,
     /// Serial-numbered units.
     Serial = 37,
-    /// Stock added by imports, by item id.
-    StockImported = 38,
     /// Balances transferred to and from other stores.
     Transfer = 39,
     /// Barcodes that were sold as custom amounts, by code.
@@ -103,8 +101,6 @@ pub enum Table {
     Book = 50,
     /// The revisions of each record's fields and the earlier prices of items, by table and key.
     RecordHistory = 51,
-    /// The same for customers and imported stock, which registers also change.
-    SharedHistory = 52,
     /// The parts of change sets that have not taken effect yet, by lane and sequence number.
     ChangePart = 53,
     /// Sales by business day and item.
@@ -113,6 +109,38 @@ pub enum Table {
     CashierDay = 61,
     /// An index of all receipts, newest first.
     ReceiptList = 70,
+    /// Customer numbers in the order in which their purchase history last changed, by position.
+    HistoryChange = 85,
+    /// Each customer's position in [`Table::HistoryChange`].
+    HistoryPosition = 86,
+    /// The concerns about customers that have raised an exception.
+    CustomerFlag = 87,
+    /// The payments on suspended sales in minor units, by ticket. A balance of zero has no row.
+    Prepaid = 100,
+    /// The receipts of other stores that this store has to send back, by local id.
+    Borrowed = 110,
+    /// The postings of transfers between stores, by business day.
+    TransferDay = 111,
+    /// The imported opening balances in minor units or points, by balance key, and the lane that imports them.
+    OpeningBalance = 135,
+    /// Summaries of change sets, by lane and newest first.
+    ChangeLog = 140,
+    /// The latest counts of each item and lot.
+    StockCounts = 120,
+    /// A ring of pages with the recent movements of each item and lot.
+    StockHistory = 121,
+    /// The items and lots that need a recount.
+    Recount = 122,
+    /// The changes in the value of stock, by business day.
+    StockDay = 123,
+    /// Transfers of stock to and from other stores, by number.
+    StockTransfer = 124,
+    /// The numbers of the transfers that are requested or in transit.
+    OpenStockTransfer = 125,
+    /// The chain's other stores, by id.
+    ChainStore = 126,
+    /// The times of each transfer's steps, by number. They show what has changed without decoding the transfers.
+    StockTransferTimes = 127,
 }
 
 impl Table {
@@ -144,9 +172,11 @@ impl Table {
             Table::Meta
                 | Table::Exception
                 | Table::Invitation
+                | Table::ChangeLog
                 | Table::Escrow
                 | Table::Handover
                 | Table::Transfer
+                | Table::TransferDay
                 | Table::HashAt
         )
     }

@@ -34,7 +34,7 @@ const MANAGER: &str = "103";
 const CUSTOMER: &str = "700";
 
 /// Products and their quantities.
-type Basket = Vec<(Product, i64)>;
+pub type Basket = Vec<(Product, i64)>;
 
 fn read_rows(path: &Path) -> Vec<csv::StringRecord> {
     let packed = std::fs::File::open(path).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
@@ -45,7 +45,8 @@ fn read_rows(path: &Path) -> Vec<csv::StringRecord> {
     reader.records().map(|row| row.expect("a row")).collect()
 }
 
-fn load_baskets(dir: &Path) -> Vec<Basket> {
+/// Returns the baskets in a file with their dates, oldest first.
+pub fn load_dated_baskets(dir: &Path, file: &str) -> Vec<(String, Basket)> {
     let products = read_rows(&dir.join("catalog.csv.gz"));
     let products = products.iter().map(|row| {
         let price = Money::parse(&row[7], Currency::USD).expect("a price");
@@ -58,16 +59,19 @@ fn load_baskets(dir: &Path) -> Vec<Basket> {
         (product.id.clone(), product)
     });
     let products: BTreeMap<String, Product> = products.collect();
-    let mut baskets: BTreeMap<String, Basket> = BTreeMap::new();
-    for row in read_rows(&dir.join("baskets-week20.csv.gz")) {
+    let mut baskets: BTreeMap<(String, String), Basket> = BTreeMap::new();
+    for row in read_rows(&dir.join(file)) {
         let product = products.get(&row[4]).expect("an item of the catalog");
-        let basket = baskets.entry(row[0].to_owned()).or_default();
+        let basket = baskets
+            .entry((row[3][..10].to_owned(), row[0].to_owned()))
+            .or_default();
         basket.push((product.clone(), row[5].parse().expect("pieces")));
     }
-    baskets.into_values().collect()
+    let baskets = baskets.into_iter();
+    baskets.map(|((day, _), basket)| (day, basket)).collect()
 }
 
-fn generate_baskets() -> Vec<Basket> {
+pub fn generate_baskets() -> Vec<Basket> {
     let (products, baskets) = workload::synthetic_store();
     let by_id: BTreeMap<&str, &Product> = products.iter().map(|p| (p.id.as_str(), p)).collect();
     let baskets = baskets.iter().map(|lines| {
@@ -80,16 +84,21 @@ fn generate_baskets() -> Vec<Basket> {
     baskets.collect()
 }
 
-/// Returns a random sample of the baskets.
-fn sample(mut baskets: Vec<Basket>, rng: &mut SplitMix) -> Vec<Basket> {
+/// Returns how many of the available baskets to sell.
+pub fn sample_size(available: usize) -> usize {
     let count = match std::env::var("LANEMESH_BASKETS") {
-        Ok(all) if all == "all" => baskets.len(),
+        Ok(all) if all == "all" => available,
         Ok(count) => count
             .parse()
             .expect("LANEMESH_BASKETS must be a number or `all`"),
         Err(_) => SAMPLE_SIZE,
     };
-    let count = count.min(baskets.len());
+    count.min(available)
+}
+
+/// Returns a random sample of the baskets.
+fn sample(mut baskets: Vec<Basket>, rng: &mut SplitMix) -> Vec<Basket> {
+    let count = sample_size(baskets.len());
     let drawn = (0..count).map(|_| baskets.swap_remove(rng.next_below(baskets.len())));
     drawn.collect()
 }
@@ -122,13 +131,13 @@ fn catalog_item(product: &Product) -> Item {
 }
 
 /// A store's ledger and its active promotions.
-struct Store {
-    ledger: TestStore,
-    book: CompiledBook,
+pub struct Store {
+    pub ledger: TestStore,
+    pub book: CompiledBook,
 }
 
 impl Store {
-    fn for_baskets(baskets: &[Basket], seed: u64) -> Store {
+    pub fn for_baskets(baskets: &[Basket], seed: u64) -> Store {
         let products: BTreeMap<&str, &Product> = baskets
             .iter()
             .flatten()
@@ -172,15 +181,15 @@ impl Store {
     }
 }
 
-struct Lane {
+pub struct Lane {
     number: u32,
-    journal: Journal,
-    register: Register,
-    now: LocalTime,
+    pub journal: Journal,
+    pub register: Register,
+    pub now: LocalTime,
 }
 
 impl Lane {
-    fn open(store: &mut Store, number: u32, letter: char) -> Lane {
+    pub fn open(store: &mut Store, number: u32, letter: char) -> Lane {
         let mut lane = Lane {
             number,
             journal: Journal::for_lane(letter),
@@ -195,7 +204,7 @@ impl Lane {
         lane
     }
 
-    fn with_context<T>(&self, store: &Store, f: impl FnOnce(&Context<'_>) -> T) -> T {
+    pub fn with_context<T>(&self, store: &Store, f: impl FnOnce(&Context<'_>) -> T) -> T {
         let view = store.ledger.view();
         f(&Context {
             reference: &view,
@@ -223,6 +232,11 @@ impl Lane {
             decide_without_fetching(&self.register, command, context)
         })?;
         self.record(store, events);
+        self.approve_card(store)
+    }
+
+    /// Approves the card request in flight, if there is one.
+    pub fn approve_card(&mut self, store: &mut Store) -> Result<(), Refusal> {
         if self.register.cards.in_flight.is_some() {
             let (number, answer) = parse_terminal_response(&self.register, "approves");
             let events = self.with_context(store, |context| {
@@ -233,7 +247,7 @@ impl Lane {
         Ok(())
     }
 
-    fn record(&mut self, store: &mut Store, events: Vec<Event>) {
+    pub fn record(&mut self, store: &mut Store, events: Vec<Event>) {
         let entries = events.into_iter().map(|event| {
             evolve(&mut self.register, &event);
             let request = None;
@@ -243,12 +257,12 @@ impl Lane {
         store.ingest(entries);
     }
 
-    fn execute(&mut self, store: &mut Store, command: &Command) {
+    pub fn execute(&mut self, store: &mut Store, command: &Command) {
         let done = self.submit(store, command);
         done.unwrap_or_else(|refusal| panic!("{command:?}: {refusal}"));
     }
 
-    fn last_receipt(&self) -> &Receipt {
+    pub fn last_receipt(&self) -> &Receipt {
         self.register.last_receipt.as_ref().expect("a receipt")
     }
 }
@@ -277,7 +291,7 @@ fn tender(kind: &str, number: String, amount: Option<Money>) -> Command {
 }
 
 /// Sells a basket and pays for it with a random mix of tenders.
-fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, rng: &mut SplitMix) -> Receipt {
+pub fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, rng: &mut SplitMix) -> Receipt {
     let customer = CUSTOMER.into();
     for (product, pieces) in basket {
         lane.execute(
@@ -337,7 +351,7 @@ fn totals_by_refund_method(receipt: &Receipt) -> BTreeMap<String, i64> {
 }
 
 /// Refunds every item on a receipt and checks that the refunds equal the payments.
-fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut SplitMix) {
+pub fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut SplitMix) {
     let mut left: Vec<(u32, i64)> = sold
         .lines
         .iter()
@@ -400,7 +414,10 @@ fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
     println!("LANEMESH_SEED={seed}");
     let mut rng = SplitMix(seed);
     let baskets = match testkit::data_dir("returning generated baskets") {
-        Some(dir) => load_baskets(&dir),
+        Some(dir) => load_dated_baskets(&dir, "baskets-week20.csv.gz")
+            .into_iter()
+            .map(|(_, basket)| basket)
+            .collect(),
         None => generate_baskets(),
     };
     let baskets = sample(baskets, &mut rng);
@@ -434,7 +451,7 @@ fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
         .daily_totals()
         .unwrap()
         .iter()
-        .map(|(_, _, day)| day.total)
+        .map(|(_, _, day)| day.figures().total)
         .sum();
     assert_eq!(taken, 0);
 }

@@ -151,7 +151,7 @@ proptest! {
 
     #[test]
     fn decoding_arbitrary_bytes_never_panics(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
-        let entry = Entry { lane: lane('a'), seq: 1, bytes };
+        let entry = Entry { lane: lane('a'), seq: 1, bytes, signature: None };
         prop_assert!(entry.check_follows(STORE, &Head::default()).is_err());
         prop_assert!(entry.body().is_err());
     }

@@ -1,8 +1,8 @@
 //! Tests that change sets are atomic, and that their result does not depend on the order of application.
 
 use catalog::{
-    BookVersion, ConflictRule, Customer, Employee, Item, Recall, Record, RecordKind, Reference,
-    Role, Settings,
+    BookVersion, ConflictRule, Employee, Item, Recall, Record, RecordKind, Reference, Role,
+    Settings,
 };
 use ledger::{
     ChangeSource, Credential, CredentialHolder, Edit, Entry, ExceptionKind, Fact, Journals, LaneId,
@@ -80,18 +80,17 @@ fn merge(a: &mut Editor, b: &mut Editor) {
 }
 
 fn reference_rows(store: &TestStore) -> Vec<(Table, Vec<Row>)> {
-    let shared = [
-        Table::Customer,
-        Table::Stock,
-        Table::StockImported,
-        Table::SharedHistory,
-    ];
-    let tables = Table::ALL
-        .into_iter()
-        .filter(|table| table.is_reference() || shared.contains(table));
-    tables
-        .map(|table| (table, store.tables.scan(table, &[], usize::MAX).unwrap()))
-        .collect()
+    let tables = Table::ALL.into_iter().filter(|table| table.is_reference());
+    let rows = tables.map(|table| (table, store.tables.scan(table, &[], usize::MAX).unwrap()));
+    // The rows of stock also record the order of application, so only the levels are compared.
+    let levels = store
+        .view()
+        .stock_after(None, usize::MAX)
+        .unwrap()
+        .into_iter();
+    let levels =
+        levels.map(|(item, level)| (item.0.into_bytes(), format!("{level:?}").into_bytes()));
+    rows.chain([(Table::Stock, levels.collect())]).collect()
 }
 
 fn priced(id: &str, cents: i64) -> Record {
@@ -175,6 +174,7 @@ fn a_pinned_version_ignores_older_change_sets_that_arrive_later() {
         let book = |version| {
             let price = |id: &str| {
                 view.price_at(&view.item(&id.into()).unwrap(), version)
+                    .ceiling
                     .minor()
             };
             format!(
@@ -296,7 +296,8 @@ fn a_scheduled_change_set_starts_once_and_replaces_edits_made_before_its_start()
 fn a_second_copy_of_a_publication_does_not_undo_later_edits_or_sales() {
     let stock = || Record::Stock {
         item: "milk".into(),
-        milli: 9000,
+        milli: Some(9000),
+        cost: None,
     };
     let [mut a, mut b, _] = lanes(vec![priced("milk", 100)]);
     a.edit(10, publication(1, 5, vec![priced("milk", 110), stock()]));
@@ -352,25 +353,20 @@ fn a_store_keeps_a_manager_when_two_lanes_remove_each_others() {
 #[test]
 fn a_redacted_fact_contains_no_secrets() {
     let [mut a, ..] = lanes(vec![]);
-    let customer = |n: u32| {
-        Record::Customer(Customer {
-            name: "Grace".to_owned(),
-            ..Customer::new(n.to_string().as_str().into())
-        })
-    };
-    a.change(10, vec![person("1", Role::Manager), customer(1)]);
-    a.change(20, (2..1000).map(customer).collect());
+    let employee = |n: u32| person(&n.to_string(), Role::Cashier);
+    a.change(10, vec![person("1", Role::Manager)]);
+    a.change(20, (2..1000).map(employee).collect());
     let has = |entry: &Entry, text: &str| {
         entry
             .bytes
             .windows(text.len())
             .any(|at| at == text.as_bytes())
     };
-    assert!(has(&a.journal.entries[0], "argon2") && has(&a.journal.entries[1], "Grace"));
+    assert!(has(&a.journal.entries[0], "argon2") && has(&a.journal.entries[1], "argon2"));
     for entry in a.journal.entries.clone() {
         for fact in [entry.body().unwrap().fact, Fact::Salvaged { entry }] {
             let shown = a.journal.write(fact.redacted());
-            assert!(!has(&shown, "argon2") && !has(&shown, "Grace"));
+            assert!(!has(&shown, "argon2"));
         }
     }
 }
@@ -385,9 +381,9 @@ fn some_edit(kind: u8, n: u8, published: u64) -> Edit {
             ..item(id, 1, &[["4011", "4012"][usize::from(n / 2 % 2)]])
         }),
         2 => person(id, [Role::Manager, Role::Cashier][usize::from(n / 2 % 2)]),
-        3 => Record::Customer(Customer {
+        3 => Record::Department(catalog::Department {
+            id: id.into(),
             name: text,
-            ..Customer::new(id.into())
         }),
         4 => Record::Promotions(text),
         5 => Record::Settings(Settings {
@@ -396,7 +392,8 @@ fn some_edit(kind: u8, n: u8, published: u64) -> Edit {
         }),
         6 => Record::Stock {
             item: id.into(),
-            milli: n.into(),
+            milli: Some(n.into()),
+            cost: None,
         },
         7 => Record::Recall(Recall {
             item: id.into(),

@@ -1,8 +1,8 @@
-//! Tests that customer changes converge regardless of the order in which they reach the store.
+//! Tests that merges, erasures and conflicts of customers converge regardless of the order in which they reach the store.
 
 use std::collections::BTreeMap;
 
-use catalog::{Customer, CustomerField, CustomerId, ItemId, Record, Tier};
+use catalog::{Customer, CustomerId, ItemId, Record};
 use ledger::{
     Entry, ExceptionKind, Fact, Hlc, Proposal, ReceiptPosition, StoreView, compute_hash,
     stored_hash,
@@ -24,7 +24,10 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
     let by = "102".into();
     let event = match words.as_slice() {
         [how @ ("new" | "edit"), id, rest @ ..] => Event::Customer(CustomerEvent::CustomerSaved {
-            base: Default::default(),
+            // Every edit replaces the value that the customer was imported with.
+            base: (fields(rest).into_keys().filter(|_| *how == "edit"))
+                .map(|field| (field, 0))
+                .collect(),
             customer: (*id).into(),
             created: *how == "new",
             fields: fields(rest),
@@ -56,6 +59,7 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
             sold.detail.terms.remaining_uses = [("tv".to_owned(), 50)].into();
             sold.totals.lines = vec![line_total(1, usd(2000))];
             sold.totals.points = vec![PointsTotal {
+                lines: Vec::new(),
                 promotion: "tv".to_owned(),
                 name: "tv".to_owned(),
                 points: 5,
@@ -77,7 +81,7 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
     }
 }
 
-/// Returns a store with lanes `a` and `b` and an imported customer 700.
+/// Returns a store with lanes `a` and `b` and the imported customers 700 and 701.
 fn store() -> TestStore {
     let mut store = TestStore::with_lanes("ab");
     store.change_records(records());
@@ -85,10 +89,14 @@ fn store() -> TestStore {
 }
 
 pub fn records() -> Vec<Record> {
-    let mut grace = Customer::new("700".into());
-    grace.set_field(CustomerField::Name, "Grace").unwrap();
-    grace.tier = Tier::Gold;
-    vec![Record::Customer(grace)]
+    let named = |id: &str| {
+        let name = "Grace".to_owned();
+        Record::Customer(Customer {
+            name,
+            ..Customer::new(id.into())
+        })
+    };
+    vec![named("700"), named("701")]
 }
 
 /// Converts steps such as `a 30: edit 700 name=Ada` (on lane `a`, at 30 seconds) to journal entries.
@@ -121,17 +129,10 @@ fn store_after(steps: &[&str]) -> TestStore {
     test_store
 }
 
-/// Formats the customer with this number, for example `700 name=Ada phone=1`.
+/// Returns the number that a number stands for.
 fn describe_customer(view: &StoreView<'_>, number: &str) -> String {
-    let Some(customer) = view.resolve_customer(&number.into()).unwrap() else {
-        return "nobody".to_owned();
-    };
-    let fields = CustomerField::ALL.map(|field| (field.name(), customer.field_text(field)));
-    let fields = fields.iter().filter(|(_, text)| !text.is_empty());
-    let fields: String = fields
-        .map(|(name, text)| format!(" {name}={text}"))
-        .collect();
-    format!("{}{fields}", customer.id)
+    let current = view.attributed_customer(&number.into()).unwrap();
+    current.map_or("nobody".to_owned(), |id| id.0)
 }
 
 fn conflicts(store: &TestStore) -> usize {
@@ -165,69 +166,38 @@ fn check(steps: &[&str], expected: &[(&str, &str)], expected_conflicts: usize) {
 }
 
 #[test]
-fn the_last_write_to_each_field_wins() {
-    check(&[], &[("700", "700 name=Grace tier=gold")], 0);
+fn concurrent_edits_of_one_field_raise_an_exception() {
     check(
-        &["a 10: new 800 name=Ada phone=1"],
-        &[("800", "800 name=Ada phone=1")],
+        &["a 10: edit 700 phone=1", "b 20: edit 700 name=Ada"],
+        &[],
         0,
     );
     check(
-        &[
-            "a 10: edit 700 phone=1 email=g@example.org",
-            "b 20: edit 700 phone=2",
-            "a 30: edit 700 name=Grace_H",
-        ],
-        &[(
-            "700",
-            "700 name=Grace H phone=2 email=g@example.org tier=gold",
-        )],
+        &["a 10: edit 700 phone=1", "a 20: edit 700 phone=2"],
+        &[],
         0,
     );
     check(
-        &["a 10: edit 700 phone=1", "b 20: edit 700 phone="],
-        &[("700", "700 name=Grace tier=gold")],
-        0,
-    );
-    // On a tie, the lane with the greater id wins.
-    check(
-        &["a 10: edit 700 phone=1", "b 10: edit 700 phone=2"],
-        &[("700", "700 name=Grace phone=2 tier=gold")],
-        0,
+        &["a 10: edit 700 phone=1", "b 20: edit 700 phone=2"],
+        &[],
+        1,
     );
 }
 
 #[test]
 fn creating_two_customers_with_one_number_raises_an_exception() {
-    check(
-        &[
-            "a 10: new 800 name=Ada phone=1",
-            "b 20: new 800 name=Bo email=bo@example.org",
-        ],
-        &[("800", "800 name=Bo phone=1 email=bo@example.org")],
-        1,
-    );
+    check(&["a 10: new 800 name=Ada", "b 20: new 800 name=Bo"], &[], 1);
 }
 
 #[test]
 fn a_merged_number_is_a_permanent_alias() {
     check(
         &[
-            "a 5: new 800 name=G phone=1 email=g@example.org tier=silver",
+            "a 5: new 800 name=G",
             "a 10: 800 is 700",
-            "a 30: edit 800 email=h@example.org",
             "a 40: 700 is 800",
         ],
-        &[
-            (
-                "700",
-                "700 name=Grace phone=1 email=h@example.org tier=gold",
-            ),
-            (
-                "800",
-                "700 name=Grace phone=1 email=h@example.org tier=gold",
-            ),
-        ],
+        &[("700", "700"), ("800", "700")],
         0,
     );
     // Both lanes merge the same pair, possibly in opposite directions.
@@ -247,10 +217,7 @@ fn a_merged_number_is_a_permanent_alias() {
         "a 3: 900 is 800",
         "a 4: 800 is 700",
     ]);
-    assert_eq!(
-        describe_customer(&store.view(), "900"),
-        "700 name=Grace tier=gold"
-    );
+    assert_eq!(describe_customer(&store.view(), "900"), "700");
 }
 
 /// Returns a customer's receipt count, amount spent, total redemptions, redemptions on `DAY`, units bought
@@ -315,11 +282,11 @@ fn an_erased_customer_stays_erased() {
         &[("700", "nobody")],
         0,
     );
-    // The number is reused.
+    // The number cannot be reused.
     check(
         &["a 10: forget 700", "a 20: new 700 name=Ada"],
-        &[("700", "700 name=Ada")],
-        0,
+        &[("700", "nobody")],
+        1,
     );
     // Erasing a number that was merged into another customer erases that customer.
     check(
@@ -356,53 +323,32 @@ fn an_erased_customer_stays_erased() {
             describe_customer(&store.view(), "800").as_str(),
             conflicts(&store)
         ),
-        ("800 name=G", 1)
+        ("nobody", 1)
     );
 }
 
 #[test]
-fn an_import_replaces_earlier_edits() {
-    let mut test_store = store();
-    let mut journal = Journal::for_lane('a');
-    let mut apply_step = |test_store: &mut TestStore, second: u64, text: &str| {
-        let hlc = Hlc {
-            wall_ms: second * 1000,
-            counter: 0,
-        };
-        let entries = vec![journal.write_at(hlc, parse_fact(text, 'a', 0))];
-        test_store.apply(&Proposal::Ingest { entries });
-    };
-    let import = |test_store: &mut TestStore, number: &str| {
-        let mut customer = Customer::new(number.into());
-        customer.name = "Of the file".to_owned();
-        let edit = ledger::Edit::new("test", vec![Record::Customer(customer)]);
-        test_store.edit(51_000, edit).unwrap();
-    };
-    apply_step(&mut test_store, 50, "edit 700 phone=1 name=Ada");
-    import(&mut test_store, "700");
+fn an_import_undoes_neither_a_merge_nor_an_erasure() {
+    let mut store = store_after(&["a 1: 800 is 700", "a 2: forget 701"]);
+    let customers = ["800", "701", "900"].map(|number| {
+        let name = "Of the file".to_owned();
+        Record::Customer(Customer {
+            name,
+            ..Customer::new(number.into())
+        })
+    });
+    store
+        .edit(51_000, ledger::Edit::new("test", customers.into()))
+        .unwrap();
+    let name = |number: &str| Some(store.view().resolve_customer(&number.into()).unwrap()?.name);
     assert_eq!(
-        describe_customer(&test_store.view(), "700"),
-        "700 name=Of the file"
+        ["800", "701", "900"].map(name),
+        [
+            Some("Grace".to_owned()),
+            None,
+            Some("Of the file".to_owned())
+        ]
     );
-    // An older edit that arrives after the import is ignored, and a newer one is applied.
-    apply_step(&mut test_store, 40, "edit 700 name=Old");
-    apply_step(&mut test_store, 55, "edit 700 phone=2");
-    assert_eq!(
-        describe_customer(&test_store.view(), "700"),
-        "700 name=Of the file phone=2"
-    );
-    // An import does not undo a merge or an erasure.
-    apply_step(&mut test_store, 60, "new 800 name=G");
-    apply_step(&mut test_store, 61, "800 is 700");
-    import(&mut test_store, "800");
-    assert_eq!(
-        describe_customer(&test_store.view(), "800"),
-        "700 name=Of the file phone=2"
-    );
-    apply_step(&mut test_store, 62, "forget 700");
-    import(&mut test_store, "700");
-    assert_eq!(describe_customer(&test_store.view(), "700"), "nobody");
-    assert_eq!(conflicts(&test_store), 0);
 }
 
 #[test]

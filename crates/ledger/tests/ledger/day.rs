@@ -112,6 +112,7 @@ fn tracks_days_and_tallies_per_lane() {
     })));
     let float = a.write(fact(Event::Drawer(DrawerEvent::DrawerOpened {
         float: usd(10_000),
+        day,
         by: by(),
         at: fixed_time(),
     })));
@@ -119,6 +120,7 @@ fn tracks_days_and_tallies_per_lane() {
         movement: CashMovement::Drop,
         amount: usd(2_000),
         reason: String::new(),
+        day,
         by: by(),
         at: fixed_time(),
     })));
@@ -155,11 +157,13 @@ fn tracks_days_and_tallies_per_lane() {
 
 pub fn store_closed_fact(by: &str) -> Fact {
     fact(Event::Drawer(DrawerEvent::StoreClosed {
+        books: None,
         day: DAY.parse().unwrap(),
         lanes: vec![LaneAtClose {
             number: 2,
             name: "Lane 2".to_owned(),
             status: LaneDayStatus::Missing,
+            totals: None,
         }],
         unreplicated_receipts: 0,
         by: by.into(),
@@ -168,7 +172,7 @@ pub fn store_closed_fact(by: &str) -> Fact {
 }
 
 #[test]
-fn receipts_after_the_store_close_are_counted_and_marked_late() {
+fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
     let mut store = TestStore::with_lanes("ab");
     let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
     let day = DAY.parse::<BusinessDay>().unwrap();
@@ -180,10 +184,19 @@ fn receipts_after_the_store_close_are_counted_and_marked_late() {
     let sold = a.sell(DAY, &[("milk", 1000, 199)]);
     ingest(&mut store, vec![sold]);
     assert_eq!(known(&store), None);
-    ingest(&mut store, vec![a.write(store_closed_fact("103"))]);
-    let closed = known(&store).unwrap();
-    assert_eq!((closed.closed_on, closed.by.0.as_str()), (lane('a'), "103"));
-    assert!(closed.late.is_empty());
+    let lanes = store.view().lanes_at_close(&day, |_| true).unwrap();
+    // Lane a sells again, and the store applies that receipt before the close, which does not include it.
+    let sold = a.sell(DAY, &[("milk", 3000, 597)]);
+    let closed = a.write(fact(Event::Drawer(DrawerEvent::StoreClosed {
+        books: None,
+        day,
+        lanes: lanes.clone(),
+        unreplicated_receipts: 0,
+        by: "103".into(),
+        at: fixed_time(),
+    })));
+    ingest(&mut store, vec![sold, closed]);
+    assert_eq!(known(&store).unwrap().closed_on, lane('a'));
     // Lane b was unreachable when the day was closed, and another manager closed the same day on that lane.
     let sold = [
         b.sell(DAY, &[("milk", 2000, 398)]),
@@ -194,10 +207,21 @@ fn receipts_after_the_store_close_are_counted_and_marked_late() {
     ingest(&mut store, vec![other_day]);
     let closed = known(&store).unwrap();
     assert_eq!(closed.by.0, "103");
-    let late = closed.late.iter();
-    let late: Vec<_> = late.map(|(on, sum)| (*on, sum.count, sum.amount)).collect();
-    assert_eq!(late, [(lane('b'), 1, 398)]);
-    assert_eq!(receipts(&store), [1, 1]);
+    assert_eq!(closed.lanes, lanes);
+    assert_eq!(closed.totals_of(1).unwrap().receipts.amount, 199);
+    assert_eq!(receipts(&store), [2, 1]);
+    let tallies = store.view().tallies(&day).unwrap();
+    let late = (1..)
+        .zip(&tallies)
+        .map(|(number, (_, tally))| closed.late_receipts(number, tally).unwrap());
+    assert_eq!(
+        Vec::from_iter(late.map(|sum| (sum.count, sum.amount))),
+        [(1, 597), (1, 398)]
+    );
+    // There is one exception for each lane's late receipts, and one for the second close.
+    let mut exceptions = store.view().exception_list().unwrap();
+    exceptions.retain(|exception| exception.kind == ledger::ExceptionKind::LateReceipts);
+    assert_eq!(exceptions.len(), 3);
 }
 
 #[test]

@@ -28,7 +28,8 @@ impl TestStore {
 
     fn finish_replay(&mut self, entries: &[Entry]) {
         let entries = entries.to_vec();
-        self.apply(&Proposal::Replay { entries });
+        let proof = Vec::new();
+        self.apply(&Proposal::Replay { entries, proof });
         assert_eq!(self.apply(&Proposal::EndReplay), Outcome::Done);
     }
 
@@ -117,13 +118,19 @@ fn transfer(total: Option<i64>) -> Proposal {
         balance: "USD/gift:G-1".to_owned(),
         store: StoreId([7; 16]),
         total: total.unwrap_or(0),
+        returns: Default::default(),
     }];
     let (incoming, outgoing) = if total.is_some() {
         (one, Vec::new())
     } else {
         (Vec::new(), one)
     };
-    Proposal::Transfer { incoming, outgoing }
+    let day = crate::fixtures::DAY.parse().unwrap();
+    Proposal::Transfer {
+        day,
+        incoming,
+        outgoing,
+    }
 }
 
 fn settle(number: u64) -> Proposal {

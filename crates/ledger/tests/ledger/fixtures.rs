@@ -62,6 +62,7 @@ impl TestStore {
             compute_hash(&self.tables).unwrap(),
             "the running hash matches the computed hash"
         );
+        assert_eq!(self.view().check_invariants().unwrap(), [""; 0]);
         Outcome::decode(&outcome.encode()).unwrap()
     }
 
@@ -214,6 +215,15 @@ pub fn completed_fact(receipt: Receipt) -> Fact {
     }
 }
 
+/// Replaces a receipt's change with the cash tender that makes its tenders add up to its total.
+pub fn settled_in_cash(mut receipt: Receipt) -> Receipt {
+    let paid = receipt.tenders.iter().map(|tender| tender.amount().minor());
+    let amount = usd(paid.fold(receipt.totals.total.minor(), i64::saturating_sub));
+    receipt.tenders.push(Tender::Cash { amount });
+    receipt.change = usd(0);
+    receipt
+}
+
 pub fn fixed_time() -> LocalTime {
     LocalTime {
         unix_ms: 1_795_773_600_000,
@@ -324,6 +334,7 @@ pub fn item(id: &str, minor: i64, codes: &[&str]) -> Item {
             .collect(),
         selling: Default::default(),
         archived: false,
+        price_excess: 0,
     }
 }
 

@@ -30,6 +30,7 @@ fn entries() {
             lane: lane('a'),
             seq: 1,
             bytes: bytes.to_vec(),
+            signature: None,
         };
         entry.body().unwrap()
     };
@@ -65,6 +66,7 @@ fn all_commands() -> Vec<Proposal> {
                 lane: lane('a'),
                 seq: 1,
                 bytes: vec![1, 2, 3],
+                signature: Some(ledger::LaneSignature([4; 64])),
             }],
         },
         Proposal::Retire {
@@ -115,6 +117,7 @@ fn epoch_commands() -> [Proposal; 4] {
         }),
         Proposal::Replay {
             entries: Vec::new(),
+            proof: Vec::new(),
         },
         Proposal::EndReplay,
     ]
@@ -130,6 +133,7 @@ fn reservation_commands() -> [Proposal; 3] {
             balance: "USD/gift:G-1".to_owned(),
             store: crate::fixtures::STORE,
             total: 2000,
+            returns: Default::default(),
         }]
     };
     [
@@ -144,6 +148,7 @@ fn reservation_commands() -> [Proposal; 3] {
             leases_expired: true,
         },
         Proposal::Transfer {
+            day: crate::fixtures::DAY.parse().unwrap(),
             incoming: transfers(),
             outgoing: transfers(),
         },
@@ -171,6 +176,7 @@ pub fn records() -> Vec<Record> {
             of: vec!["5".into()],
         }],
         tare_grams: 20,
+        min_stock_milli: Some(6000),
         floor: Some(usd(90)),
         gift_card: true,
         attributes: catalog::Attributes::parse("organic=yes").unwrap(),
@@ -187,6 +193,7 @@ pub fn records() -> Vec<Record> {
             last_day: "2026-08-07".to_owned(),
             price_max: Some(usd(10_000)),
         }],
+        compound: false,
     };
     let mut grace = catalog::Customer::new("700".into());
     grace.name = "Grace".to_owned();
@@ -229,7 +236,8 @@ pub fn records() -> Vec<Record> {
         }),
         Record::Stock {
             item: "4011".into(),
-            milli: 2_500,
+            milli: Some(2_500),
+            cost: Some(crate::stock::cost("0.85")),
         },
         Record::SettingsPatch("tips = true".to_owned()),
         catalog::Import::new(

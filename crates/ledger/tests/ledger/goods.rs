@@ -20,7 +20,7 @@ fn unreceipted_line(from: Returner, amount: Money, restock: bool) -> Line {
             from,
             by: "103".into(),
         }),
-        before_milli: 0,
+        funding: Default::default(),
         cost: line_total(1, -amount),
         reason: "sour".to_owned(),
         restock,
@@ -157,22 +157,20 @@ fn stock_moved(operation: StockOperation, milli: i64) -> Event {
         operation,
         milli,
         before_milli: Some(2000),
+        cost: None,
         lot: None,
         by: "102".into(),
         at: fixed_time(),
     })
 }
 
-fn stock_operations() -> [StockOperation; 5] {
+fn stock_operations() -> [StockOperation; 2] {
     let word = || "north".to_owned();
     [
         StockOperation::Receive {
             reference: Some("D-1".to_owned()),
         },
-        StockOperation::Count,
         StockOperation::Adjust { reason: word() },
-        StockOperation::TransferIn { from: word() },
-        StockOperation::TransferOut { to: word() },
     ]
 }
 
@@ -180,7 +178,7 @@ fn stock_operations() -> [StockOperation; 5] {
 fn stock_movements_commute() {
     let movements: Vec<Event> = stock_operations()
         .into_iter()
-        .zip([10_000, -500, -2000, 3000, -1000])
+        .zip([10_000, -500])
         .map(|(operation, milli)| stock_moved(operation, milli))
         .collect();
     let stock_after = |movements: &mut dyn Iterator<Item = &Event>| {
@@ -203,7 +201,7 @@ fn stock_movements_commute() {
             store.view().stock_after(Some(&"milk".into()), 10).unwrap(),
             []
         );
-        page[0].1
+        page[0].1.milli.unwrap()
     };
     assert_eq!(stock_after(&mut movements.iter()), 8500);
     assert_eq!(stock_after(&mut movements.iter().rev()), 8500);

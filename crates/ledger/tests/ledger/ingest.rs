@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use catalog::ItemId;
 use ledger::{
-    DayTotal, Entry, ExceptionKind, Fact, LaneId, Outcome, Proposal, StoreId, TotalError,
+    DayFigures, DayTotal, Entry, ExceptionKind, Fact, LaneId, Outcome, Proposal, StoreId,
+    TotalError,
 };
 use model::{BusinessDay, CartId};
 use money::{Currency, Money};
@@ -156,18 +157,19 @@ fn totals_and_stock_match_the_receipts() {
         b.sell(DAY, &[]),
     ];
     store.apply(&Proposal::Ingest { entries });
-    let total = |receipts, lines, minor: i64| DayTotal {
+    let total = |receipts, lines, minor: i64| DayFigures {
         receipts,
         lines,
         gross: minor,
         total: minor,
         // The cash total is net of change.
         tenders: [("cash".to_owned(), minor)].into(),
-        ..DayTotal::zero(Currency::USD)
+        ..DayFigures::zero(Currency::USD)
     };
     let day = |text: &str| text.parse::<BusinessDay>().unwrap();
+    let totals = store.view().daily_totals().unwrap().into_iter();
     assert_eq!(
-        store.view().daily_totals().unwrap(),
+        Vec::from_iter(totals.map(|(day, lane, total)| (day, lane, total.figures()))),
         [
             (day("2026-11-26"), lane('b'), total(1, 1, 99)),
             (day(DAY), lane('a'), total(2, 3, 547)),
@@ -236,7 +238,7 @@ fn an_uncountable_receipt_does_not_block_others() {
             exceptions[0].message.to_string().contains(expected),
             "{exceptions:?}"
         );
-        let total = &store.view().daily_totals().unwrap()[0].2;
+        let total = store.view().daily_totals().unwrap()[0].2.figures();
         assert_eq!((total.receipts, total.total), (2, 200));
     };
     // The store has no items, so its currency is not fixed yet.
@@ -258,19 +260,20 @@ fn adding_totals_is_atomic() {
             lane: lane('a'),
             number,
         };
-        total
-            .add_receipt(&receipt(cart, DAY, &[("1", 1000, minor)]))
-            .unwrap();
+        let receipt = Box::new(receipt(cart, DAY, &[("1", 1000, minor)]));
+        let completed = model::SaleEvent::Completed { cart, receipt };
+        total.add_event(&model::Event::Sale(completed)).unwrap();
         total
     };
     let mut sum = one(100);
     sum.add(&one(50)).unwrap();
+    let figures = sum.figures();
     assert_eq!(
-        (sum.receipts, sum.total, sum.tenders["cash"]),
+        (figures.receipts, figures.total, figures.tenders["cash"]),
         (2, 150, 150)
     );
     let before = sum.clone();
-    assert_eq!(sum.add(&one(i64::MAX - 120)), Err(TotalError::TooLarge));
+    assert_eq!(sum.add(&one(i64::MAX / 2 - 120)), Err(TotalError::TooLarge));
     let eur = DayTotal::zero(Currency::EUR);
     assert!(matches!(
         sum.add(&eur),
@@ -311,7 +314,7 @@ proptest! {
             prop_assert_eq!(&applied[&journal.lane], &journal.entries);
         }
         prop_assert!(store.exceptions().is_empty());
-        let total: i64 = store.view().daily_totals().unwrap().iter().map(|t| t.2.total).sum();
+        let total: i64 = store.view().daily_totals().unwrap().iter().map(|t| t.2.figures().total).sum();
         prop_assert_eq!(total, 3 * (101..=109).sum::<i64>());
     }
 }

@@ -54,7 +54,7 @@ pub fn parse_receipt(id: &str, text: &str) -> Receipt {
                 receipt: source.into(),
                 line: 1,
             },
-            before_milli: 0,
+            funding: Default::default(),
             cost: line_total(1, Some("tv")),
             reason: "broken".to_owned(),
             restock: true,

@@ -225,7 +225,7 @@ impl Stage {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 let entries = vec![Journal::for_lane('b').write(return_all(receipt))];
                 apply(tables, 101, &Proposal::Ingest { entries }).unwrap();
-                return drop(model::SoldReceipt::new(*receipt.clone()).refundable_tenders());
+                return drop(model::SoldReceipt::new(*receipt.clone()));
             }
             Event::Sale(SaleEvent::Suspended { open, .. }) => register.cart = Some(*open.clone()),
             Event::Cart(_) | Event::Card(_) => {
@@ -262,7 +262,7 @@ fn return_all(sold: &model::Receipt) -> Fact {
                 receipt: sold.id.clone(),
                 line: 1,
             },
-            before_milli: 0,
+            funding: Default::default(),
             cost: crate::fixtures::line_total(line.number, line.unit_price),
             reason: String::new(),
             restock: true,

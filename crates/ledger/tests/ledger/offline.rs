@@ -25,6 +25,7 @@ pub fn approval(minor: i64, id: &str, charge_at: Option<&str>) -> CardApproval {
         slip: vec!["MERCHANT COPY".to_owned()],
         customer_slip: Vec::new(),
         signature: false,
+        cash_back: None,
     }
 }
 
@@ -46,6 +47,7 @@ pub fn offline_receipt() -> Receipt {
             refund_of: None,
         }),
     }];
+    receipt.change = usd(0);
     receipt
 }
 
@@ -53,6 +55,7 @@ pub fn charged_event(stored: OfflineCardPayment, response: CardResponse) -> Even
     Event::Card(CardEvent::CardCharged {
         payment: Box::new(stored),
         response,
+        write_off_on: Some(fixed_time().business_day()),
         at: fixed_time(),
     })
 }

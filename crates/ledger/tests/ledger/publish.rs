@@ -136,7 +136,7 @@ fn with_rule(kind: RecordKind, rule: ConflictRule) -> TestStore {
 /// that reads the store's current version.
 type Versioned = (RecordKind, fn(i64) -> Record, fn(&TestStore) -> String);
 
-const KINDS: [Versioned; 4] = [
+const KINDS: [Versioned; 3] = [
     (RecordKind::Prices, milk, |fixture| {
         price(fixture, "milk").unwrap().to_string()
     }),
@@ -160,16 +160,6 @@ const KINDS: [Versioned; 4] = [
             })
         },
         |fixture| fixture.view().employee(&"7".into()).unwrap().name,
-    ),
-    (
-        RecordKind::Customers,
-        |n| {
-            Record::Customer(catalog::Customer {
-                name: n.to_string(),
-                ..catalog::Customer::new("7".into())
-            })
-        },
-        |fixture| fixture.view().customer(&"7".into()).unwrap().name,
     ),
 ];
 

@@ -44,7 +44,7 @@ fn assert_first_quarantined(store: &TestStore, reason: &str) {
     let message = view.exception_list().unwrap()[0].message.to_string();
     assert!(message.contains(reason), "{message}");
     assert_eq!(view.entries_after(0, 9).unwrap().len(), 2, "both are kept");
-    let total = &view.daily_totals().unwrap()[0].2;
+    let total = view.daily_totals().unwrap()[0].2.figures();
     assert_eq!((total.receipts, total.total), (1, 100));
     assert_eq!(view.stock_milli(&"1".into()).unwrap(), -1000);
     let hashes = [stored_hash, compute_hash].map(|hash| hash(&store.tables).unwrap());
@@ -157,6 +157,7 @@ fn an_invalid_published_record_is_skipped_and_reported() {
         rate,
         threshold: Some(TaxThreshold::OnlyAbove(Money::zero(Currency::EUR))),
         holidays: Vec::new(),
+        compound: false,
     };
     let tax = TaxCategory {
         id: "state".into(),

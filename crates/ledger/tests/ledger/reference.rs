@@ -106,7 +106,10 @@ fn each_kind_of_record_can_be_read_and_replaced() {
 }
 
 fn price_at(fixture: &TestStore, version: BookVersion) -> Money {
-    fixture.view().price_at(&stored_item(fixture, "1"), version)
+    fixture
+        .view()
+        .price_at(&stored_item(fixture, "1"), version)
+        .ceiling
 }
 
 #[test]

@@ -105,7 +105,7 @@ fn the_state_hash_of_a_fixed_log_is_stable() {
     for command in history() {
         store.apply(&command);
     }
-    expect!["f03a79c79abdb703c145dbca9c615c63da7e1914b86b64116543794130bdc403"]
+    expect!["8102553d972789e4e0f5dcacdf97d7174e6e1ca49f40ceafa9315aedaf5412c1"]
         .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
 }
 

@@ -3,12 +3,13 @@
 use ledger::{Entry, ExceptionKind, Fact};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
-    CardTransaction, CartId, Event, PointsTotal, PresentedCoupon, PromotionTotal, Receipt, Refund,
+    CardTransaction, CartId, Event, PointsTotal, PresentedCoupon, PromotionTotal, Receipt,
     ReturnBasis, ReturnOrigin, Tender, gift_card_key, points_key, voucher_key,
 };
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, fixed_time, lane, line_total, receipt, usd,
+    DAY, Journal, TestStore, completed_fact, fixed_time, lane, line_total, receipt,
+    settled_in_cash, usd,
 };
 
 /// Returns a receipt for two milks on lane `a`.
@@ -36,7 +37,7 @@ fn return_receipt(id: &str, milli: i64, restock: bool) -> Receipt {
             receipt: "1-000001".into(),
             line: 1,
         },
-        before_milli: 0,
+        funding: Default::default(),
         cost: line_total(1, usd(-99)),
         reason: "does not fit".to_owned(),
         restock,
@@ -150,7 +151,10 @@ fn store_credit_is_issued_and_spent() {
             number: "C1-1".into(),
             amount: usd(minor),
         }];
-        ingest(store, vec![a.write(completed_fact(receipt))]);
+        ingest(
+            store,
+            vec![a.write(completed_fact(settled_in_cash(receipt)))],
+        );
         store.view().credit_minor("C1-1").unwrap()
     };
     assert_eq!(store.view().credit_minor("C1-1").unwrap(), None);
@@ -175,7 +179,10 @@ fn gift_cards_are_loaded_and_spent() {
             amount: usd(minor),
             balance: usd(0),
         }];
-        ingest(store, vec![a.write(completed_fact(receipt))]);
+        ingest(
+            store,
+            vec![a.write(completed_fact(settled_in_cash(receipt)))],
+        );
         let key = gift_card_key(&number.into());
         store.view().credit_minor(&key).unwrap()
     };
@@ -221,6 +228,7 @@ fn card_refund_receipt(id: &str, tender: u32, minor: i64) -> Receipt {
                 slip: Vec::new(),
                 customer_slip: Vec::new(),
                 signature: false,
+                cash_back: None,
             },
             refund_of: Some(CardTenderRef {
                 receipt: "1-000001".into(),
@@ -238,32 +246,37 @@ fn transaction() -> CardTransaction {
     }
 }
 
+/// Two disconnected lanes each return one of two milks, and both refund the half that a gift card paid.
 #[test]
-fn counts_refunds_by_tender() {
-    let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
-    let mut otherwise = return_receipt("2-000004", 500, true);
-    let refund = |tender, minor| Refund {
-        receipt: "1-000001".into(),
-        tender,
-        amount: usd(minor),
+fn a_fund_that_is_refunded_twice_raises_an_exception_in_any_order() {
+    let mut sale = sold("1-000001");
+    sale.detail.funding = Some(vec![
+        model::Fund::new(model::FundOrigin::StoreCredit, 99),
+        model::Fund::new(model::FundOrigin::Cash, 99),
+    ]);
+    let back = |id, fund| {
+        let mut receipt = return_receipt(id, 1000, true);
+        let origin = receipt.lines[0].detail.returned.as_mut().unwrap();
+        origin.funding.taken.funds = vec![(fund, 99)];
+        receipt
     };
-    otherwise.detail.refunds = vec![refund(2, 5), refund(3, 25)];
-    // A refund may be applied before the original receipt.
-    let steps = [
-        b.write(completed_fact(card_refund_receipt("2-000001", 1, 40))),
-        a.write(completed_fact(sold("1-000001"))),
-        b.write(completed_fact(card_refund_receipt("2-000002", 1, 9))),
-        b.write(completed_fact(card_refund_receipt("2-000003", 2, 50))),
-        b.write(completed_fact(otherwise)),
-    ];
-    for entry in steps {
-        ingest(&mut store, vec![entry]);
+    for (second_fund, expected) in [(1, vec![]), (0, vec![ExceptionKind::RefundedTwice])] {
+        for order in [[0, 1, 2], [1, 0, 2], [1, 2, 0]] {
+            let mut store = TestStore::with_lanes("abc");
+            let entries = [
+                Journal::for_lane('a').write(completed_fact(sale.clone())),
+                Journal::for_lane('b').write(completed_fact(back("2-000001", 0))),
+                Journal::for_lane('c').write(completed_fact(back("3-000001", second_fund))),
+            ];
+            for at in order {
+                ingest(&mut store, vec![entries[at].clone()]);
+            }
+            let raised = Vec::from_iter(store.exceptions().into_iter().map(|(kind, _)| kind));
+            assert_eq!(raised, expected, "{order:?}");
+            let sold = store.view().sold_receipt("1-000001", None).unwrap();
+            assert_eq!(sold.unwrap().remainder.value_minor(), 0);
+        }
     }
-    let record = store.view().receipt("1-000001").unwrap().unwrap();
-    assert_eq!(record.refunded_minor, [(1, 49), (2, 55), (3, 25)].into());
-    assert_eq!(record.entry, Some(2));
-    assert_eq!(store.exceptions(), []);
 }
 
 #[test]
@@ -274,10 +287,11 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
     };
     let refund = CardOperation::Refund {
         amount: usd(1200),
-        source: CardTenderRef {
+        source: Some(CardTenderRef {
             receipt: "1-000001".into(),
             tender: 1,
-        },
+        }),
+        tender: None,
         original: transaction(),
         charged_at: None,
         tip: None,
@@ -528,6 +542,7 @@ fn points_are_earned_spent_and_reversed() {
     earns.customer = Some("700".into());
     earns.totals.lines = vec![total(1)];
     earns.totals.points = vec![PointsTotal {
+        lines: Vec::new(),
         promotion: "tv".to_owned(),
         name: "tv".to_owned(),
         points: 10,
@@ -546,13 +561,14 @@ fn points_are_earned_spent_and_reversed() {
         back.id = format!("1-00001{milli}").into();
         back.tenders.clear();
         back.customer = None;
+        back.detail.points_lost = vec![("700".into(), (10 * milli + 1000) / 3000)];
         back.lines[0].quantity = money::Quantity::each(milli / 1000);
         back.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
             basis: ReturnBasis::Receipted {
                 receipt: earns.id.clone(),
                 line: 1,
             },
-            before_milli: 0,
+            funding: Default::default(),
             cost: total(1),
             reason: "broken".to_owned(),
             restock: true,
@@ -561,7 +577,10 @@ fn points_are_earned_spent_and_reversed() {
         back
     };
     let check = |receipts: &[&Receipt], expected: Option<i64>| {
-        let receipts: Vec<Receipt> = receipts.iter().map(|r| (*r).clone()).collect();
+        let receipts: Vec<Receipt> = receipts
+            .iter()
+            .map(|r| settled_in_cash((*r).clone()))
+            .collect();
         assert_eq!(points_after(&receipts), expected);
     };
     check(&[], None);
@@ -589,6 +608,7 @@ fn points_are_refunded_to_the_customer_who_spent_them() {
         let mut receipt = sold("1-000001");
         receipt.customer = customer.map(Into::into);
         receipt.totals.points = vec![PointsTotal {
+            lines: Vec::new(),
             promotion: "milk".to_owned(),
             name: "milk".to_owned(),
             points: 5,
@@ -601,7 +621,7 @@ fn points_are_refunded_to_the_customer_who_spent_them() {
         }];
         ingest(
             &mut store,
-            vec![Journal::for_lane('a').write(completed_fact(receipt))],
+            vec![Journal::for_lane('a').write(completed_fact(settled_in_cash(receipt)))],
         );
         let held = |customer: &str| store.view().credit_minor(&points_key(&customer.into()));
         ["700", "701"].map(|customer| held(customer).unwrap())

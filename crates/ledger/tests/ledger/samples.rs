@@ -11,9 +11,9 @@ use model::{
     CustomerEvent, CustomerSnapshot, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, Event,
     FiscalEvent, LaneAtClose, LaneDayStatus, Line, LineDetail, LineTotal, OfflineCardPayment,
     OverrideReason, PointsTotal, PostVoid, PresentedCoupon, PromotionTotal, PurchaseHistory,
-    Receipt, Refund, ReturnBasis, ReturnOrigin, Returner, SaleEvent, SaleSite, SavedDocument,
-    SessionEvent, Signature, SignatureLink, SigningEvent, StockEvent, StockOperation, Tally,
-    TaxDetail, TaxPartTotal, TaxRules, TaxTotal, Tender, Terms, TrainingEvent, UnreceiptedReturn,
+    Receipt, ReturnBasis, ReturnOrigin, Returner, SaleEvent, SaleSite, SavedDocument, SessionEvent,
+    Signature, SignatureLink, SigningEvent, StockEvent, StockOperation, Tally, TaxDetail,
+    TaxPartTotal, TaxRules, TaxTotal, Tender, Terms, TrainingEvent, UnreceiptedReturn,
 };
 use money::{Money, Quantity, Rate, Unit};
 use promotions::PricedUnits;
@@ -111,6 +111,44 @@ fn reservations_held() -> Event {
     })
 }
 
+/// Returns a fund of every origin.
+fn funds() -> Vec<model::Fund> {
+    use model::FundOrigin as Origin;
+    let (store, customer) = (|| "K7QF".to_owned(), || "700".into());
+    let origins = [
+        Origin::Cash,
+        Origin::Card(Box::new(model::CardCharge {
+            source: card_source(),
+            terminal: "POI-1".to_owned(),
+            transaction: Some(card_transaction()),
+        })),
+        Origin::StandaloneCard,
+        Origin::Ebt,
+        Origin::Custom {
+            kind: "custom:Transfer".to_owned(),
+        },
+        Origin::Account {
+            store: store(),
+            customer: customer(),
+        },
+        Origin::GiftCard { store: store() },
+        Origin::Points {
+            store: store(),
+            customer: customer(),
+            points: 7,
+        },
+        Origin::StoreCredit,
+        Origin::Voucher,
+        Origin::CreditOnly,
+        Origin::NoReceipt { cash: true },
+        Origin::BottleReturn,
+    ];
+    Vec::from(origins.map(|origin| model::Fund {
+        line: Some(1),
+        ..model::Fund::new(origin, 50)
+    }))
+}
+
 /// Returns pricing terms with all fields set.
 fn terms() -> Terms {
     let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
@@ -120,12 +158,18 @@ fn terms() -> Terms {
         reason: "dented tin".to_owned(),
         by: by(),
         role: Role::Supervisor,
+        approved: Some(usd(20)),
     };
     let offs = [
         DiscountValue::Percent(Rate::from_percent(5)),
         DiscountValue::Amount(usd(50)),
     ];
     Terms {
+        kept_prices: Some(Box::new(model::KeptPrices {
+            name: "Earlier price".to_owned(),
+            lines: [(1, (20, 80))].into(),
+            included: (1, 0),
+        })),
         ebt_by_line: Vec::new(),
         place: SaleSite {
             store: "12".to_owned(),
@@ -137,6 +181,7 @@ fn terms() -> Terms {
                 deposits_taxed: true,
                 manufacturer_coupons_reduce_tax: true,
                 exempt_from_included: true,
+                rounding_mode: money::Rounding::HalfUp,
             },
             part_returns: PartialReturns::KeepBenefit,
         },
@@ -144,7 +189,7 @@ fn terms() -> Terms {
             groups: words(&["club"]),
             employee: true,
             contracts: words(&["acme"]),
-            birthday: Some((4, 27)),
+            birthday_within_days: Some(7),
             history: PurchaseHistory {
                 receipts: 7,
                 spent_minor: 12_345,
@@ -217,9 +262,11 @@ fn full_line() -> Line {
         rate: Rate::from_percent(4),
         threshold: None,
         holidays: Vec::new(),
+        compound: false,
     }];
     line.detail = LineDetail {
         free_gift: true,
+        price_excess: 50,
         marks: UnitDetails {
             lot: Some("L7".to_owned()),
             serial: Some("S1".to_owned()),
@@ -235,6 +282,11 @@ fn full_line() -> Line {
             item: "4".into(),
             milli: 2000,
         }],
+        kit_taxes: vec![model::KitTax {
+            tax: line.tax.clone(),
+            weight: 600,
+        }],
+        serial_items: vec!["4".into()],
         tare_grams: 20,
         floor: Some(usd(700)),
         gift_card: None,
@@ -264,7 +316,19 @@ fn special_lines() -> Vec<Line> {
                     line: 2,
                 },
             },
-            before_milli: 1000,
+            funding: model::ReturnFunding {
+                taken: model::Portion {
+                    lines: vec![model::LinePortion {
+                        line: 2,
+                        milli: 1000,
+                        amounts: vec![400],
+                        units: vec![0, 1],
+                        points: 4,
+                    }],
+                    funds: vec![(0, 400)],
+                },
+                funds: vec![model::Fund::new(model::FundOrigin::Cash, 400)],
+            },
             cost: line_total(number, usd(-400)),
             reason: "does not fit".to_owned(),
             restock: !gift,
@@ -389,6 +453,7 @@ fn card_approval() -> CardApproval {
         slip: vec!["MERCHANT COPY".to_owned()],
         customer_slip: vec!["CUSTOMER COPY".to_owned()],
         signature: true,
+        cash_back: None,
     }
 }
 
@@ -399,7 +464,8 @@ pub fn card_operations() -> [CardOperation; 3] {
         CardOperation::Refund {
             amount,
             tip,
-            source: card_source(),
+            source: Some(card_source()),
+            tender: Some(1),
             original: card_transaction(),
             charged_at: Some("POI-2".to_owned()),
         },
@@ -475,6 +541,7 @@ fn card_events() -> Vec<Event> {
                 reported: true,
             }),
             response: approved,
+            write_off_on: "2026-11-27".parse().ok(),
             at: fixed_time(),
         }),
     ];
@@ -498,7 +565,7 @@ pub fn full_cart(phase: CartPhase) -> Cart {
         opened_at: fixed_time(),
         reference: Some("basket 9".to_owned()),
         lines: vec![full_line()],
-        customer: Some(("700".into(), "Grace".to_owned(), Tier::Gold)),
+        customer: Some(("700".into(), Tier::Gold)),
         age_confirmed: 21,
         phase,
         tenders: tenders(),
@@ -551,6 +618,7 @@ fn full_receipt() -> Receipt {
         tax: usd(8),
         promotions: vec![promotion.clone()],
         tax_detail: TaxDetail {
+            split: Vec::new(),
             ebt_paid: None,
             coupons_taxed: true,
             exempt: true,
@@ -577,6 +645,7 @@ fn full_receipt() -> Receipt {
         parts: vec![part],
     }];
     receipt.totals.points = vec![PointsTotal {
+        lines: vec![1],
         promotion: "double".to_owned(),
         name: "Double points".to_owned(),
         points: 18,
@@ -590,11 +659,7 @@ fn full_receipt() -> Receipt {
     detail.terms = terms();
     detail.coupons_used = coupons();
     detail.coupons_used[0].discount_minor = 500;
-    detail.refunds = vec![Refund {
-        receipt: "1-000001".into(),
-        tender: 2,
-        amount: usd(470),
-    }];
+    detail.funding = Some(funds());
     detail.refund_override = Some(reason("the card is lost"));
     detail.voids = Some(Box::new(voids()));
     detail.signature = Some(Signature::Pending);
@@ -657,7 +722,6 @@ fn sale_events() -> Vec<Event> {
         Event::Cart(CartEvent::CustomerSet {
             cart,
             customer: "700".into(),
-            name: "Grace".to_owned(),
             tier: Tier::Gold,
             customer_snapshot: Box::new(terms().customer_snapshot),
         }),
@@ -720,17 +784,36 @@ fn price_events() -> Vec<Event> {
         Event::Cart(CartEvent::Repriced {
             cart,
             book: BookVersion(9),
-            prices: [(1, usd(280)), (3, usd(99))].into(),
+            prices: [(1, usd(280).into()), (3, usd(99).into())].into(),
             before: usd(640),
             due: usd(579),
             as_of: Some(fixed_time()),
+            kept: terms().kept_prices,
         }),
+        Event::Cart(CartEvent::DayChanged { cart, day: day() }),
         Event::Cart(CartEvent::LimitsUpdated {
             cart,
             remaining_uses: terms().remaining_uses,
             offers: demands(),
             customer_snapshot: Some(Box::new(terms().customer_snapshot)),
             redemptions: [("tv".to_owned(), 1)].into(),
+        }),
+        Event::Cart(CartEvent::ReturnsValued {
+            cart,
+            lines: vec![(
+                1,
+                ReturnOrigin {
+                    basis: ReturnBasis::Receipted {
+                        receipt: "1-000001".into(),
+                        line: 2,
+                    },
+                    funding: Default::default(),
+                    cost: line_total(1, usd(-400)),
+                    reason: "does not fit".to_owned(),
+                    restock: true,
+                    gift: false,
+                },
+            )],
         }),
         Event::Cart(CartEvent::RefundMethodOverridden {
             cart,
@@ -831,6 +914,7 @@ fn day_events() -> Vec<Event> {
             movement,
             amount: usd(5000),
             reason: "stamps".to_owned(),
+            day: "2026-11-27".parse().unwrap(),
             by: by(),
             at,
         })
@@ -848,6 +932,7 @@ fn day_events() -> Vec<Event> {
         }),
         Event::Drawer(DrawerEvent::DrawerOpened {
             float: usd(10_000),
+            day: "2026-11-27".parse().unwrap(),
             by: by(),
             at,
         }),
@@ -871,6 +956,7 @@ fn day_events() -> Vec<Event> {
         Event::Drawer(DrawerEvent::TenderDropped {
             kind: "EUR".to_owned(),
             amount: eur(1000),
+            day: "2026-11-27".parse().unwrap(),
             by: by(),
             at,
         }),
@@ -879,6 +965,27 @@ fn day_events() -> Vec<Event> {
             counted: usd(6100),
             expected: usd(6050),
             others: [("EUR".to_owned(), euros)].into(),
+            day: "2026-11-27".parse().unwrap(),
+            by: by(),
+            at,
+        }),
+        Event::Drawer(DrawerEvent::BalancesOpened {
+            balances: vec![
+                model::OpeningBalance::GiftCard {
+                    number: "GC-1".into(),
+                    minor: 2500,
+                },
+                model::OpeningBalance::Points {
+                    customer: "77".into(),
+                    points: 1200,
+                },
+                model::OpeningBalance::Account {
+                    customer: "77".into(),
+                    minor: 3500,
+                },
+            ],
+            currency: money::Currency::USD,
+            day: day(),
             by: by(),
             at,
         }),
@@ -895,11 +1002,18 @@ fn day_events() -> Vec<Event> {
             at,
         }),
         Event::Drawer(DrawerEvent::StoreClosed {
+            books: Some(Box::new({
+                let mut books = model::ClosedBooks::default();
+                let (sales, cash) = (model::AccountClass::Sales, model::AccountClass::Cash);
+                books.changes.add_movement(sales, cash, 250);
+                books
+            })),
             day: day(),
             lanes: vec![LaneAtClose {
                 number: 2,
                 name: "Lane 2".to_owned(),
                 status: LaneDayStatus::Missing,
+                totals: None,
             }],
             unreplicated_receipts: 3,
             by: by(),
@@ -910,7 +1024,7 @@ fn day_events() -> Vec<Event> {
     events
 }
 
-pub fn stock_operations() -> [StockOperation; 5] {
+pub fn stock_operations() -> [StockOperation; 3] {
     let word = || "12".to_owned();
     [
         StockOperation::Receive {
@@ -918,8 +1032,6 @@ pub fn stock_operations() -> [StockOperation; 5] {
         },
         StockOperation::Count,
         StockOperation::Adjust { reason: word() },
-        StockOperation::TransferIn { from: word() },
-        StockOperation::TransferOut { to: word() },
     ]
 }
 
@@ -951,17 +1063,30 @@ fn other_events() -> Vec<Event> {
             milli: -1500,
             before_milli: Some(2000),
             lot: Some("L7".to_owned()),
+            cost: Some(crate::stock::cost("0.85")),
             by: by(),
             at,
         })
     });
     let signed = signings().map(|event| Event::Fiscal(FiscalEvent::Signing { event, at }));
-    let values = CustomerField::ALL.map(|field| (field, format!("{} said", field.name())));
+    let values = CustomerField::ALL.map(|field| {
+        let text = format!("{} said", field.name());
+        (
+            field,
+            if field.is_personal() {
+                catalog::WITHHELD.to_owned()
+            } else {
+                text
+            },
+        )
+    });
     let others = [
+        crate::stock::counted("milk", Some("L7"), 2000, vec![(lane('a'), 3)], at),
+        crate::stock::recorded(crate::stock::shipment(STORE, crate::stock::NORTH)),
         Event::Customer(CustomerEvent::CustomerSaved {
             customer: "700".into(),
             created: true,
-            base: [(CustomerField::Name, "Grace H.".to_owned())].into(),
+            base: [(CustomerField::Name, 1_700_000_000_000)].into(),
             fields: values.into(),
             by: by(),
             at,
@@ -972,6 +1097,10 @@ fn other_events() -> Vec<Event> {
             reason: "signed up twice".to_owned(),
             by: by(),
             at,
+        }),
+        Event::Customer(CustomerEvent::CustomerFlagged {
+            customer: "700".into(),
+            concern: model::CustomerConcern::DuplicateOf("702".into()),
         }),
         Event::Customer(CustomerEvent::CustomerErased {
             customer: "700".into(),
@@ -1018,6 +1147,10 @@ pub fn facts() -> Vec<Fact> {
         Fact::SharesReturned {
             shares: vec![shares()[0].id],
         },
+        Fact::StockNews(ledger::StockNews {
+            stores: [(crate::stock::NORTH, Some("North".to_owned()))].into(),
+            transfers: vec![crate::stock::shipment(crate::stock::NORTH, STORE)],
+        }),
         Fact::ClockCorrected {
             machine_ms: 1_577_836_800_000,
             now_ms: fixed_time().unix_ms,
@@ -1071,7 +1204,10 @@ fn change_facts() -> [Fact; 3] {
         },
         changes: crate::golden::records().into_iter().map(change).collect(),
         parts: Vec::new(),
-        has_shared_records: true,
+        stock_import: Some(ledger::StockImport {
+            at: fixed_time(),
+            seen: vec![(lane('a'), 3)],
+        }),
         credentials: vec![(
             holder,
             id,

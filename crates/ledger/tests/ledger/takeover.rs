@@ -429,7 +429,7 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
     );
     for (lane, id) in [(1, "2-000001"), (0, "1-000001")] {
         let mut one = receipt(cart(0, "").id, DAY, &[("milk", 1000, 1000)]);
-        (one.id, one.tenders) = (id.into(), paid.clone());
+        (one.id, one.tenders, one.change) = (id.into(), paid.clone(), usd(0));
         finish(&mut sale, lane, one);
     }
     let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));

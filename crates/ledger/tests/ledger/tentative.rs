@@ -16,7 +16,9 @@ use model::{
 use proptest::prelude::*;
 use sale::StoreQueries;
 
-use crate::fixtures::{DAY, Journal, TestStore, completed_fact, fixed_time, lane, usd};
+use crate::fixtures::{
+    DAY, Journal, TestStore, completed_fact, fixed_time, lane, settled_in_cash, usd,
+};
 use crate::{accounts, customers, day, goods, limits, offline, voids};
 
 const LANES: [char; 3] = ['a', 'b', 'c'];
@@ -53,7 +55,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
     let paid = |tender: Tender| {
         let mut receipt = limits::parse_receipt(&id, "1 tv");
         receipt.tenders = vec![tender];
-        receipt
+        settled_in_cash(receipt)
     };
     let event = match kind {
         0 => return sell(&format!("{} tv for 70{which}", which + 1)),
@@ -135,6 +137,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             operation: StockOperation::Receive { reference: None },
             milli: 1000,
             before_milli: None,
+            cost: None,
             lot: Some(format!("L{which}")),
             by: "103".into(),
             at: fixed_time(),
@@ -185,7 +188,7 @@ fn query_results(store: &StoreView<'_>) -> String {
         record("unreceipted", &queries.unreceipted_minor(day, &returner));
     }
     for id in &customers {
-        record("customer", &store.resolve_customer(id).unwrap());
+        record("customer", &store.attributed_customer(id).unwrap());
         record("history", &queries.purchase_history(id));
         record("points", &queries.credit_minor(&points_key(id)));
         record("owed", &queries.credit_minor(&account_balance_key(id)));
@@ -196,7 +199,6 @@ fn query_results(store: &StoreView<'_>) -> String {
         record("behind", &store.customer_receipts(id, after, 9).unwrap());
         record("newest", &newest);
     }
-    record("customers", &store.customers_after(None, 9).unwrap());
     for number in ["C1-0", "C1-1", "C1-2", &gift_card_key(&"G-1".into())] {
         record(number, &queries.credit_minor(number));
     }
@@ -314,14 +316,13 @@ proptest! {
 /// in this test with 77 points and one receipt.
 #[test]
 fn points_and_receipts_match_after_a_full_return_and_a_merge() {
+    let mut returned = limits::parse_receipt("a-3", "back 2 of a-1 for 700");
+    returned.detail.points_lost = vec![("700".into(), 5)];
     let mut a = Journal::for_lane('a');
     let entries = [
         a.write(customers::parse_fact("sell 700", 'a', 1)),
         a.write(customers::parse_fact("sell 701", 'a', 2)),
-        a.write(completed_fact(limits::parse_receipt(
-            "a-3",
-            "back 2 of a-1 for 700",
-        ))),
+        a.write(completed_fact(returned)),
         a.write(customers::parse_fact("700 is 701", 'a', 4)),
     ];
     let (before, held) = (store(), LocalJournals::from_entries(&entries));

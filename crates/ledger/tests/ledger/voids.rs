@@ -40,7 +40,7 @@ pub fn void_receipt() -> Receipt {
             receipt: "1-000001".into(),
             line: 1,
         },
-        before_milli: 0,
+        funding: Default::default(),
         cost: line_total(1, usd(-198)),
         reason: "wrong".to_owned(),
         restock: true,

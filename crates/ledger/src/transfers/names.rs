@@ -1,0 +1,115 @@
+//! The names under which balances move between stores.
+
+use std::fmt;
+
+use model::{Account, DatedPostings, Posting, StoreId};
+
+/// Something that lives in one store of a chain at a time. [`fmt::Display`] gives its name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ChainBalance<'a> {
+    GiftCard {
+        currency: &'a str,
+        number: &'a str,
+    },
+    Points {
+        currency: &'a str,
+        customer: &'a str,
+    },
+    /// A negative points balance. Cumulative amounts only grow, so a debt moves under a name of its own.
+    PointsOwed {
+        currency: &'a str,
+        customer: &'a str,
+    },
+    /// The one use of a coupon or voucher. The key is one of [`model::Receipt::single_use_ids`].
+    SingleUse(&'a str),
+    /// The right to refund the unreturned units of the receipt with this full code, from its remaining funding.
+    Receipt(&'a str),
+}
+
+impl<'a> ChainBalance<'a> {
+    pub fn parse(name: &'a str) -> Option<ChainBalance<'a>> {
+        Some(match name.split_once('/')? {
+            ("once", key) => ChainBalance::SingleUse(key),
+            ("receipt", code) => ChainBalance::Receipt(code),
+            (currency, _) if currency.len() != 3 || !currency.is_ascii() => return None,
+            (currency, key) => match key.split_once(':')? {
+                ("gift", number) => ChainBalance::GiftCard { currency, number },
+                ("points", customer) => ChainBalance::Points { currency, customer },
+                ("owed", customer) => ChainBalance::PointsOwed { currency, customer },
+                _ => return None,
+            },
+        })
+    }
+
+    /// Returns the currency code of the stores that share this balance, if it is money or points.
+    pub fn currency(self) -> Option<&'a str> {
+        match self {
+            ChainBalance::GiftCard { currency, .. }
+            | ChainBalance::Points { currency, .. }
+            | ChainBalance::PointsOwed { currency, .. } => Some(currency),
+            ChainBalance::SingleUse(_) | ChainBalance::Receipt(_) => None,
+        }
+    }
+
+    /// Returns the posting of a store that receives `units` from `other`, if the balance is money or points. For
+    /// the sender, `units` is negative.
+    pub fn posting(self, other: StoreId, units: i64) -> Option<Posting> {
+        let points = |customer: &str, units| {
+            let own = Account::Points(customer.into());
+            Posting::new(own, Account::OtherStorePoints(other), units)
+        };
+        Some(match self {
+            ChainBalance::GiftCard { number, .. } => {
+                let own = Account::GiftCard(number.into());
+                Posting::new(own, Account::OtherStore(other), units)
+            }
+            ChainBalance::Points { customer, .. } => points(customer, units),
+            ChainBalance::PointsOwed { customer, .. } => points(customer, units.saturating_neg()),
+            ChainBalance::SingleUse(_) | ChainBalance::Receipt(_) => return None,
+        })
+    }
+}
+
+impl fmt::Display for ChainBalance<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ChainBalance::GiftCard { currency, number } => write!(f, "{currency}/gift:{number}"),
+            ChainBalance::Points { currency, customer } => {
+                write!(f, "{currency}/points:{customer}")
+            }
+            ChainBalance::PointsOwed { currency, customer } => {
+                write!(f, "{currency}/owed:{customer}")
+            }
+            ChainBalance::SingleUse(key) => write!(f, "once/{key}"),
+            ChainBalance::Receipt(code) => write!(f, "receipt/{code}"),
+        }
+    }
+}
+
+/// Returns the names of the balances that these postings increase, with the amounts added. A name may occur more
+/// than once. A store can hand over no more than these amounts plus what it has received.
+pub fn gained_balances(dated: &DatedPostings) -> Vec<(String, i64)> {
+    let Some(currency) = dated.currency.as_ref().map(|currency| currency.code()) else {
+        return Vec::new();
+    };
+    let debits = dated.postings.iter().flat_map(Posting::debits);
+    let gains = debits.filter_map(|(account, debit)| {
+        let balance = match account {
+            Account::GiftCard(number) if debit < 0 => ChainBalance::GiftCard {
+                currency,
+                number: number.expose(),
+            },
+            Account::Points(id) if debit < 0 => ChainBalance::Points {
+                currency,
+                customer: &id.0,
+            },
+            Account::Points(id) if debit > 0 => ChainBalance::PointsOwed {
+                currency,
+                customer: &id.0,
+            },
+            _ => return None,
+        };
+        Some((balance.to_string(), debit.saturating_abs()))
+    });
+    gains.collect()
+}

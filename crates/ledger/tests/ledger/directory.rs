@@ -1,0 +1,162 @@
+//! Tests that customer records converge in any order, and that journals hold no personal details.
+
+use catalog::{CustomerField, Record, Reference, Settings, Tier, TierThresholds};
+use ledger::{CustomerCursor, CustomerRecord, Edit, Proposal, StoreId, Table, Tables};
+use model::PurchaseHistory;
+use proptest::prelude::*;
+
+use crate::customers::{parse_fact, records};
+use crate::fixtures::{Journal, TestStore};
+
+const A: Option<StoreId> = Some(StoreId([0xa; 16]));
+const B: Option<StoreId> = Some(StoreId([0xb; 16]));
+
+fn person(origin: Option<StoreId>, name: &str) -> CustomerRecord {
+    let mut record = CustomerRecord::new("700".into(), origin);
+    assert!(record.write(CustomerField::Name, name, 10));
+    record
+}
+
+fn merged(mut one: CustomerRecord, other: &CustomerRecord) -> CustomerRecord {
+    one.merge(other.clone());
+    one
+}
+
+fn spent(minor: i64) -> PurchaseHistory {
+    PurchaseHistory {
+        receipts: 1,
+        spent_minor: minor,
+        ..PurchaseHistory::default()
+    }
+}
+
+fn cursor(change: u64) -> CustomerCursor {
+    let generation = 1;
+    CustomerCursor { generation, change }
+}
+
+/// Returns a copy of one record after a few changes.
+fn any_copy() -> impl Strategy<Value = CustomerRecord> {
+    prop::collection::vec((0..9_u8, 0..12_u8), 0..5).prop_map(|steps| {
+        let mut record = person(A, "Ada");
+        for (kind, n) in steps {
+            let (text, at_ms) = (n.to_string(), u64::from(n / 3) + 9);
+            match kind {
+                0..3 => _ = record.write(CustomerField::Phone, &text, at_ms),
+                3..5 => _ = record.write(CustomerField::Note, &text, at_ms),
+                5 | 6 => record.make_alias(text.as_str().into()),
+                7 => {
+                    let shared = person(B, "Ada").for_store(cursor(n.into()), spent(n.into()));
+                    record.merge(shared);
+                }
+                _ => record.erase(),
+            }
+        }
+        record
+    })
+}
+
+proptest! {
+    #[test]
+    fn merging_is_commutative_associative_and_idempotent(a in any_copy(), b in any_copy(), c in any_copy()) {
+        let ab = merged(a.clone(), &b);
+        prop_assert_eq!(&ab, &merged(b.clone(), &a));
+        prop_assert_eq!(&ab, &merged(ab.clone(), &a));
+        prop_assert!(ab.is_valid(0));
+        prop_assert_eq!(merged(ab, &c), merged(a, &merged(b, &c)));
+    }
+}
+
+#[test]
+fn the_last_write_to_each_field_wins_even_with_a_slow_clock() {
+    let (mut one, mut other) = (person(A, "Ada"), person(A, "Ada"));
+    one.write(CustomerField::Phone, "1", 20);
+    one.write(CustomerField::Email, "a@example.org", 20);
+    other.write(CustomerField::Phone, "2", 30);
+    let mut both = merged(one, &other);
+    let field = |record: &CustomerRecord, field| record.customer().unwrap().field_text(field);
+    assert_eq!(field(&both, CustomerField::Phone), "2");
+    assert_eq!(field(&both, CustomerField::Email), "a@example.org");
+    both.write(CustomerField::Phone, "", 5);
+    assert_eq!(field(&merged(other, &both), CustomerField::Phone), "");
+}
+
+#[test]
+fn an_erasure_wins_over_later_edits() {
+    let (mut erased, mut edited) = (person(A, "Ada"), person(A, "Ada"));
+    erased.erase();
+    edited.write(CustomerField::Name, "Ada King", u64::MAX);
+    assert_eq!(merged(edited, &erased), erased);
+    assert_eq!(erased.customer(), None);
+}
+
+#[test]
+fn one_number_for_two_people_in_different_stores_stays_separate() {
+    let shared = person(A, "Ada King");
+    assert!(person(B, "Bo Lind").is_separate_from(&shared));
+    assert!(!person(B, "ada").is_separate_from(&shared));
+    assert!(!person(A, "Bo Lind").is_separate_from(&shared));
+    // A store that has received the customer may rename or erase them.
+    let mut received = shared.clone().for_store(cursor(1), spent(0));
+    received.write(CustomerField::Name, "Bo Lind", 20);
+    assert!(!received.is_separate_from(&shared));
+    let mut erased = person(B, "Bo Lind");
+    erased.erase();
+    assert!(erased.is_separate_from(&shared));
+}
+
+#[test]
+fn no_journal_entry_has_personal_details() {
+    let fields =
+        "name=Quillon phone=5550199 email=q@example.org birthday=04-27 note=Vegan tier=gold";
+    let entry = Journal::for_lane('a').write(parse_fact(&format!("new 800 {fields}"), 'a', 1));
+    let has = |text: &str| (entry.bytes.windows(text.len())).any(|at| at == text.as_bytes());
+    for detail in ["Quillon", "5550199", "q@example.org", "04-27", "Vegan"] {
+        assert!(!has(detail), "{detail}");
+    }
+    assert!(has("gold"), "changes to a customer's terms stay auditable");
+    let store = TestStore::with_lanes("a");
+    let edit = Edit::new("101", records());
+    let set = store
+        .view()
+        .prepare_change_set(edit, 1, 5)
+        .unwrap()
+        .unwrap();
+    assert_eq!(set.changes, []);
+}
+
+#[test]
+fn the_tier_follows_the_spend_in_all_stores() {
+    let mut store = TestStore::with_lanes("a");
+    let tiers = TierThresholds {
+        silver_minor: 2000.try_into().ok(),
+        gold_minor: 5000.try_into().ok(),
+    };
+    store.change_records(vec![Record::Settings(Settings {
+        tiers,
+        ..Settings::default()
+    })]);
+    let tier = |store: &TestStore, elsewhere_minor| {
+        let record = person(A, "Ada").for_store(cursor(1), spent(elsewhere_minor));
+        let mut store = store.clone();
+        let bytes = record.to_bytes();
+        store
+            .tables
+            .set(Table::Customer, b"700", Some(&bytes))
+            .unwrap();
+        store.view().customer(&"700".into()).unwrap().tier
+    };
+    assert_eq!(
+        [1999, 2000].map(|it| tier(&store, it)),
+        [Tier::Basic, Tier::Silver]
+    );
+    // The customer spends 20.00 in this store.
+    let entries = vec![Journal::for_lane('a').write(parse_fact("sell 700", 'a', 1))];
+    store.apply(&Proposal::Ingest { entries });
+    assert_eq!(
+        [2999, 3000].map(|it| tier(&store, it)),
+        [Tier::Silver, Tier::Gold]
+    );
+    let changes = store.view().history_changes_after(0, 9).unwrap();
+    assert_eq!(changes, [(1, "700".into())]);
+}

@@ -1,0 +1,291 @@
+//! Attacks by a thief who holds the key of lane `c` and leads the store, while lane `b` is switched off.
+
+use catalog::{Employee, Record, Reference, Role};
+use ledger::{
+    DepartureReason, Ed25519LaneKey, Ed25519Verifier, Entry, EpochCause, ExceptionKind, Fact,
+    JournalMark, LaneSignature, Outcome, Proposal, SignedProposal, StoreId, apply_signed,
+    authenticate_entries, end_at_signature, sign_entries, thin_signatures,
+};
+
+use crate::fixtures::{DAY, Journal, STORE, TestStore, creation_commands, employee, invite, lane};
+
+fn key(letter: char) -> Ed25519LaneKey {
+    Ed25519LaneKey::from_secret(&[letter as u8; 32]).unwrap()
+}
+
+/// Returns `entries`, which are from one journal, signed with the key of the lane `signer`.
+fn signed(signer: char, entries: &[Entry]) -> Vec<Entry> {
+    let mut entries = entries.to_vec();
+    sign_entries(STORE, entries[0].lane, &key(signer), &mut entries);
+    entries
+}
+
+fn signed_seqs(entries: &[Entry]) -> Vec<u64> {
+    let signed = entries.iter().filter(|entry| entry.signature.is_some());
+    signed.map(|entry| entry.seq).collect()
+}
+
+fn sales(letter: char, count: usize) -> Journal {
+    let mut journal = Journal::for_lane(letter);
+    for _ in 0..count {
+        journal.sell(DAY, &[("tv", 1000, 100)]);
+    }
+    journal
+}
+
+struct SignedStore(TestStore);
+
+impl SignedStore {
+    fn new() -> SignedStore {
+        let mut store = SignedStore(TestStore::default());
+        for mut command in creation_commands("abc") {
+            if let Proposal::CreateStore { lane, peer, .. } | Proposal::Admit { lane, peer, .. } =
+                &mut command
+            {
+                *peer = key(lane.0[0].into()).peer().to_owned();
+            }
+            let outcome = store.propose('a', &command);
+            assert!(!matches!(outcome, Outcome::Refused { .. }), "{outcome:?}");
+        }
+        store
+    }
+
+    fn commit(&mut self, payload: &[u8]) -> Outcome {
+        let signed = SignedProposal::decode(payload).unwrap();
+        self.0.index += 1;
+        apply_signed(&mut self.0.tables, self.0.index, signed, &Ed25519Verifier).unwrap()
+    }
+
+    fn propose(&mut self, by: char, command: &Proposal) -> Outcome {
+        self.commit(&command.encode_signed(STORE, lane(by), &key(by)))
+    }
+
+    fn ingest(&mut self, entries: Vec<Entry>) {
+        self.propose('c', &Proposal::Ingest { entries });
+    }
+
+    fn applied(&self, letter: char) -> u64 {
+        let record = self.0.view().lane(lane(letter)).unwrap().unwrap();
+        record.head.next_seq - 1
+    }
+}
+
+#[test]
+fn a_leader_cannot_get_a_peers_receipt_counted_without_its_signature() {
+    let journal = sales('b', 3);
+    let (genuine, forged) = journal.entries.split_at(2);
+    let genuine = signed('b', genuine);
+    let mut moved = forged.to_vec();
+    moved[0].signature = genuine[1].signature;
+    let mut other_store = forged.to_vec();
+    sign_entries(StoreId([1; 16]), lane('b'), &key('b'), &mut other_store);
+    let commands: [fn(Vec<Entry>) -> Proposal; 3] = [
+        |entries| Proposal::Ingest { entries },
+        |entries| Proposal::Replay {
+            entries,
+            proof: Vec::new(),
+        },
+        |entries| Proposal::Claim {
+            lane: lane('c'),
+            entries,
+            requests: Vec::new(),
+        },
+    ];
+    for forged in [forged.to_vec(), signed('c', forged), moved, other_store] {
+        for command in commands {
+            let mut store = SignedStore::new();
+            for _ in 0..2 {
+                store.propose('c', &command([&genuine[..], &forged].concat()));
+            }
+            assert_eq!(store.applied('b'), 2, "only the forwarded sales count");
+            assert_eq!(store.0.exceptions(), [(ExceptionKind::Forged, None)]);
+            store.ingest(signed('b', &journal.entries[2..]));
+            assert_eq!(store.applied('b'), 3, "the lane itself is unaffected");
+        }
+    }
+}
+
+#[test]
+fn a_signature_does_not_cover_a_replaced_earlier_entry() {
+    let genuine = signed('b', &sales('b', 2).entries);
+    let forged = Journal::for_lane('b').sell(DAY, &[("tv", 1000, 50_000)]);
+    let mut store = SignedStore::new();
+    store.ingest(vec![forged.clone(), genuine[1].clone()]);
+    let (entries, proof) = (vec![forged], genuine[1..].to_vec());
+    store.propose('c', &Proposal::Replay { entries, proof });
+    assert_eq!(store.applied('b'), 0);
+}
+
+#[test]
+fn a_receipt_with_a_peers_number_does_not_replace_the_peers_receipt() {
+    // The fixture gives the first receipt of every lane the number 1-000001.
+    let genuine = signed('a', &sales('a', 1).entries);
+    let posing = signed(
+        'c',
+        &[Journal::for_lane('c').sell(DAY, &[("tv", 1000, 50_000)])],
+    );
+    for entries in [[&genuine, &posing], [&posing, &genuine]] {
+        let mut store = SignedStore::new();
+        entries.into_iter().for_each(|it| store.ingest(it.clone()));
+        let sold = store
+            .0
+            .view()
+            .sold_receipt("1-000001", None)
+            .unwrap()
+            .unwrap();
+        assert_eq!(sold.receipt.totals.total.minor(), 100);
+    }
+}
+
+#[test]
+fn a_leader_cannot_add_a_manager_in_a_peers_name() {
+    let mut store = SignedStore::new();
+    let manager = Record::Employee(Employee {
+        role: Role::Manager,
+        ..employee("666")
+    });
+    let change = [Journal::for_lane('b').change_records(&store.0, vec![manager])];
+    let exists = |store: &SignedStore| store.0.view().employee(&"666".into()).is_some();
+    store.ingest(signed('c', &change));
+    assert!(!exists(&store));
+    store.ingest(signed('b', &change));
+    assert!(exists(&store));
+}
+
+#[test]
+fn a_replay_applies_entries_before_their_signature_but_not_the_proof() {
+    let mut entries = signed('b', &sales('b', 3).entries);
+    let proof = entries.split_off(1);
+    let mut store = SignedStore::new();
+    store.propose('a', &Proposal::Replay { entries, proof });
+    assert_eq!(store.applied('b'), 1);
+    assert_eq!(store.0.exceptions(), []);
+}
+
+#[test]
+fn a_lane_proposes_only_in_its_own_name_and_only_while_it_is_a_member() {
+    let retire = |letter| Proposal::Retire {
+        lane: lane(letter),
+        reason: DepartureReason::Retired,
+        by: "102".to_owned(),
+        now_ms: 0,
+    };
+    let claim = Proposal::Claim {
+        lane: lane('b'),
+        entries: Vec::new(),
+        requests: Vec::new(),
+    };
+    let transfer = Proposal::Transfer {
+        day: DAY.parse().unwrap(),
+        incoming: Vec::new(),
+        outgoing: Vec::new(),
+    };
+    let epoch = Proposal::BeginEpoch(EpochCause::Handover(Default::default()));
+    let mut store = SignedStore::new();
+    let check = |outcome: Outcome, words: &str| match outcome {
+        Outcome::Refused { reason } => assert!(reason.contains(words), "{reason}"),
+        other => panic!("{other:?}"),
+    };
+    for command in [&claim, &invite(9, 1_000), &retire('a'), &transfer] {
+        let posing = command.encode_signed(STORE, lane('b'), &key('c'));
+        check(store.commit(&posing), "not signed");
+        let from_elsewhere = command.encode_signed(StoreId([1; 16]), lane('b'), &key('b'));
+        check(store.commit(&from_elsewhere), "not signed");
+        check(store.propose('x', command), "not signed");
+    }
+    check(store.propose('c', &claim), "another lane's name");
+    check(store.propose('c', &invite(9, 1_000)), "another lane's name");
+    check(store.propose('c', &epoch), "already begun");
+    assert!(matches!(
+        store.propose('b', &claim),
+        Outcome::Granted { .. }
+    ));
+
+    assert_eq!(store.propose('a', &retire('c')), Outcome::Done);
+    check(store.propose('c', &retire('a')), "has left");
+    let changes = |letter| {
+        let logged = store.0.view().change_sets_of(lane(letter)).unwrap();
+        Vec::from_iter(logged.into_iter().flat_map(|one| one.changed))
+    };
+    assert_eq!(
+        changes('a'),
+        ["Admitted Lane 2", "Admitted Lane 3", "Retired lane 3"]
+    );
+    assert_eq!(changes('c'), [""; 0]);
+    check(store.propose('c', &transfer), "has left");
+    store.ingest(signed('c', &sales('c', 1).entries));
+    assert_eq!(store.applied('c'), 1, "a retired lane's last sales count");
+}
+
+fn long_journal(count: usize) -> Vec<Entry> {
+    let mut journal = Journal::for_lane('b');
+    (0..count).for_each(|_| drop(journal.write(Fact::LaneClosed)));
+    journal.entries
+}
+
+#[test]
+fn signatures_are_close_together_and_a_large_entry_has_its_own() {
+    assert_eq!(
+        signed_seqs(&signed('b', &long_journal(450))),
+        [50, 250, 450]
+    );
+    let mut journal = Journal::for_lane('b');
+    for bytes in [10, 10, 100_000, 10, 10] {
+        journal.write(Fact::ChangePart(vec![0; bytes]));
+    }
+    assert_eq!(signed_seqs(&signed('b', &journal.entries)), [2, 3, 5]);
+
+    let mut dense = long_journal(450);
+    for entry in &mut dense[..449] {
+        entry.signature = Some(LaneSignature([0; 64]));
+    }
+    thin_signatures(&mut dense);
+    assert_eq!(signed_seqs(&dense), [49, 249, 449]);
+}
+
+#[test]
+fn a_forwarded_page_ends_at_a_signature() {
+    let mut replica = long_journal(460);
+    sign_entries(STORE, lane('b'), &key('b'), &mut replica[..450]);
+    let check = |from: u64, count: usize, expected_last: Option<u64>| {
+        let read = |from: u64| {
+            let rest = replica.iter().skip(from as usize - 1);
+            Ok::<_, ()>(Vec::from_iter(rest.take(count).cloned()))
+        };
+        let page = end_at_signature(read(from).unwrap(), read).unwrap();
+        assert_eq!(page.last().map(|entry| entry.seq), expected_last);
+        let is_valid = |entry: &Entry| entry.is_signed_by(STORE, key('b').peer(), &Ed25519Verifier);
+        assert_eq!(authenticate_entries(page.clone(), is_valid).authentic, page);
+    };
+    check(1, 300, Some(250));
+    check(51, 7, Some(250));
+    check(451, 7, None);
+}
+
+#[test]
+fn a_damaged_signature_that_a_later_one_covers_is_dropped() {
+    let mut entries = signed('b', &long_journal(3));
+    entries[0].signature = Some(LaneSignature([7; 64]));
+    // Another lane's key must not accept a signature just because it has seen a valid one for the same entry.
+    let (verifier, author) = (key('a'), key('b'));
+    let is_valid = |entry: &Entry| entry.is_signed_by(STORE, author.peer(), &verifier);
+    let mut authentic = authenticate_entries(entries, is_valid).authentic;
+    assert_eq!((authentic.len(), signed_seqs(&authentic)), (3, vec![3]));
+    assert!(!authentic[2].is_signed_by(STORE, key('c').peer(), &verifier));
+    authentic[2].signature = Some(LaneSignature([7; 64]));
+    assert!(!is_valid(&authentic[2]));
+}
+
+#[test]
+fn a_journal_mark_is_read_as_it_is_printed() {
+    let entries = long_journal(2);
+    let mark = JournalMark::new(3, &entries[1]);
+    assert!(mark.matches(entries[1].hash()) && !mark.matches(entries[0].hash()));
+    let text = mark.to_string();
+    assert!(text.starts_with("3-2-"), "{text}");
+    assert_eq!(text.parse(), Ok(mark));
+    assert_eq!(mark.lines().join("\n ").to_uppercase().parse(), Ok(mark));
+    for wrong in ["", "3-2", &text[..text.len() - 2], &text[2..]] {
+        assert!(wrong.parse::<JournalMark>().is_err(), "{wrong}");
+    }
+}

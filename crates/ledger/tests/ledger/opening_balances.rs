@@ -1,0 +1,58 @@
+//! Tests for balances that are imported from a previous system.
+
+use ledger::{ExceptionKind, Fact, Proposal};
+use model::{DrawerEvent, Event, MaskCodes, OpeningBalance};
+use money::Currency;
+
+use crate::fixtures::{DAY, Journal, TestStore, fixed_time, lane};
+
+fn opened(balances: &[OpeningBalance]) -> Event {
+    Event::Drawer(DrawerEvent::BalancesOpened {
+        balances: balances.to_vec(),
+        currency: Currency::USD,
+        day: DAY.parse().unwrap(),
+        by: "103".into(),
+        at: fixed_time(),
+    })
+}
+
+#[test]
+fn an_account_receives_one_opening_balance_whatever_lanes_journal() {
+    let balances = [
+        OpeningBalance::GiftCard {
+            number: "GC-SECRET-1234".into(),
+            minor: 2500,
+        },
+        OpeningBalance::Points {
+            customer: "77".into(),
+            points: 1200,
+        },
+        OpeningBalance::Account {
+            customer: "77".into(),
+            minor: 3500,
+        },
+    ];
+    let mut store = TestStore::with_lanes("ab");
+    for letter in ['b', 'a'] {
+        let (event, request) = (opened(&balances), None);
+        let entries = vec![Journal::for_lane(letter).write(Fact::Register { event, request })];
+        store.apply(&Proposal::Ingest { entries });
+    }
+    let view = store.view();
+    let keys = balances
+        .each_ref()
+        .map(|one| one.account().balance_key().unwrap());
+    assert_eq!(
+        keys.map(|key| view.credit_minor(&key).unwrap()),
+        [2500, 1200, 3500].map(Some)
+    );
+    assert_eq!(view.balance_importer().unwrap().unwrap().lane, lane('b'));
+    assert_eq!(view.check_invariants().unwrap(), Vec::<String>::new());
+    let kinds = store.exceptions().into_iter().map(|(kind, _)| kind);
+    assert_eq!(Vec::from_iter(kinds), [ExceptionKind::RecordConflict]);
+    let masked = OpeningBalance::GiftCard {
+        number: "1234".into(),
+        minor: 2500,
+    };
+    assert_eq!(opened(&balances[..1]).masked(), opened(&[masked]));
+}

@@ -1,0 +1,417 @@
+//! Tests of counts, costs and transfers.
+
+mod shelf;
+
+use catalog::Record;
+use ledger::{Edit, Entry, ExceptionKind, Fact, Hlc, LaneId, Proposal, StockNews, StoreId};
+use model::{
+    CartId, ChainStore, Event, LocalTime, ShelfCount, StockDayTotals, StockEvent, StockOperation,
+    StockTransfer, StockTransferLine, StockTransferStep,
+};
+use money::{Currency, Quantity, UnitCost};
+
+use crate::fixtures::{DAY, Journal, STORE, TestStore, completed_fact, fixed_time, receipt};
+
+pub const NORTH: StoreId = StoreId([0x4e; 16]);
+const MINUTE_MS: u64 = 60_000;
+
+pub fn cost(text: &str) -> UnitCost {
+    UnitCost::parse(text, Currency::USD).unwrap()
+}
+
+pub fn counted(
+    item: &str,
+    lot: Option<&str>,
+    milli: i64,
+    seen: Vec<(LaneId, u64)>,
+    at: LocalTime,
+) -> Event {
+    Event::Stock(StockEvent::StockCounted {
+        item: item.into(),
+        code: item.to_owned(),
+        lot: lot.map(str::to_owned),
+        count: ShelfCount {
+            milli,
+            seen,
+            ..ShelfCount::default()
+        },
+        before_milli: None,
+        by: "102".into(),
+        at,
+    })
+}
+
+fn step(units: i64, cost: Option<UnitCost>) -> Option<StockTransferStep> {
+    let lines = vec![StockTransferLine {
+        item: "milk".into(),
+        lot: None,
+        quantity: Quantity::each(units),
+        cost,
+    }];
+    Some(StockTransferStep { at_ms: 1, lines })
+}
+
+/// Returns a shipment of ten units of milk that cost 0.50 each.
+pub fn shipment(from: StoreId, to: StoreId) -> StockTransfer {
+    let [from, to] = [from, to].map(|store| ChainStore {
+        store,
+        name: store.short(),
+    });
+    StockTransfer {
+        shipped: step(10, Some(cost("0.50"))),
+        ..StockTransfer::new("T-1".to_owned(), from, to)
+    }
+}
+
+pub fn recorded(transfer: StockTransfer) -> Event {
+    Event::Stock(StockEvent::TransferRecorded {
+        transfer: Box::new(transfer),
+        is_new: false,
+        by: "102".into(),
+        at: fixed_time(),
+    })
+}
+
+fn fact(event: Event) -> Fact {
+    let request = None;
+    Fact::Register { event, request }
+}
+
+fn time(unix_ms: u64) -> LocalTime {
+    LocalTime {
+        unix_ms,
+        ..fixed_time()
+    }
+}
+
+fn delivered(lot: Option<&str>, milli: i64, cost: Option<UnitCost>, at: LocalTime) -> Fact {
+    fact(Event::Stock(StockEvent::StockMoved {
+        item: "milk".into(),
+        code: "milk".to_owned(),
+        operation: StockOperation::Receive { reference: None },
+        milli,
+        before_milli: None,
+        lot: lot.map(str::to_owned),
+        cost,
+        by: "102".into(),
+        at,
+    }))
+}
+
+fn sold(journal: &Journal, lot: Option<&str>, milli: i64, at: LocalTime) -> Fact {
+    let (lane, number) = (journal.lane, journal.head.next_seq);
+    let mut receipt = receipt(CartId { lane, number }, DAY, &[("milk", milli, 99)]);
+    receipt.id = format!("{}-{number:06}", lane.0[0]).into();
+    receipt.priced_at = at;
+    receipt.lines[0].detail.marks.lot = lot.map(str::to_owned);
+    receipt.lines[0].detail.by_lot = lot.is_some();
+    completed_fact(receipt)
+}
+
+fn ingest(store: &mut TestStore, entries: &[Entry]) {
+    let entries = entries.to_vec();
+    store.apply(&Proposal::Ingest { entries });
+}
+
+/// Writes the journals of lanes `a` and `b`. Each step is `LANE MINUTE ACTION [UNITS] [DETAIL]`. A count has
+/// seen nothing of the other lane, unless its detail is `seen`.
+fn journals(steps: &str) -> [Journal; 2] {
+    let mut journals = ['a', 'b'].map(Journal::for_lane);
+    for step in steps.split(", ") {
+        let words = Vec::from_iter(step.split(' '));
+        let heads = Vec::from_iter(journals.iter().map(|it| (it.lane, it.head.next_seq)));
+        let journal = &mut journals[usize::from(words[0] == "b")];
+        let at = time(fixed_time().unix_ms + words[1].parse::<u64>().unwrap() * MINUTE_MS);
+        let milli = words[3].parse::<i64>().unwrap() * 1000;
+        let detail = words.get(4).copied();
+        let lot = detail.filter(|it| it.starts_with('L'));
+        let written = match words[2] {
+            "receive" => delivered(
+                lot,
+                milli,
+                detail.and_then(|it| it.strip_prefix('$')).map(cost),
+                at,
+            ),
+            "sell" => sold(journal, lot, milli, at),
+            "count" => {
+                let seen = if detail == Some("seen") {
+                    heads
+                } else {
+                    Vec::new()
+                };
+                fact(counted("milk", lot, milli, seen, at))
+            }
+            "import" => {
+                let (item, milli) = ("milk".into(), Some(milli));
+                let edit = Edit::new(
+                    "test",
+                    vec![Record::Stock {
+                        item,
+                        milli,
+                        cost: None,
+                    }],
+                );
+                let set = TestStore::with_lanes("ab")
+                    .view()
+                    .prepare_change_set(edit, 1, at.unix_ms);
+                Fact::ChangeSet(Box::new(set.unwrap().unwrap()))
+            }
+            // The clock was this many minutes fast.
+            "correct" => Fact::ClockCorrected {
+                machine_ms: at.unix_ms + milli.unsigned_abs() * 60,
+                now_ms: at.unix_ms,
+            },
+            other => panic!("unknown action {other}"),
+        };
+        let (wall_ms, counter) = (at.unix_ms, 0);
+        journal.write_at(Hlc { wall_ms, counter }, written);
+    }
+    journals
+}
+
+/// Checks the stock, the latest variance and the need for a recount, for every order of the lanes' entries.
+#[track_caller]
+fn check(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool)) {
+    let [a, b] = journals(steps).map(|journal| journal.entries);
+    let orders =
+        (0_u32..1 << (a.len() + b.len())).filter(|bits| bits.count_ones() as usize == b.len());
+    for order in orders {
+        let mut store = TestStore::with_lanes("ab");
+        let mut sides = [a.iter(), b.iter()];
+        let entries = (0..a.len() + b.len()).map(|at| sides[(order as usize >> at) & 1].next());
+        ingest(&mut store, &Vec::from_iter(entries.flatten().cloned()));
+        let (view, milk) = (store.view(), "milk".into());
+        let count = view.latest_count(&milk, lot).unwrap().unwrap();
+        let units = view.stock_milli(&milk).unwrap() / 1000;
+        let variance = count.variance_milli.map(|milli| milli / 1000);
+        assert_eq!(
+            (units, variance, count.needs_recount),
+            expected,
+            "order {order:b}"
+        );
+        let list = view.exception_list().unwrap();
+        let is_open = |it: &ledger::ExceptionRecord| {
+            it.kind == ExceptionKind::StockRecount && it.settled.is_none()
+        };
+        assert_eq!(
+            list.iter().any(is_open),
+            count.needs_recount,
+            "order {order:b}"
+        );
+    }
+}
+
+#[test]
+fn a_count_of_90_stays_90_when_a_disconnected_lane_has_sold_10_of_100() {
+    check(
+        "a 0 receive 100, b 20 sell 10, a 60 count 90",
+        None,
+        (90, Some(0), false),
+    );
+    check(
+        "a 0 receive 100, b 20 sell 10, a 60 count 90, b 80 count 90",
+        None,
+        (90, Some(0), false),
+    );
+    check(
+        "a 0 receive 100, b 20 sell 10, a 60 count 87, b 90 sell 5",
+        None,
+        (82, Some(-3), false),
+    );
+}
+
+#[test]
+fn a_count_or_an_import_of_14_already_reflects_an_isolated_sale_of_6_from_20() {
+    check(
+        "a 0 import 20, b 20 sell 6, a 60 count 14",
+        None,
+        (14, Some(0), false),
+    );
+    check(
+        "a 0 import 20, b 20 sell 6, a 21 import 14",
+        None,
+        (14, Some(0), false),
+    );
+    check(
+        "b 0 sell 6, a 1 import 14, b 2 sell 1",
+        None,
+        (13, None, false),
+    );
+}
+
+#[test]
+fn a_sale_that_the_counting_lane_had_seen_precedes_the_count_whatever_its_timestamp() {
+    check(
+        "a 0 receive 100, b 900 sell 10, a 60 count 90 seen",
+        None,
+        (90, Some(0), false),
+    );
+}
+
+#[test]
+fn lots_are_counted_like_items() {
+    let steps =
+        "a 0 receive 12 L1, a 0 receive 5 L2, b 20 sell 2 L1, a 60 count 9 L1, b 90 sell 1 L1";
+    check(steps, Some("L1"), (13, Some(-1), false));
+}
+
+#[test]
+fn a_variance_near_a_sale_or_with_a_wrong_clock_requests_a_recount() {
+    check(
+        "a 0 receive 100, b 58 sell 10, a 60 count 90",
+        None,
+        (90, Some(0), false),
+    );
+    check(
+        "a 0 receive 100, b 62 sell 10, a 60 count 90",
+        None,
+        (80, Some(-10), true),
+    );
+    check(
+        "a 0 receive 100, b 62 sell 10, a 60 count 90, a 99 count 90",
+        None,
+        (90, Some(10), false),
+    );
+    let fast_clock = "a 0 receive 100, b 200 sell 10, a 60 count 90, b 80 correct 180";
+    check(fast_clock, None, (80, Some(-10), true));
+}
+
+#[test]
+fn a_late_count_finds_later_sales_in_the_history_or_requests_a_recount() {
+    for (sales, expected) in [(100, (4900, false)), (2100, (2948, true))] {
+        let [a, b] = journals(&format!(
+            "a 0 receive 6000, a 20 count 5000{}",
+            ", b 60 sell 1".repeat(sales)
+        ));
+        let mut store = TestStore::with_lanes("ab");
+        ingest(&mut store, &[b.entries, a.entries].concat());
+        let (view, milk) = (store.view(), "milk".into());
+        let needs_recount = view
+            .latest_count(&milk, None)
+            .unwrap()
+            .unwrap()
+            .needs_recount;
+        let units = view.stock_milli(&milk).unwrap() / 1000;
+        assert_eq!((units, needs_recount), expected);
+    }
+}
+
+/// Checks the average cost and the day's totals, and that the totals add up to the value of the stock.
+#[track_caller]
+fn check_value(store: &TestStore, average: Option<&str>, expected: StockDayTotals) {
+    let (view, day) = (store.view(), DAY.parse().unwrap());
+    let level = view.stock_level(&"milk".into()).unwrap().unwrap();
+    assert_eq!(
+        (level.cost, view.stock_day(&day).unwrap()),
+        (average.map(cost), expected)
+    );
+    let value = view.inventory_value_minor(&day).unwrap();
+    assert_eq!(value, level.value_minor().unwrap_or(0));
+}
+
+#[test]
+fn stock_is_valued_at_its_moving_average_cost() {
+    let check = |steps, average, expected| {
+        let mut store = TestStore::with_lanes("ab");
+        ingest(
+            &mut store,
+            &journals(steps).map(|journal| journal.entries).concat(),
+        );
+        check_value(&store, average, expected);
+    };
+    let totals =
+        |received, cost_of_sales, shrinkage, cost_adjustments, uncosted_lines| StockDayTotals {
+            received,
+            cost_of_sales,
+            shrinkage,
+            cost_adjustments,
+            uncosted_lines,
+            ..StockDayTotals::default()
+        };
+    check(
+        "a 0 receive 2 $1, a 1 receive 1 $2, a 2 sell 1",
+        Some("1.3333"),
+        totals(400, 133, 0, 0, 0),
+    );
+    // The late sale turns ten of the thirteen missing units from shrinkage into cost of sales.
+    check(
+        "a 0 receive 100 $1, a 60 count 87, b 20 sell 10",
+        Some("1"),
+        totals(10_000, 1000, 300, 0, 0),
+    );
+    // Three units were sold at the old cost before they were delivered at a higher one.
+    check(
+        "a 0 receive 1 $1, a 1 sell 4, a 2 receive 10 $1.50",
+        Some("1.5"),
+        totals(1600, 400, 0, 150, 0),
+    );
+    check("a 0 receive 5, a 1 sell 1", None, totals(0, 0, 0, 0, 1));
+}
+
+fn news(transfer: StockTransfer) -> Fact {
+    Fact::StockNews(StockNews {
+        transfers: vec![transfer],
+        ..StockNews::default()
+    })
+}
+
+fn open_exceptions(store: &TestStore) -> Vec<ExceptionKind> {
+    let list = store.view().exception_list().unwrap().into_iter();
+    list.filter(|it| it.settled.is_none())
+        .map(|it| it.kind)
+        .collect()
+}
+
+#[test]
+fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception() {
+    let (mut store, [mut a, mut b]) = (
+        TestStore::with_lanes("ab"),
+        ['a', 'b'].map(Journal::for_lane),
+    );
+    let shipped = shipment(NORTH, STORE);
+    ingest(
+        &mut store,
+        &[
+            a.write(news(shipped.clone())),
+            b.write(news(shipped.clone())),
+        ],
+    );
+    assert_eq!(open_exceptions(&store), [ExceptionKind::TransferWaiting]);
+    let received = StockTransfer {
+        received: step(8, None),
+        ..shipped
+    };
+    ingest(&mut store, &[a.write(fact(recorded(received.clone())))]);
+    assert_eq!(open_exceptions(&store), [ExceptionKind::TransferDiffers]);
+    ingest(&mut store, &[b.write(fact(recorded(received)))]);
+    assert_eq!(store.view().stock_milli(&"milk".into()).unwrap(), 8000);
+    assert_eq!(store.view().open_stock_transfers(9).unwrap(), []);
+    let expected = StockDayTotals {
+        transferred_in: 500,
+        shrinkage: 100,
+        ..StockDayTotals::default()
+    };
+    check_value(&store, Some("0.50"), expected);
+}
+
+#[test]
+fn the_sender_learns_of_a_shortfall_and_accepts_no_shipment_in_its_name() {
+    let (mut store, [mut a, _]) = (
+        TestStore::with_lanes("ab"),
+        journals("a 0 receive 30 $0.50"),
+    );
+    a.write(fact(recorded(shipment(STORE, NORTH))));
+    a.write(news(StockTransfer {
+        shipped: step(8, None),
+        received: step(8, None),
+        ..shipment(STORE, NORTH)
+    }));
+    ingest(&mut store, &a.entries);
+    assert_eq!(open_exceptions(&store), [ExceptionKind::TransferDiffers]);
+    let expected = StockDayTotals {
+        received: 1500,
+        transferred_out: 500,
+        ..StockDayTotals::default()
+    };
+    check_value(&store, Some("0.50"), expected);
+}

@@ -1,0 +1,616 @@
+//! Two stores that exchange receipts, vouchers and points, with the real rules of the register and the ledger.
+//! The harness plays head office: it passes every request and transfer on, unless the line is down.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{Customer, CustomerId, ItemId, Record, Reference, Role, TaxCategory, TaxId};
+use ledger::{
+    CLUSTER_VERSION, ExceptionKind, Fact, Outcome, Proposal, StoreId, StoreView, Transfer, Wallet,
+};
+use model::*;
+use money::{Currency, Rate};
+use promotions::{CompiledBook, PromotionFile};
+use sale::{Context, DecideError, Lookups, Need, Reservations, StoreQueries};
+use testkit::syntax::{command, parse_terminal_response};
+
+use crate::fixtures::{DAY, Journal, TestStore, employee, fixed_time, item, lane};
+
+const A: usize = 0;
+const B: usize = 1;
+const HEAD_OFFICE: StoreId = StoreId([0; 16]);
+const MEMBER: &str = "700";
+
+struct Shop {
+    id: StoreId,
+    ledger: TestStore,
+    journal: Journal,
+    register: Register,
+    wallet: Wallet,
+    /// The other store's receipts, as head office has sent them.
+    remote: BTreeMap<String, Receipt>,
+    /// The resources that the other store has refused to hand over.
+    in_use: BTreeSet<LimitedResource>,
+}
+
+/// Answers queries as a lane does: from the ledger and from head office's responses.
+struct Queries<'a>(&'a StoreView<'a>, &'a Shop);
+
+macro_rules! from_ledger {
+    ($($name:ident($($arg:ident: $kind:ty),*) -> $result:ty;)*) => {
+        $(fn $name(&self, $($arg: $kind),*) -> $result {
+            StoreQueries::$name(self.0, $($arg),*)
+        })*
+    };
+}
+
+impl StoreQueries for Queries<'_> {
+    from_ledger! {
+        customer(reference: &dyn Reference, id: &CustomerId) -> Option<Customer>;
+        is_date_uncertain() -> bool;
+        unspent_units(resource: &LimitedResource) -> i64;
+        is_serial_returned(unit: &LimitedResource, receipt: Option<&str>) -> bool;
+        reserved_by_orders(item: &ItemId) -> Option<(String, i64)>;
+        journal_ends() -> Vec<(LaneId, u64)>;
+        open_sale(lane: u32) -> Option<OpenSale>;
+        taken_over_by(cart: &Cart) -> Option<u32>;
+        is_card_shared(request: &CardRequest) -> bool;
+        suspended_sale(ticket: &str) -> Option<Cart>;
+        unreplicated_receipts() -> u64;
+        stock() -> &dyn sale::StockQueries;
+        is_store_closed(day: &BusinessDay) -> bool;
+        lane_day_statuses(day: &BusinessDay) -> Vec<LaneAtClose>;
+        books_at_close(day: &BusinessDay) -> Option<model::ClosedBooks>;
+        is_unanswered(receipt: &str) -> bool;
+        credit_minor(number: &str) -> Option<i64>;
+        coupon_redeemed_on(single: &str) -> Option<String>;
+        units_bought(customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32>;
+        promotion_uses(promotions: &[&str], day: &BusinessDay, customer: Option<&CustomerId>) -> Vec<PromotionUses>;
+        purchase_history(customer: &CustomerId) -> PurchaseHistory;
+        unreceipted_minor(day: &BusinessDay, key: &str) -> i64;
+        stock_milli(item: &ItemId) -> Option<i64>;
+        lot_milli(item: &ItemId, lot: &str) -> Option<i64>;
+    }
+
+    fn receipt(&self, name: &str) -> Option<SoldReceipt> {
+        let remote = self.1.remote.get(name).cloned();
+        self.0.sold_receipt(name, remote).unwrap()
+    }
+
+    fn is_chain_wide(&self, resource: &LimitedResource) -> bool {
+        self.0.chain_wide_name(resource).unwrap().is_some()
+    }
+
+    fn is_held_by_other_store(&self, resource: &LimitedResource) -> bool {
+        self.1.in_use.contains(resource)
+    }
+
+    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
+        !self.0.has_custody(resource).unwrap()
+    }
+}
+
+impl Shop {
+    fn open(id: StoreId) -> Shop {
+        let mut ledger = TestStore::default();
+        ledger.apply(&Proposal::CreateStore {
+            store: id,
+            name: "Shop".to_owned(),
+            lane: lane('a'),
+            lane_name: "Lane 1".to_owned(),
+            peer: "peer-a".to_owned(),
+            supports: CLUSTER_VERSION,
+        });
+        let mut manager = employee("103");
+        manager.role = Role::Manager;
+        let mut card = item("card", 10_000, &["i:card"]);
+        card.selling.gift_card = true;
+        ledger.change_records(vec![
+            Record::Tax(TaxCategory {
+                id: TaxId::from("standard"),
+                name: "None".to_owned(),
+                rate: Rate::ZERO,
+                included: false,
+                parts: Vec::new(),
+            }),
+            Record::Employee(manager),
+            Record::Customer(Customer::new(MEMBER.into())),
+            Record::Item(item("lamp", 5_000, &["i:lamp"])),
+            Record::Item(item("radio", 9_900, &["i:radio"])),
+            Record::Item(card),
+        ]);
+        Shop {
+            id,
+            ledger,
+            journal: Journal {
+                store: id,
+                ..Journal::for_lane('a')
+            },
+            register: Register::default(),
+            wallet: Wallet::new(0),
+            remote: BTreeMap::new(),
+            in_use: BTreeSet::new(),
+        }
+    }
+
+    fn with_context<T>(&self, lookups: Option<&Lookups>, f: impl FnOnce(&Context<'_>) -> T) -> T {
+        let promotions = PromotionFile::parse(PROMOTIONS).unwrap();
+        let book = CompiledBook::compile(&promotions, Currency::USD).unwrap();
+        let (view, shares) = (self.ledger.view(), self.wallet.spendable_shares(0));
+        f(&Context {
+            reference: &view,
+            book: &book,
+            latest_book: &book,
+            in_training: false,
+            now: fixed_time(),
+            store: self.id,
+            lane: lane('a'),
+            lane_number: 1,
+            lane_name: "Lane",
+            queries: &Queries(&view, self),
+            lookups,
+            reservations: Reservations::from_shares(&shares, false),
+            terminal: Some("T1"),
+            keyed_hash: &|_| 0,
+            pin_matches: &|_, _| true,
+        })
+    }
+
+    fn write(&mut self, fact: Fact) {
+        let entries = vec![self.journal.write(fact)];
+        self.ledger.apply(&Proposal::Ingest { entries });
+    }
+
+    fn record(&mut self, events: Vec<Event>) {
+        for event in events {
+            if let Event::Cart(CartEvent::ReservationsHeld { drawn, .. }) = &event {
+                self.wallet.spend(drawn, 0);
+            }
+            sale::evolve(&mut self.register, &event);
+            let request = None;
+            self.write(Fact::Register { event, request });
+        }
+    }
+
+    fn claim(&mut self, reservation: &Reservation, lookups: &mut Lookups) {
+        let request = self.wallet.start_request(reservation.clone(), 0);
+        let Outcome::Granted { grants, .. } = self.ledger.apply(&Proposal::Claim {
+            lane: lane('a'),
+            entries: Vec::new(),
+            requests: vec![request.clone()],
+        }) else {
+            panic!("a member's claim is answered");
+        };
+        self.wallet.finish_request(&request, grants.first(), 0);
+        if let Some(shortage) = grants[0].shortage.clone() {
+            lookups.record_shortage(reservation.resource.clone(), shortage);
+        }
+    }
+
+    fn transfer(&mut self, incoming: Vec<Transfer>, outgoing: Vec<Transfer>) -> Vec<Transfer> {
+        let day = DAY.parse().unwrap();
+        match self.ledger.apply(&Proposal::Transfer {
+            day,
+            incoming,
+            outgoing,
+        }) {
+            Outcome::Transferred(sent) => sent,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    fn balance(&self, key: &str) -> i64 {
+        self.ledger.view().credit_minor(key).unwrap().unwrap_or(0)
+    }
+}
+
+const PROMOTIONS: &str = r#"
+schema = 1
+[[promotion]]
+id = "points"
+name = "A point per dollar"
+points_per = { points = 1, spend = "1.00" }
+"#;
+
+struct Chain {
+    shops: [Shop; 2],
+    is_down: bool,
+    /// The coupons and vouchers that head office has handed out.
+    issued: BTreeSet<String>,
+    /// The amount that each kind of tender has received as refunds, in both stores.
+    refunds: BTreeMap<String, i64>,
+}
+
+impl Chain {
+    fn open() -> Chain {
+        let mut chain = Chain {
+            shops: [0x5a, 0x77].map(|byte| Shop::open(StoreId([byte; 16]))),
+            is_down: false,
+            issued: BTreeSet::new(),
+            refunds: BTreeMap::new(),
+        };
+        for at in [A, B] {
+            chain.run(at, "in 103 7391");
+        }
+        chain
+    }
+
+    /// Moves a balance to the store `to`. Every transfer is delivered twice.
+    fn pull(&mut self, to: usize, balance: &str) {
+        let (sender, receiver) = (self.shops[1 - to].id, self.shops[to].id);
+        let request = vec![Transfer::new(balance, receiver, 0)];
+        let mut sent = self.shops[1 - to].transfer(Vec::new(), request);
+        sent[0].store = sender;
+        if balance.starts_with("once/") && self.issued.insert(balance.to_owned()) {
+            sent.push(Transfer::new(balance, HEAD_OFFICE, 1));
+        }
+        for _ in 0..2 {
+            self.shops[to].transfer(sent.clone(), Vec::new());
+        }
+    }
+
+    fn fetch(&mut self, at: usize, need: &Need, lookups: &mut Lookups) {
+        match need {
+            Need::Reservation(reservation) => self.shops[at].claim(reservation, lookups),
+            Need::Receipt(code) => {
+                let (other, id) = (&self.shops[1 - at], self.shops[1 - at].id);
+                let name = ReceiptCode::to_local_id(code, id);
+                let found = other.ledger.view().sold_receipt(&name, None).unwrap();
+                (self.shops[at].remote).extend(found.map(|sold| (code.clone(), sold.receipt)));
+            }
+            Need::ChainResource { resource, .. } if !self.is_down => {
+                let name = self.shops[at].ledger.view().chain_wide_name(resource);
+                self.pull(at, &name.unwrap().unwrap());
+                let shop = &mut self.shops[at];
+                shop.in_use.remove(resource);
+                let is_single = matches!(
+                    resource,
+                    LimitedResource::Refund(_) | LimitedResource::Voucher(_)
+                );
+                if is_single && !shop.ledger.view().has_custody(resource).unwrap() {
+                    shop.in_use.insert(resource.clone());
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns unused shares and borrowed receipts, as the lanes do in the background.
+    fn settle(&mut self) {
+        for at in [A, B] {
+            let shop = &mut self.shops[at];
+            let shares =
+                std::mem::replace(&mut shop.wallet, Wallet::new(shop.journal.head.next_seq))
+                    .release_all();
+            shop.write(Fact::SharesReturned { shares });
+            let view = self.shops[at].ledger.view();
+            let borrowed = view.receipts_to_send_back(10).unwrap();
+            for receipt in borrowed
+                .iter()
+                .filter(|_| !self.is_down)
+                .collect::<Vec<_>>()
+            {
+                let name = format!("receipt/{receipt}");
+                self.pull(at, &name);
+                self.pull(1 - at, &name);
+            }
+        }
+    }
+
+    fn submit(&mut self, at: usize, text: &str) -> Result<(), Refusal> {
+        let (command, mut lookups) = (command(text), Lookups::default());
+        let decided = loop {
+            let shop = &self.shops[at];
+            match shop.with_context(Some(&lookups), |ctx| {
+                sale::decide(&shop.register, &command, ctx)
+            }) {
+                Ok(events) => break Ok(events),
+                Err(DecideError::Refused(refusal)) => break Err(refusal),
+                Err(DecideError::Needs(needs)) => {
+                    needs
+                        .iter()
+                        .for_each(|need| self.fetch(at, need, &mut lookups));
+                    lookups.record_fetched(needs, None);
+                }
+            }
+        };
+        let shop = &mut self.shops[at];
+        let before = shop.register.last_receipt.clone();
+        let result = decided.map(|events| shop.record(events));
+        if shop.register.cards.in_flight.is_some() {
+            let (number, answer) = parse_terminal_response(&shop.register, "approves");
+            let events = shop.with_context(None, |ctx| {
+                sale::handle_card_response(&shop.register, number, &answer, ctx)
+            });
+            shop.record(events.unwrap());
+        }
+        let new = shop
+            .register
+            .last_receipt
+            .iter()
+            .filter(|last| Some(*last) != before.as_ref());
+        for tender in new.flat_map(|receipt| &receipt.tenders) {
+            if tender.amount().is_negative() {
+                *self.refunds.entry(tender.kind().to_owned()).or_default() -=
+                    tender.amount().minor();
+            }
+        }
+        self.settle();
+        result
+    }
+
+    #[track_caller]
+    fn run(&mut self, at: usize, commands: &str) {
+        for text in commands.split(" / ") {
+            if let Err(refusal) = self.submit(at, text) {
+                panic!("{text}: {refusal}");
+            }
+        }
+    }
+
+    /// Runs commands that complete a sale, and returns the receipt's full code.
+    #[track_caller]
+    fn sell(&mut self, at: usize, commands: &str) -> String {
+        self.run(at, commands);
+        let register = &self.shops[at].register;
+        assert_eq!(register.cart, None, "{commands}");
+        register.last_receipt.as_ref().unwrap().full_code()
+    }
+
+    /// Sells two lamps in the first store, for 50.00 by card and 50.00 by gift card.
+    fn sell_two_lamps(&mut self) -> String {
+        self.sell(
+            A,
+            "sell card no G-1 / cash / scan lamp x 2 / with gift-card G-1 50 / with card",
+        )
+    }
+
+    #[track_caller]
+    fn check(&self, refunds: &[(&str, i64)]) {
+        let found = self
+            .refunds
+            .iter()
+            .map(|(kind, minor)| (kind.as_str(), *minor));
+        assert_eq!(Vec::from_iter(found), refunds);
+        assert_eq!([A, B].map(|at| self.exceptions(at)), [[], []]);
+    }
+
+    fn exceptions(&self, at: usize) -> Vec<ExceptionKind> {
+        let kinds = self.shops[at]
+            .ledger
+            .exceptions()
+            .into_iter()
+            .map(|(kind, _)| kind);
+        kinds
+            .filter(|kind| *kind != ExceptionKind::StockBelowZero)
+            .collect()
+    }
+}
+
+#[test]
+fn an_exchange_in_another_store_refunds_the_card_only_once() {
+    let mut chain = Chain::open();
+    let lamps = chain.sell_two_lamps();
+    let exchange = chain.sell(B, &format!("return {lamps} 1 / scan lamp / with card"));
+    chain.run(A, &format!("return {exchange} 2"));
+    chain.submit(A, "with card").unwrap_err();
+    chain.submit(A, "cash").unwrap_err();
+    chain.sell(A, "with gift-card G-1");
+    chain.check(&[("card", 5_000), ("gift-card", 5_000)]);
+}
+
+#[test]
+fn two_stores_together_refund_no_more_than_the_card_paid() {
+    let mut chain = Chain::open();
+    let lamps = chain.sell_two_lamps();
+    let exchange = chain.sell(A, &format!("return {lamps} 1 x 1 / scan lamp / cash"));
+    chain.run(B, &format!("return {lamps} 1 x 1"));
+    chain.sell(A, &format!("return {exchange} 2 / with card"));
+    chain.submit(B, "with card").unwrap_err();
+    chain.sell(B, "with credit -");
+    chain.check(&[("card", 5_000), ("store-credit", 5_000)]);
+}
+
+#[test]
+fn the_selling_store_refuses_a_void_after_a_return_elsewhere_without_asking() {
+    let mut chain = Chain::open();
+    let radio = chain.sell(A, "scan radio / cash");
+    chain.sell(B, &format!("return {radio} 1 / cash"));
+    chain.is_down = true;
+    let refusal = chain.submit(A, &format!("void receipt {radio} mistake"));
+    assert!(
+        matches!(refusal, Err(Refusal::NotVoidable { .. })),
+        "{refusal:?}"
+    );
+    let refusal = chain.submit(A, &format!("return {radio} 1"));
+    assert!(
+        matches!(refusal, Err(Refusal::AlreadyReturned { .. })),
+        "{refusal:?}"
+    );
+    chain.check(&[("cash", 9_900)]);
+}
+
+#[test]
+fn a_voucher_that_one_store_accepted_is_refused_in_the_other() {
+    let mut chain = Chain::open();
+    chain.sell(A, "scan lamp / with voucher V-2200 22 / cash");
+    chain.run(B, "scan lamp");
+    let refusal = chain.submit(B, "with voucher V-2200 22");
+    assert!(
+        matches!(refusal, Err(Refusal::VoucherAtOtherStore { .. })),
+        "{refusal:?}"
+    );
+
+    // A voucher that was taken out of a sale moves on, and the first store no longer grants it.
+    chain.run(A, "scan lamp / with voucher V-2201 22 / untender 1");
+    chain.sell(B, "with voucher V-2201 22 / cash");
+    chain.is_down = true;
+    chain.submit(A, "with voucher V-2201 22").unwrap_err();
+}
+
+#[test]
+fn a_suspended_return_leaves_the_other_units_returnable_in_the_selling_store() {
+    let mut chain = Chain::open();
+    let lamps = chain.sell(A, "scan lamp x 3 / cash");
+    chain.run(B, &format!("return {lamps} 1 x 1 / suspend"));
+    chain.is_down = true;
+    chain.sell(A, &format!("return {lamps} 1 x 1 / cash"));
+    chain.is_down = false;
+    chain.sell(B, "resume S1-1 / cash");
+    chain.sell(A, &format!("return {lamps} 1 / cash"));
+    chain.check(&[("cash", 15_000)]);
+}
+
+#[test]
+fn a_refused_void_reserves_nothing() {
+    let mut chain = Chain::open();
+    let both = chain.sell(A, "scan lamp / scan radio / cash");
+    chain.run(B, &format!("return {both} 1"));
+    let refusal = chain.submit(A, &format!("void receipt {both} mistake"));
+    assert!(
+        matches!(refusal, Err(Refusal::ReceiptAtOtherStore { .. })),
+        "{refusal:?}"
+    );
+    chain.run(B, "void sale");
+    chain.sell(B, &format!("return {both} 2 / cash"));
+    chain.check(&[("cash", 9_900)]);
+}
+
+#[test]
+fn the_store_that_begins_to_pay_first_refunds_the_item() {
+    let mut chain = Chain::open();
+    let radio = chain.sell(A, "scan radio / with card 50 / cash");
+    chain.run(B, &format!("return {radio} 1"));
+    chain.run(A, &format!("return {radio} 1 / with card"));
+    // Not even a manager can accept this, because the other store has answered.
+    for text in ["with card", "risk with card"] {
+        let refusal = chain.submit(B, text);
+        assert!(
+            matches!(refusal, Err(Refusal::ReceiptAtOtherStore { .. })),
+            "{refusal:?}"
+        );
+    }
+    chain.sell(A, "cash");
+    let refusal = chain.submit(B, "with card");
+    assert!(
+        matches!(refusal, Err(Refusal::AlreadyReturned { .. })),
+        "{refusal:?}"
+    );
+    chain.check(&[("card", 5_000), ("cash", 4_900)]);
+}
+
+#[test]
+fn a_return_while_the_selling_store_is_unreachable_is_a_capped_and_recorded_risk() {
+    let mut chain = Chain::open();
+    let radios = chain.sell(A, "scan radio x 11 / cash");
+    chain.is_down = true;
+    chain.run(B, &format!("return {radios} 1 x 10"));
+    let refusal = chain.submit(B, "cash");
+    let is_990 = |amount: &money::Money| amount.minor() == 99_000;
+    assert!(
+        matches!(&refusal, Err(Refusal::OtherStoreRiskNeeded { amount, .. }) if is_990(amount)),
+        "{refusal:?}"
+    );
+    chain.sell(B, "risk cash");
+    let totals = chain.shops[B].ledger.view().reservation_totals().unwrap();
+    assert_eq!(totals[&catalog::ResourceKind::Refund].risked_minor, 99_000);
+    // The daily limit is 1,000.00.
+    chain.run(B, &format!("return {radios} 1 x 1"));
+    let refusal = chain.submit(B, "risk cash");
+    assert!(
+        matches!(refusal, Err(Refusal::OtherStoreUnreachable { .. })),
+        "{refusal:?}"
+    );
+    chain.run(B, "void sale");
+
+    chain.sell(A, &format!("return {radios} 1 x 2 / cash"));
+    assert_eq!(chain.exceptions(A), []);
+    chain.is_down = false;
+    chain.settle();
+    assert_eq!(chain.exceptions(A), [ExceptionKind::ReturnedTwice]);
+    assert!(
+        chain.shops[B]
+            .ledger
+            .view()
+            .receipts_to_send_back(10)
+            .unwrap()
+            .is_empty()
+    );
+}
+
+#[test]
+fn a_forged_report_cannot_make_items_returnable_again() {
+    let mut chain = Chain::open();
+    let lamp = chain.sell(A, "scan lamp / cash");
+    chain.sell(B, &format!("return {lamp} 1 / cash"));
+    let (thief, mut forged) = (chain.shops[B].id, Portion::default());
+    let sold = chain.shops[B].remote[&lamp].whole_portion();
+    forged.subtract(&sold);
+    for (total, portion) in [(50, forged), (51, Portion::default())] {
+        let mut transfer = Transfer::new(format!("receipt/{lamp}"), thief, total);
+        transfer.returns.insert(thief, portion);
+        chain.shops[A].transfer(vec![transfer], Vec::new());
+        chain.submit(A, &format!("return {lamp} 1")).unwrap_err();
+    }
+}
+
+#[test]
+fn transfers_of_gift_cards_and_negative_points_cancel_out() {
+    let mut chain = Chain::open();
+    let radio = chain.sell(
+        A,
+        &format!("sell card no G-1 / cash / scan radio / customer {MEMBER} / cash"),
+    );
+    chain.sell(B, "scan lamp / with gift-card G-1");
+    chain.is_down = true;
+    chain.sell(B, &format!("return {radio} 1 / risk cash"));
+    let points =
+        |chain: &Chain| [A, B].map(|at| chain.shops[at].balance(&points_key(&MEMBER.into())));
+    assert_eq!(points(&chain), [99, -99]);
+    chain.pull(A, "USD/owed:700");
+    assert_eq!(points(&chain), [0, 0]);
+
+    let owed = [A, B].map(|at| chain.shops[at].ledger.view().liabilities().unwrap());
+    assert_eq!(owed.each_ref().map(|owed| owed.gift_cards), [0, 5_000]);
+    assert_eq!(
+        owed.each_ref().map(|owed| owed.gift_cards_sent),
+        [10_000, -10_000]
+    );
+    assert_eq!(owed.each_ref().map(|owed| owed.points_sent), [99, -99]);
+    // The sums by day, which head office and the export use, agree with the balances.
+    for (shop, owed) in chain.shops.iter().zip(owed) {
+        let mut summed = ledger::Liabilities::default();
+        let books = shop.ledger.view().books(None, None).unwrap().unwrap();
+        books
+            .days
+            .iter()
+            .for_each(|day| summed.add_changes(&day.changes));
+        assert_eq!(summed, owed);
+    }
+}
+
+#[test]
+fn a_closed_day_keeps_its_books_when_more_is_posted_to_it() {
+    let mut chain = Chain::open();
+    chain.run(
+        A,
+        "sell card no G-1 / cash / scan radio / cash / close store",
+    );
+    chain.pull(B, "USD/gift:G-1");
+    let books = chain.shops[A]
+        .ledger
+        .view()
+        .day_books(&DAY.parse().unwrap())
+        .unwrap();
+    let lines = |changes: &AccountChanges| {
+        Vec::from_iter(changes.iter().map(|one| (one.account.name(), one.debit)))
+    };
+    let closed = books.closed.unwrap().changes;
+    assert_eq!(
+        lines(&closed),
+        [("cash", 19_900), ("gift-card", -10_000), ("sales", -9_900)]
+    );
+    assert_eq!(
+        lines(&books.changes.since(&closed)),
+        [("other-store", -10_000), ("gift-card", 10_000)]
+    );
+}
