@@ -395,6 +395,16 @@ impl Database {
         checkpoint().map_err(|error| self.classify_error("checkpoint", &error))
     }
 
+    /// Checkpoints the write-ahead log and truncates it, so that it holds no earlier version of any page. Call
+    /// this on the writer, outside a transaction. Fails if a reader still needs the log.
+    pub fn empty_log(&self, writer: &Connection) -> Result<(), StorageError> {
+        match writer.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0)) {
+            Ok(0_i64) => Ok(()),
+            Ok(_) => Err(self.io_error("checkpoint", "a long read is in progress")),
+            Err(error) => Err(self.classify_error("checkpoint", &error)),
+        }
+    }
+
     /// Opens an additional connection, for reading or for checkpoints.
     pub fn connect(&self) -> Result<DatabaseConnection, StorageError> {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;

@@ -7,6 +7,8 @@
 //! The register's worker writes this lane's entries directly. A separate journal worker writes replicas, and
 //! groups all waiting batches into one commit. Only one of the two writes at a time.
 //!
+//! Replicas keep the signatures that they arrived with. The caller must verify them first.
+//!
 //! This module does not decode facts or merge lanes. If two machines wrote under the same lane id, their
 //! chain has two branches. The journal keeps the branch that it received first, until it is told that the
 //! store has the other one.
@@ -14,10 +16,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use ledger::{ENTRY_BYTES_MAX, Entry, EntryError, Head, Seq};
+use ledger::{
+    ENTRY_BYTES_MAX, Entry, EntryError, Head, LaneSignature, LaneSigner, Seq, sign_entries,
+};
 use model::{LaneId, StoreId};
 use providers::SharedDisk;
-use rusqlite::{Connection, OptionalExtension, params};
+use rusqlite::types::Type;
+use rusqlite::{Connection, OptionalExtension, Row, params};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::database::{
@@ -35,7 +40,7 @@ pub(crate) const JOURNAL: DatabaseKind = DatabaseKind {
     application_id: 0x4c4e_4d4a, // "LNMJ" in ASCII.
     schema_version: 1,
     schema: "CREATE TABLE entry (
-        lane BLOB NOT NULL, seq INTEGER NOT NULL, bytes BLOB NOT NULL,
+        lane BLOB NOT NULL, seq INTEGER NOT NULL, bytes BLOB NOT NULL, signature BLOB,
         PRIMARY KEY (lane, seq)
     ) WITHOUT ROWID",
     durability: Durability::EachCommit,
@@ -303,15 +308,12 @@ fn head_after(entry: &Entry) -> Head {
 
 /// Verifies every chain in the journal and describes the first break, if any.
 fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>> {
-    let mut select = connection.prepare("SELECT lane, seq, bytes FROM entry ORDER BY lane, seq")?;
+    let mut select =
+        connection.prepare("SELECT seq, bytes, signature, lane FROM entry ORDER BY lane, seq")?;
     let mut rows = select.query([])?;
     let mut before: Option<Entry> = None;
     while let Some(row) = rows.next()? {
-        let entry = Entry {
-            lane: LaneId(row.get(0)?),
-            seq: row.get(1)?,
-            bytes: row.get(2)?,
-        };
+        let entry = entry_from_row(LaneId(row.get(3)?), row)?;
         let previous = before.take().filter(|previous| previous.lane == entry.lane);
         let end = previous.as_ref().map_or(Head::default(), head_after);
         let follows = entry
@@ -485,12 +487,14 @@ impl Writer {
     fn write(&self, entries: &[Entry]) -> Result<(), StorageError> {
         let database = &self.shared.database;
         let insert = |connection: &Connection| -> rusqlite::Result<()> {
-            let mut insert = connection
-                .prepare_cached("INSERT INTO entry (lane, seq, bytes) VALUES (?1, ?2, ?3)")?;
+            let mut insert = connection.prepare_cached(
+                "INSERT INTO entry (lane, seq, bytes, signature) VALUES (?1, ?2, ?3, ?4)",
+            )?;
             entries.iter().try_for_each(|entry| {
-                insert
-                    .execute(params![&entry.lane.0[..], entry.seq, &entry.bytes])
-                    .map(|_| ())
+                let signature = entry.signature.map(with_checksum);
+                let signature = signature.filter(|_| !failpoints::is("signature-not-stored"));
+                let row = params![&entry.lane.0[..], entry.seq, &entry.bytes, signature];
+                insert.execute(row).map(|_| ())
             })
         };
         database::transact(database, &self.connection, |connection| {
@@ -504,7 +508,7 @@ pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId
     let mut next_lane =
         connection.prepare("SELECT lane FROM entry WHERE lane > ?1 ORDER BY lane LIMIT 1")?;
     let mut last = connection
-        .prepare("SELECT seq, bytes FROM entry WHERE lane = ?1 ORDER BY seq DESC LIMIT 1")?;
+        .prepare("SELECT seq, bytes, NULL FROM entry WHERE lane = ?1 ORDER BY seq DESC LIMIT 1")?;
     let mut heads = BTreeMap::new();
     let mut after: Vec<u8> = Vec::new();
     while let Some(lane) = next_lane
@@ -512,13 +516,7 @@ pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId
         .optional()?
     {
         let lane = LaneId(lane);
-        let entry = last.query_row([&lane.0[..]], |row| {
-            Ok(Entry {
-                lane,
-                seq: row.get(0)?,
-                bytes: row.get(1)?,
-            })
-        })?;
+        let entry = last.query_row([&lane.0[..]], |row| entry_from_row(lane, row))?;
         heads.insert(lane, head_after(&entry));
         after = lane.0.to_vec();
     }
@@ -533,23 +531,72 @@ pub(crate) fn read(
     bytes_max: usize,
 ) -> rusqlite::Result<Vec<Entry>> {
     let mut select = connection.prepare_cached(
-        "SELECT seq, bytes FROM entry WHERE lane = ?1 AND seq >= ?2 ORDER BY seq LIMIT ?3",
+        "SELECT seq, bytes, signature FROM entry WHERE lane = ?1 AND seq >= ?2 ORDER BY seq LIMIT ?3",
     )?;
     let limit = i64::try_from(entries_max).unwrap_or(i64::MAX);
     let mut rows = select.query(params![&lane.0[..], from, limit])?;
     let mut entries: Vec<Entry> = Vec::new();
     let mut bytes_total = 0;
     while let Some(row) = rows.next()? {
-        let bytes: Vec<u8> = row.get(1)?;
-        bytes_total += bytes.len();
+        let entry = entry_from_row(lane, row)?;
+        bytes_total += entry.bytes.len();
         if bytes_total > bytes_max && !entries.is_empty() {
             break;
         }
-        entries.push(Entry {
-            lane,
-            seq: row.get(0)?,
-            bytes,
-        });
+        entries.push(entry);
     }
     Ok(entries)
+}
+
+/// Returns a signature in stored form. The hash chain does not cover it, so it needs a checksum of its own.
+fn with_checksum(signature: LaneSignature) -> Vec<u8> {
+    let checksum = crc32fast::hash(&signature.0).to_be_bytes();
+    [&signature.0[..], &checksum].concat()
+}
+
+/// Reads an entry from the columns `seq`, `bytes` and `signature`.
+fn entry_from_row(lane: LaneId, row: &Row<'_>) -> rusqlite::Result<Entry> {
+    let parse = |stored: Vec<u8>| {
+        let signature = stored.first_chunk().copied().map(LaneSignature);
+        let intact = signature.filter(|signature| with_checksum(*signature) == stored);
+        // This kind of error counts as damage.
+        intact.ok_or_else(|| rusqlite::Error::InvalidColumnType(2, "signature".into(), Type::Blob))
+    };
+    Ok(Entry {
+        lane,
+        seq: row.get(0)?,
+        bytes: row.get(1)?,
+        signature: row.get::<_, Option<Vec<u8>>>(2)?.map(parse).transpose()?,
+    })
+}
+
+/// Stores signatures in a lane's own journal, which normally has none. The journal must not be open.
+pub fn sign_stored_journal(
+    disk: &SharedDisk,
+    store: StoreId,
+    lane: LaneId,
+    signer: &dyn LaneSigner,
+) -> Result<(), StorageError> {
+    const PAGE_ENTRIES: usize = 10_000;
+    const PAGE_BYTES: usize = 4 * 1024 * 1024;
+    let (database, connection, _) = database::open(disk, &JOURNAL, DatabaseLimits::default())?;
+    let mut from = 1;
+    loop {
+        let page = read(&connection, lane, from, PAGE_ENTRIES, PAGE_BYTES);
+        let mut page = page.map_err(|error| database.classify_error("read", &error))?;
+        let Some(next) = page.last().and_then(|last| last.seq.checked_add(1)) else {
+            return Ok(());
+        };
+        from = next;
+        sign_entries(store, lane, signer, &mut page);
+        database::transact(&database, &connection, |connection| {
+            let update = "UPDATE entry SET signature = ?3 WHERE lane = ?1 AND seq = ?2";
+            for entry in page.iter().filter(|entry| entry.signature.is_some()) {
+                let row = params![&lane.0[..], entry.seq, entry.signature.map(with_checksum)];
+                let updated = connection.execute(update, row);
+                updated.map_err(|error| database.commit_error(&error))?;
+            }
+            Ok::<_, StorageError>(())
+        })?;
+    }
 }

@@ -8,9 +8,10 @@
 //! - A damaged database is quarantined, never overwritten.
 //! - A file from a newer release is refused.
 //!
-//! This crate does not interpret entries or rows, depend on consensus types, or use the network.
+//! This crate does not interpret entries or state rows, depend on consensus types, or use the network.
 
 mod checksums;
+mod customers;
 mod database;
 mod error;
 mod file_disk;
@@ -23,13 +24,14 @@ mod snapshot;
 mod state;
 mod write_retry;
 
+pub use customers::{CUSTOMER_BUCKETS, CustomerDb};
 pub use database::{
     DamageRecord, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability,
     open as open_database, skip_verification, transact,
 };
 pub use error::{QuarantinedFile, StorageError};
 pub use file_disk::FileDisk;
-pub use journal::Journal;
+pub use journal::{Journal, sign_stored_journal};
 pub use offline::{OfflineJournal, OfflineState, ReadOnly as ReadOnlyDatabase, check_databases};
 pub use raft_log::{RaftLogDb, RaftWrite};
 pub use reserve::{borrow_reserve, fill_reserve, is_disk_full};

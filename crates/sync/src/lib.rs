@@ -9,6 +9,7 @@ mod backlog;
 mod downloader;
 mod line;
 mod link;
+mod spans;
 mod status;
 mod uploader;
 

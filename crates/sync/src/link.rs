@@ -5,8 +5,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ledger::{Entry, LaneId, Seq, StoreId};
 use wire::{
-    ChunkHash, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqChunk, HqManifest,
-    HqReceipt, HqReservationRequest, HqReservationResponse,
+    ChunkHash, HqAck, HqBatch, HqChunk, HqManifest, HqReceipt, HqReservationRequest,
+    HqReservationResponse,
 };
 
 /// A connection to head office: HTTP in production, a simulated WAN in the simulator.
@@ -50,14 +50,6 @@ pub trait HqLink: Send + Sync + 'static {
         code: &str,
     ) -> Result<Option<HqReceipt>, HqLinkError>;
 
-    /// Asks head office to hold receipt lines for a return in this store. After an error the outcome is
-    /// unknown, and it is safe to retry.
-    async fn hold_return(
-        &self,
-        store: StoreId,
-        request: HoldReturnRequest,
-    ) -> Result<HoldReturnResponse, HqLinkError>;
-
     /// Endorses the store's active lanes and reports its retired ones. After an error the outcome is
     /// unknown, and it is safe to retry.
     async fn report_lanes(
@@ -66,6 +58,27 @@ pub trait HqLink: Send + Sync + 'static {
         lanes: wire::HqLaneKeys,
     ) -> Result<(), HqLinkError>;
 
+    /// Sends the store's customers and totals, and fetches a page of the chain's. It is safe to retry.
+    async fn sync_customers(
+        &self,
+        store: StoreId,
+        request: wire::HqCustomerSync,
+    ) -> Result<wire::HqCustomerPage, HqLinkError>;
+
+    /// Fetches the latest purchases in other stores of the customer with these numbers.
+    async fn customer_purchases(
+        &self,
+        store: StoreId,
+        numbers: Vec<wire::CustomerId>,
+    ) -> Result<Vec<wire::HqPurchase>, HqLinkError>;
+
+    /// Reports the store's stock, or asks about other stores. After an error it is safe to retry.
+    async fn request_stock(
+        &self,
+        store: StoreId,
+        request: wire::HqStockRequest,
+    ) -> Result<wire::HqStockResponse, HqLinkError>;
+
     /// Sends a request to the store's witness. After an error the outcome is unknown, and it is safe to retry.
     async fn witness(
         &self,
@@ -73,7 +86,7 @@ pub trait HqLink: Send + Sync + 'static {
         request: ledger::WitnessRequest,
     ) -> Result<ledger::WitnessRecord, HqLinkError>;
 
-    /// Sends a request about gift cards, points or coupons. [`HqReservationRequest::Exchange`] is a long poll
+    /// Sends a request about balances that move between stores. [`HqReservationRequest::Exchange`] is a long poll
     /// and may take several seconds.
     async fn request_reservations(
         &self,

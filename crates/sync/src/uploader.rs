@@ -27,6 +27,7 @@ use wire::{
 
 use crate::backlog::Backlog;
 use crate::line::LineEstimate;
+use crate::spans::end_at_signatures;
 use crate::{CommittedStateError, HqLink, HqLinkError, SyncProblem, UploadStatus};
 
 /// How long new entries accumulate before they are looked at.
@@ -76,6 +77,8 @@ pub trait UploadSource: Send + Sync + 'static {
         entries_max: usize,
         bytes_max: usize,
     ) -> Result<Vec<Entry>, CommittedStateError>;
+    /// Signs those of `entries` that are this lane's own. See [`ledger::sign_entries`].
+    fn sign(&self, entries: &mut [Entry]);
     /// Returns the head of a journal in the committed state, if it is known.
     fn committed_head(&self, lane: LaneId) -> Option<Head>;
     fn roster(&self) -> HqRoster;
@@ -427,19 +430,19 @@ impl Uploader {
     fn send_batch(&mut self, now: Duration) {
         let (source, is_flushing) = (self.deps.source.clone(), !self.flushes.is_empty());
         let bytes_max = self.line.plain_bytes();
-        let (mut entries, has_more) =
+        let (wanted, has_more) =
             self.backlog
                 .next_entries(source.as_ref(), now, is_flushing, bytes_max);
-        let count = entries.len();
+        let (packed, entries, is_full) = self.pack(wanted, has_more, now);
         let batch = HqBatch {
-            entries: self.pack(&mut entries, now),
+            entries: packed,
             probes: self.backlog.probes(source.as_ref(), now),
             committed: self.backlog.committed_heads(source.as_ref()),
             ..HqBatch::empty(self.deps.store)
         };
         let mut sent = Sent {
             packed_bytes: batch.entries.len(),
-            is_full: has_more || entries.len() < count,
+            is_full,
             expected: self.backlog.remote_after(&entries),
             ..Sent::default()
         };
@@ -457,21 +460,31 @@ impl Uploader {
         self.send(batch, sent, now);
     }
 
-    /// Packs `entries`, dropping the newest ones if they compress much worse than expected.
-    fn pack(&mut self, entries: &mut Vec<Entry>, now: Duration) -> PackedEntries {
+    /// Signs and packs the `wanted` entries, dropping the newest ones if they compress much worse than
+    /// expected. Also returns the packed entries, and whether more are waiting.
+    fn pack(
+        &mut self,
+        mut wanted: Vec<Entry>,
+        mut is_full: bool,
+        now: Duration,
+    ) -> (PackedEntries, Vec<Entry>, bool) {
         loop {
-            match PackedEntries::pack(self.deps.store, entries) {
-                Ok(packed)
-                    if entries.len() <= 1 || packed.len() <= 2 * self.line.packed_bytes() =>
-                {
-                    return packed;
+            let mut entries = wanted.clone();
+            let source = self.deps.source.as_ref();
+            for (lane, error) in end_at_signatures(source, &mut entries, is_full) {
+                self.backlog.skip(lane, error.to_string(), now);
+            }
+            match PackedEntries::pack(self.deps.store, &entries) {
+                Ok(packed) if wanted.len() <= 1 || packed.len() <= 2 * self.line.packed_bytes() => {
+                    return (packed, entries, is_full);
                 }
-                Err(error) if entries.len() == 1 => {
-                    self.backlog.skip(entries[0].lane, error.to_string(), now)
+                Err(error) if wanted.len() == 1 => {
+                    self.backlog.skip(wanted[0].lane, error.to_string(), now)
                 }
                 _ => {}
             }
-            entries.truncate(entries.len() / 2);
+            wanted.truncate(wanted.len() / 2);
+            is_full = true;
         }
     }
 

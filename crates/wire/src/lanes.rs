@@ -55,7 +55,7 @@ pub enum LaneRequest {
     Replicate {
         entries: Vec<Entry>,
     },
-    /// Asks the leader to propose this encoded ledger command.
+    /// Asks the leader to propose this signed ledger command. See [`ledger::SignedProposal`].
     Propose(ByteBuf),
     /// Exchanges the known addresses of lanes.
     Contacts {
@@ -99,6 +99,8 @@ pub enum LaneRequest {
         index: u64,
     },
     Relay(Box<RelayedRequest>),
+    /// Offers records of the customer directory.
+    Customers(crate::CustomerOffer),
 }
 
 /// A request that travels through other lanes, because its sender cannot reach its recipient directly.
@@ -170,6 +172,7 @@ pub enum LaneResponse {
     Agreed(bool),
     /// The answer to [`LaneRequest::HqSync`], with the responder's health unless it is still starting.
     HqSyncNoted(Option<LaneVitals>),
+    Customers(crate::CustomerOfferReply),
 }
 
 /// A print job that one lane forwards to another because its own printer cannot print it.

@@ -7,32 +7,42 @@
 //! [`LaneResponse::Refused`] instead of being ignored. This crate performs no I/O.
 
 mod codec;
+mod customers;
 mod enrollment;
 mod health;
 mod hq;
 mod lanes;
 mod packed;
 mod publications;
+mod stock;
 mod upload;
 
+pub use catalog::CustomerId;
 pub use codec::{
     MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, decode_compressed, encode, encode_compressed,
+};
+pub use customers::{
+    CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, CustomerOffer, CustomerOfferReply,
+    HQ_PURCHASES_MAX, HqCustomerPage, HqCustomerSync, HqPurchase,
 };
 pub use enrollment::{HqEnrollRequest, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile};
 pub use health::{HqHeartbeat, LaneFault, LanePresence, LaneVitals};
 pub use hq::{
-    HQ_LONG_POLL_TIMEOUT, HQ_TRANSFERS_MAX, HoldReturnRequest, HoldReturnResponse, HqReceipt,
-    HqReceiptResponse, HqReservationRequest, HqReservationResponse,
+    HQ_LONG_POLL_TIMEOUT, HQ_TRANSFERS_MAX, HqCustody, HqReceipt, HqReceiptResponse,
+    HqReservationRequest, HqReservationResponse,
 };
 pub use lanes::{
     ClusterReport, ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest,
     JoinWelcome, LaneContact, LaneRequest, LaneResponse, MembershipVerdict, RelayedRequest,
     SeenIncarnation, TimeReport, peek_request_id,
 };
-pub use model::ReturnedQuantity;
 pub use packed::PackedEntries;
 pub use publications::{
     ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest, HqPublication,
+};
+pub use stock::{
+    HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockLevel, HqStockReport, HqStockRequest,
+    HqStockResponse,
 };
 pub use upload::{
     HQ_BATCH_ENTRIES_MAX, HQ_PROBES_MAX, HqAck, HqBatch, HqFork, HqJournal, HqJournals, HqLane,

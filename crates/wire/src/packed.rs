@@ -7,7 +7,7 @@
 //!
 //! Invariant: unpacking returns exactly the bytes that were packed, even for a malformed entry.
 
-use ledger::{Entry, EntryHash, LaneId, Seq, StoreId};
+use ledger::{Entry, EntryHash, LaneId, LaneSignature, Seq, StoreId};
 use serde::{Deserialize, Serialize};
 
 use crate::codec::{compress, compress_at, decompress};
@@ -115,8 +115,8 @@ fn strip(store: StoreId, entry: &Entry) -> Option<Stripped<'_>> {
     })
 }
 
-/// Writes the run's header, then each entry's length and time, and then the entries. The lowest bit of a
-/// length says whether the entry is stripped.
+/// Writes the run's header, then each entry's length and time, the entries, and their signatures. The lowest
+/// bit of a length says whether the entry is stripped.
 fn write_run(out: &mut Vec<u8>, store: StoreId, run: &[&Entry]) {
     let mut prev = strip(store, run[0]).map_or(EntryHash::GENESIS.0, |first| first.prev);
     out.extend(run[0].lane.0);
@@ -142,6 +142,14 @@ fn write_run(out: &mut Vec<u8>, store: StoreId, run: &[&Entry]) {
     }
     out.extend(&prev[..CHECK_BYTES]);
     out.extend_from_slice(&bodies);
+    let signatures = (0..)
+        .zip(run)
+        .filter_map(|(at, entry)| Some((at, entry.signature?)));
+    write_number(out, signatures.clone().count() as u64);
+    for (offset, signature) in signatures {
+        write_number(out, offset);
+        out.extend(signature.0);
+    }
 }
 
 fn read_run(
@@ -164,7 +172,7 @@ fn read_run(
         }
         sizes.push((length >> 1, is_stripped.then_some(wall_ms)));
     }
-    let check = reader.array::<CHECK_BYTES>()?;
+    let (check, first) = (reader.array::<CHECK_BYTES>()?, out.len());
     for (offset, (length, wall_ms)) in (0..).zip(sizes) {
         let seq = from.wrapping_add(offset);
         let bytes = match wall_ms {
@@ -176,7 +184,17 @@ fn read_run(
             None => reader.bytes(length)?.to_vec(),
         };
         prev = EntryHash::compute(&bytes).0;
-        out.push(Entry { lane, seq, bytes });
+        out.push(Entry {
+            lane,
+            seq,
+            bytes,
+            signature: None,
+        });
+    }
+    for _ in 0..reader.number()? {
+        let offset = usize::try_from(reader.number()?).map_err(|_| truncated())?;
+        let entry = out[first..].get_mut(offset).ok_or_else(truncated)?;
+        entry.signature = Some(LaneSignature(reader.array()?));
     }
     if prev[..CHECK_BYTES] != check {
         let reason = format!("the entries of lane {lane} do not match their hash");

@@ -14,12 +14,14 @@ pub const HQ_BATCH_ENTRIES_MAX: usize = 2_000;
 /// The maximum number of probes in one batch.
 pub const HQ_PROBES_MAX: usize = 256;
 
-/// A lane's id, number and name, for head office reports.
+/// A lane's id, number and name, for head office reports, and the key that signs its journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqLane {
     pub lane: LaneId,
     pub number: u32,
     pub name: String,
+    /// The lane's peer id. Head office ignores it if it already knows the lane's key.
+    pub peer: String,
 }
 
 /// The names of a store and of all its lanes.

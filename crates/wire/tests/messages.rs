@@ -9,18 +9,17 @@ use std::fmt::Debug;
 use catalog::{Record, Role};
 use expect_test::expect_file;
 use ledger::{Entry, EntryHash, Epoch, Head, Hlc, Incarnation, LaneId, StoreId};
-use model::{ApprovalRequest, Approver, CartId, LocalTime};
+use model::{ApprovalRequest, Approver, LocalTime};
 use proptest::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use testkit::golden::{assert_all_variants, format_line, variant_name};
 use wire::{
-    ChunkHash, ForwardedPrintJob, Frame, Hello, HelloResponse, HoldReturnRequest,
-    HoldReturnResponse, HqAck, HqBatch, HqChunk, HqChunkSource, HqFork, HqJournal, HqJournals,
-    HqLane, HqManifest, HqPublication, HqReceipt, HqReceiptResponse, HqRoster, HqSyncReport,
-    JoinRefusal, JoinRequest, JoinWelcome, LaneContact, LaneRequest, LaneResponse,
-    MESSAGE_BYTES_MAX, MembershipVerdict, PackedEntries, ReturnedQuantity, SeenIncarnation,
-    WIRE_FORMAT, WireError, decode, encode, peek_request_id,
+    ChunkHash, ForwardedPrintJob, Frame, Hello, HelloResponse, HqAck, HqBatch, HqChunk,
+    HqChunkSource, HqFork, HqJournal, HqJournals, HqLane, HqManifest, HqPublication, HqReceipt,
+    HqReceiptResponse, HqRoster, HqSyncReport, JoinRefusal, JoinRequest, JoinWelcome, LaneContact,
+    LaneRequest, LaneResponse, MESSAGE_BYTES_MAX, MembershipVerdict, PackedEntries,
+    SeenIncarnation, WIRE_FORMAT, WireError, decode, encode, peek_request_id,
 };
 
 const LANE: LaneId = LaneId([0xa0; 16]);
@@ -39,6 +38,7 @@ fn entry() -> Entry {
         lane: LANE,
         seq: 300,
         bytes: vec![1, 2, 3],
+        signature: Some(ledger::LaneSignature([4; 64])),
     }
 }
 
@@ -80,6 +80,7 @@ fn requests() -> Vec<LaneRequest> {
     vec![
         LaneRequest::Raft(vec![1, 2, 3].into()),
         LaneRequest::Heads,
+        LaneRequest::Customers(wire::CustomerOffer::Digests(vec![("700".to_owned(), 9)])),
         LaneRequest::Replicate {
             entries: vec![entry()],
         },
@@ -223,6 +224,7 @@ fn responses() -> Vec<LaneResponse> {
             next: BTreeMap::from([(LANE, 301)]),
         },
         LaneResponse::Proposed(vec![6].into()),
+        LaneResponse::Customers(wire::CustomerOfferReply::Wanted(vec!["700".to_owned()])),
         LaneResponse::NotLeader {
             leader: Some("12D3KooW".to_owned()),
         },
@@ -289,6 +291,7 @@ fn vitals() -> wire::LaneVitals {
 
 fn batch() -> HqBatch {
     let lane = HqLane {
+        peer: "12D3KooW".to_owned(),
         lane: LANE,
         number: 2,
         name: "Lane 2".to_owned(),
@@ -331,45 +334,35 @@ fn manifest() -> HqManifest {
     }
 }
 
-fn items(milli: i64) -> Vec<ReturnedQuantity> {
-    vec![ReturnedQuantity {
-        receipt: "1-000042-K7QF".to_owned(),
+fn returns() -> BTreeMap<ledger::StoreId, model::Portion> {
+    let line = model::LinePortion {
         line: 1,
-        milli,
-    }]
+        milli: 2000,
+        amounts: vec![250],
+        ..Default::default()
+    };
+    let (lines, funds) = (vec![line], vec![(0, 250)]);
+    [(STORE, model::Portion { lines, funds })].into()
 }
 
 /// Returns the golden lines for head office messages.
-fn hq_lines() -> [String; 6] {
+fn hq_lines() -> [String; 4] {
     let ack = HqAck {
         journals: Some(journals()),
         found: [(LANE, HEAD)].into(),
     };
     let receipt = HqReceipt {
         entry: entry(),
-        returned_milli: BTreeMap::from([(1, 2000)]),
-        refunded_minor: BTreeMap::from([(1, 250)]),
+        returns: returns(),
     };
     let found = HqReceiptResponse {
         receipt: Some(Box::new(receipt)),
     };
-    let hold = HoldReturnRequest {
-        cart: CartId {
-            lane: LANE,
-            number: 17,
-        },
-        lane: LANE,
-        after: 300,
-        items: items(i64::MAX),
-    };
-    let held = HoldReturnResponse { items: items(1000) };
     [
         golden_line("HqBatch", &batch()),
         golden_line("HqAck", &ack),
         golden_line("HqManifest", &manifest()),
         golden_line("HqFound", &found),
-        golden_line("HoldReturn", &hold),
-        golden_line("ReturnHeld", &held),
     ]
 }
 
@@ -381,13 +374,14 @@ fn reservation_lines() -> Vec<String> {
             balance: balance(),
             store: STORE,
             total: 2000,
+            returns: returns(),
         }]
     };
     let requests = [
         HqReservationRequest::Probe,
         HqReservationRequest::RequestBalance(balance()),
         HqReservationRequest::PollBalance(balance()),
-        HqReservationRequest::Coupon("SAVE:17".to_owned()),
+        HqReservationRequest::SendBack("receipt/1-000042-K7QF".to_owned()),
         HqReservationRequest::Exchange {
             sent: transfers(),
             received: transfers(),
@@ -397,6 +391,7 @@ fn reservation_lines() -> Vec<String> {
     let response = HqReservationResponse {
         has_other_stores: true,
         is_elsewhere: true,
+        custody: wire::HqCustody::InUse,
         outgoing: transfers(),
         incoming: transfers(),
     };
@@ -640,7 +635,7 @@ proptest! {
     fn entries_round_trip(
         seqs in prop::collection::vec((any::<u64>(), prop::collection::vec(any::<u8>(), 0..50)), 0..20),
     ) {
-        let entries = seqs.into_iter().map(|(seq, bytes)| Entry { lane: LANE, seq, bytes });
+        let entries = seqs.into_iter().map(|(seq, bytes)| Entry { lane: LANE, seq, bytes, signature: None });
         let request = LaneRequest::Replicate { entries: entries.collect() };
         let frame = Frame::Request { id: 3, request };
         prop_assert_eq!(decode::<Frame>(&encode(&frame).unwrap()).unwrap(), frame);

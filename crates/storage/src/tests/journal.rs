@@ -225,3 +225,32 @@ fn a_forked_branch_can_be_deleted_and_replaced() {
         "not verified since reopening"
     );
 }
+
+#[test]
+fn signatures_are_kept_and_a_corrupted_one_is_damage() {
+    let dir = TestDir::new();
+    let journal = open(&dir);
+    let mut entries = Writer::new(PEER).entries(2);
+    entries[1].signature = Some(ledger::LaneSignature([7; 64]));
+    block_on(journal.store_replicas(entries.clone())).unwrap();
+    let read = journal.read(PEER, 1, 2, usize::MAX).unwrap();
+    assert_eq!(
+        [read[0].signature, read[1].signature],
+        [None, entries[1].signature]
+    );
+    let connection = rusqlite::Connection::open(dir.file("journal.db")).unwrap();
+    let corrupt = "UPDATE entry SET signature = zeroblob(68) WHERE seq = 2";
+    connection.execute(corrupt, []).unwrap();
+    let error = journal.read(PEER, 1, 2, usize::MAX).unwrap_err();
+    assert!(matches!(error, StorageError::Damaged { .. }), "{error}");
+}
+
+#[test]
+fn a_closed_journal_can_be_signed() {
+    let dir = TestDir::new();
+    block_on(open(&dir).append(Writer::new(LANE).entries(3))).unwrap();
+    let key = ledger::Ed25519LaneKey::from_secret(&[1; 32]).unwrap();
+    crate::sign_stored_journal(&dir.disk(), STORE, LANE, &key).unwrap();
+    let entries = open(&dir).read(LANE, 1, 3, usize::MAX).unwrap();
+    assert!(entries[2].is_signed_by(STORE, key.peer(), &key));
+}

@@ -251,3 +251,16 @@ proptest! {
         prop_assert!((0..3).all(|lane| world.reported_missing(lane) == 0));
     }
 }
+
+#[test]
+fn replicas_whose_signatures_are_far_apart_drain_over_a_slow_line() {
+    let mut world = World::new(3);
+    world.span = 40;
+    world.hq().line = Some((2_000, SECOND / 10));
+    world.hq().offline.extend([0, 1]);
+    world.set_leader(2, true);
+    (0..360).for_each(|n| world.write_noise(n % 3, 1_000));
+    world.run_for(10 * MINUTE);
+    world.assert_in_sync();
+    assert_eq!(world.status(2).problem, None);
+}

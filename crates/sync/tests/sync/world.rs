@@ -18,13 +18,14 @@ use sync::{
 };
 use tokio::sync::watch;
 use wire::{
-    ChunkHash, Heads, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqChunk,
-    HqChunkSource, HqJournal, HqJournals, HqManifest, HqPublication, HqReceipt, HqRoster,
-    journals_digest,
+    ChunkHash, Heads, HqAck, HqBatch, HqChunk, HqChunkSource, HqJournal, HqJournals, HqManifest,
+    HqPublication, HqReceipt, HqRoster, journals_digest,
 };
 
 const STORE: StoreId = StoreId([7; 16]);
 pub const START_MS: u64 = 1_795_773_600_000;
+
+const SIGNATURE: ledger::LaneSignature = ledger::LaneSignature([9; 64]);
 
 type Journals = BTreeMap<LaneId, Vec<Entry>>;
 
@@ -150,7 +151,9 @@ impl FakeHq {
         self.bytes += batch.entries.len();
         self.heartbeats
             .extend(batch.heartbeat.is_some().then_some(sender));
-        for entry in batch.entries.unpack(STORE).unwrap() {
+        let mut entries = batch.entries.unpack(STORE).unwrap();
+        assert_eq!(ledger::take_unsigned_tails(&mut entries), []);
+        for entry in entries {
             let journal = self.held.entry(entry.lane).or_default();
             self.duplicates += u64::from(entry.seq <= journal.len() as u64);
             if entry.seq == journal.len() as u64 + 1 && self.refused != Some(entry.lane) {
@@ -185,6 +188,30 @@ struct FakeLink {
 impl HqLink for FakeLink {
     async fn report_lanes(&self, _: StoreId, _: wire::HqLaneKeys) -> Result<(), HqLinkError> {
         unreachable!("neither the uploader nor the downloader reports lanes")
+    }
+
+    async fn sync_customers(
+        &self,
+        _: StoreId,
+        _: wire::HqCustomerSync,
+    ) -> Result<wire::HqCustomerPage, HqLinkError> {
+        unreachable!("neither the uploader nor the downloader syncs customers")
+    }
+
+    async fn customer_purchases(
+        &self,
+        _: StoreId,
+        _: Vec<wire::CustomerId>,
+    ) -> Result<Vec<wire::HqPurchase>, HqLinkError> {
+        unreachable!("neither the uploader nor the downloader fetches purchases")
+    }
+
+    async fn request_stock(
+        &self,
+        _: StoreId,
+        _: wire::HqStockRequest,
+    ) -> Result<wire::HqStockResponse, HqLinkError> {
+        unreachable!("neither the uploader nor the downloader reports stock")
     }
 
     async fn witness(
@@ -277,14 +304,6 @@ impl HqLink for FakeLink {
     async fn fetch_receipt(&self, _: StoreId, _: &str) -> Result<Option<HqReceipt>, HqLinkError> {
         unreachable!("neither the uploader nor the downloader looks up receipts")
     }
-
-    async fn hold_return(
-        &self,
-        _: StoreId,
-        _: HoldReturnRequest,
-    ) -> Result<HoldReturnResponse, HqLinkError> {
-        unreachable!("neither the uploader nor the downloader holds returns")
-    }
 }
 
 /// The store's committed state, the same for every lane.
@@ -333,13 +352,26 @@ impl PublicationSink for FakeCommitted {
 }
 
 /// A lane's disk and role, and the channels into its uploader.
-#[derive(Default)]
 struct FakeLane {
+    id: LaneId,
     journals: Mutex<Journals>,
     saved: Mutex<HqJournals>,
     is_leader: Mutex<bool>,
     commits: watch::Sender<u64>,
     peers: watch::Sender<PeerSyncReports>,
+}
+
+impl FakeLane {
+    fn new(lane: usize) -> Arc<FakeLane> {
+        Arc::new(FakeLane {
+            id: lane_id(lane),
+            journals: Mutex::default(),
+            saved: Mutex::default(),
+            is_leader: Mutex::default(),
+            commits: watch::Sender::default(),
+            peers: watch::Sender::default(),
+        })
+    }
 }
 
 impl UploadSource for FakeLane {
@@ -360,6 +392,12 @@ impl UploadSource for FakeLane {
     ) -> Result<Vec<Entry>, CommittedStateError> {
         let journal = &self.journals.lock().unwrap()[&lane][from as usize - 1..];
         Ok(journal.iter().take(entries_max).cloned().collect())
+    }
+
+    fn sign(&self, entries: &mut [Entry]) {
+        for entry in entries.iter_mut().filter(|entry| entry.lane == self.id) {
+            entry.signature = Some(SIGNATURE);
+        }
     }
 
     fn committed_head(&self, _: LaneId) -> Option<Head> {
@@ -390,6 +428,8 @@ impl UploadSource for FakeLane {
 pub struct World {
     pub hq: Arc<Mutex<FakeHq>>,
     pub store: Arc<Mutex<FakeStore>>,
+    /// The distance between the signed entries of a replica.
+    pub span: u64,
     /// Every entry that any lane has written.
     written: Journals,
     lanes: Vec<Arc<FakeLane>>,
@@ -406,7 +446,8 @@ impl World {
             hq: Arc::default(),
             store: Arc::default(),
             written: Journals::new(),
-            lanes: (0..lanes).map(|_| Arc::default()).collect(),
+            lanes: (0..lanes).map(FakeLane::new).collect(),
+            span: 1,
             processes: BTreeMap::new(),
             clock: Arc::default(),
             pool: LocalPool::new(),
@@ -476,7 +517,11 @@ impl World {
         for (index, holder) in self.lanes.iter().enumerate() {
             if only_at.is_none_or(|only| only == index) {
                 let mut journals = holder.journals.lock().unwrap();
-                journals.entry(entry.lane).or_default().push(entry.clone());
+                let is_signed = index != lane && entry.seq.is_multiple_of(self.span);
+                journals.entry(entry.lane).or_default().push(Entry {
+                    signature: is_signed.then_some(SIGNATURE),
+                    ..entry.clone()
+                });
                 holder.commits.send_modify(|commits| *commits += 1);
             }
         }
