@@ -12,9 +12,9 @@ use reqwest::{Client, Method, Response, StatusCode};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use wire::{
-    ChunkHash, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqChunk, HqEnrollRequest,
-    HqEnrolled, HqLaneKeys, HqManifest, HqReceipt, HqReceiptResponse, HqReservationRequest,
-    HqReservationResponse, HqStoreProfile, MESSAGE_BYTES_MAX, PackedEntries,
+    ChunkHash, HqAck, HqBatch, HqChunk, HqEnrollRequest, HqEnrolled, HqLaneKeys, HqManifest,
+    HqReceipt, HqReceiptResponse, HqReservationRequest, HqReservationResponse, HqStoreProfile,
+    MESSAGE_BYTES_MAX, PackedEntries,
 };
 
 use sync::{HqLink, HqLinkError};
@@ -244,12 +244,30 @@ impl HqLink for HttpHqLink {
         Ok(found.receipt.map(|receipt| *receipt))
     }
 
-    async fn hold_return(
+    async fn sync_customers(
         &self,
         store: StoreId,
-        request: HoldReturnRequest,
-    ) -> Result<HoldReturnResponse, HqLinkError> {
-        self.post(&format!("v1/stores/{store}/returns"), &request)
+        request: wire::HqCustomerSync,
+    ) -> Result<wire::HqCustomerPage, HqLinkError> {
+        self.post(&format!("v1/stores/{store}/customers"), &request)
+            .await
+    }
+
+    async fn customer_purchases(
+        &self,
+        store: StoreId,
+        numbers: Vec<catalog::CustomerId>,
+    ) -> Result<Vec<wire::HqPurchase>, HqLinkError> {
+        self.post(&format!("v1/stores/{store}/customer-purchases"), &numbers)
+            .await
+    }
+
+    async fn request_stock(
+        &self,
+        store: StoreId,
+        request: wire::HqStockRequest,
+    ) -> Result<wire::HqStockResponse, HqLinkError> {
+        self.post(&format!("v1/stores/{store}/stock"), &request)
             .await
     }
 

@@ -5,8 +5,10 @@
 //! number of processes can share a PostgreSQL database.
 
 mod access;
+mod books;
 mod caller;
 mod connections;
+mod customers;
 mod description;
 mod enrollment;
 mod feeds;
@@ -20,6 +22,7 @@ mod routes;
 mod sharing;
 mod signed;
 mod startup;
+mod stock;
 mod unpacked_size;
 
 use std::sync::Arc;
@@ -80,6 +83,7 @@ impl AppState {
 fn all_routes(state: &AppState) -> Routes {
     let mut routes = Routes::new(state.clone());
     access::routes(&mut routes);
+    customers::routes(&mut routes);
     enrollment::routes(&mut routes);
     feeds::routes(&mut routes);
     health::routes(&mut routes);
@@ -87,6 +91,8 @@ fn all_routes(state: &AppState) -> Routes {
     metrics::routes(&mut routes);
     publishing::routes(&mut routes);
     sharing::routes(&mut routes);
+    stock::routes(&mut routes);
+    books::routes(&mut routes);
     routes
 }
 

@@ -8,7 +8,7 @@
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
-use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
+use ed25519_dalek::{Signature, Signer, SigningKey};
 use sha2::{Digest, Sha256};
 use sync::HqLinkError;
 
@@ -19,13 +19,6 @@ const COMPONENTS: &str = r#"("@method" "@path" "@query" "content-digest")"#;
 const CONTENT_DIGEST: &str = "content-digest";
 const SIGNATURE_INPUT: &str = "signature-input";
 const SIGNATURE: &str = "signature";
-
-/// The bytes that precede an Ed25519 public key in a libp2p peer id: an identity multihash of 36 bytes, and
-/// the Protocol Buffers fields for the key's type and length.
-const PEER_PREFIX: [u8; 6] = [0x00, 0x24, 0x08, 0x01, 0x12, 0x20];
-/// The length of such a peer id in base58.
-const PEER_CHARS: usize = 52;
-const BASE58: &[u8; 58] = b"123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 
 /// The parts of a request line that a signature covers.
 #[derive(Clone, Copy, Debug)]
@@ -60,10 +53,7 @@ impl RequestSigner {
     pub fn new(secret_key: &[u8]) -> Result<RequestSigner, HqLinkError> {
         let key = SigningKey::try_from(secret_key)
             .map_err(|_| HqLinkError::Refused("the lane's key is damaged".to_owned()))?;
-        let bytes = [&PEER_PREFIX[..], key.verifying_key().as_bytes()].concat();
-        let digits = rebase::<PEER_CHARS>(&bytes, 256, 58).expect("38 bytes fit in 52 digits");
-        let peer = digits.map(|digit| char::from(BASE58[usize::from(digit)]));
-        let peer = peer.iter().collect();
+        let peer = ledger::peer_id_of(&key.verifying_key());
         Ok(RequestSigner { key, peer })
     }
 
@@ -149,7 +139,7 @@ fn verify(line: RequestLine<'_>, headers: &HeaderMap) -> Option<(VerifiedSignatu
     let signature = header(SIGNATURE)?.strip_prefix("s=:")?.strip_suffix(':')?;
     let signature = Signature::from_slice(&STANDARD.decode(signature).ok()?).ok()?;
     let base = line.base(digest, parameters);
-    let key = public_key(peer)?;
+    let key = ledger::public_key_of(peer)?;
     key.verify_strict(base.as_bytes(), &signature).ok()?;
     let verified = VerifiedSignature {
         peer: peer.to_owned(),
@@ -162,33 +152,4 @@ fn verify(line: RequestLine<'_>, headers: &HeaderMap) -> Option<(VerifiedSignatu
 
 fn content_digest(body: &[u8]) -> String {
     format!("sha-256=:{}:", STANDARD.encode(Sha256::digest(body)))
-}
-
-/// Extracts the public key from a peer id. The length is fixed, so each key has exactly one peer id, and a
-/// revoked key cannot return under another spelling.
-fn public_key(peer: &str) -> Option<VerifyingKey> {
-    if peer.len() != PEER_CHARS {
-        return None;
-    }
-    let digit = |letter| u8::try_from(BASE58.iter().position(|known| *known == letter)?).ok();
-    let digits: Vec<u8> = peer.bytes().map(digit).collect::<Option<_>>()?;
-    let bytes = rebase::<{ PEER_PREFIX.len() + 32 }>(&digits, 58, 256)?;
-    VerifyingKey::try_from(bytes.strip_prefix(&PEER_PREFIX)?).ok()
-}
-
-/// Converts big-endian digits to `N` digits in another base. Returns `None` if they do not fit.
-fn rebase<const N: usize>(digits: &[u8], from: u32, to: u32) -> Option<[u8; N]> {
-    let mut result = [0; N];
-    for digit in digits {
-        let mut carry = u32::from(*digit);
-        for place in result.iter_mut().rev() {
-            carry += u32::from(*place) * from;
-            *place = u8::try_from(carry % to).ok()?;
-            carry /= to;
-        }
-        if carry != 0 {
-            return None;
-        }
-    }
-    Some(result)
 }

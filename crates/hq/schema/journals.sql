@@ -59,6 +59,18 @@ CREATE TABLE total (
     PRIMARY KEY (store, day, lane)
 );
 
+-- The books of each day as they were when the store closed it.
+-- distributed by store
+CREATE TABLE closed_books (
+    store BYTEA NOT NULL,
+    day TEXT NOT NULL,
+    -- A model::ClosedBooks as CBOR.
+    books BYTEA NOT NULL,
+    -- The day's model::StockDayTotals, as last reported before the close arrived.
+    earlier_stock BYTEA NOT NULL,
+    PRIMARY KEY (store, day)
+);
+
 -- distributed by store
 CREATE TABLE quarantine (
     store BYTEA NOT NULL,

@@ -56,26 +56,22 @@ CREATE TABLE returned (
     -- Distinguishes entries with the same position on different branches of a journal.
     prev BYTEA NOT NULL,
     cart BYTEA NOT NULL,
-    -- If set, number and amount refer to a tender, in minor units. Otherwise a line, in thousandths.
-    is_tender BIGINT NOT NULL,
-    number BIGINT NOT NULL,
-    amount BIGINT NOT NULL,
-    PRIMARY KEY (receipt, store, lane, seq, prev, cart, is_tender, number)
+    -- A model::Portion as CBOR.
+    portion BYTEA NOT NULL,
+    PRIMARY KEY (receipt, store, lane, seq, prev, cart)
 );
 
--- Receipt lines held for returns in progress.
+-- Everything that a store had refunded from a receipt when it last handed the receipt over.
 -- distributed by receipt
-CREATE TABLE return_hold (
+CREATE TABLE reported_return (
     receipt TEXT NOT NULL,
-    line BIGINT NOT NULL,
     store BYTEA NOT NULL,
-    -- The id of the lane that opened the sale, followed by the cart number.
-    cart BYTEA NOT NULL,
+    -- The total quantity in the portion, in thousandths. It orders a store's reports.
     milli BIGINT NOT NULL,
-    held_ms BIGINT NOT NULL,
-    PRIMARY KEY (receipt, line, store, cart)
+    -- A model::Portion as CBOR.
+    portion BYTEA NOT NULL,
+    PRIMARY KEY (receipt, store)
 );
-CREATE INDEX return_hold_by_store ON return_hold (store, cart);
 
 -- The total that each store's receipts have added to a gift card or points balance.
 -- distributed by balance
@@ -102,27 +98,37 @@ CREATE TABLE transfer (
     receiver BYTEA NOT NULL,
     sender BYTEA NOT NULL,
     -- When the receiver requested the balance, or 0 once the sender has responded.
-    requested_ms BIGINT NOT NULL,
+    requested_ms BIGINT NOT NULL DEFAULT 0,
+    -- When the receiver last requested the balance, whether or not the sender has responded.
+    wanted_ms BIGINT NOT NULL DEFAULT 0,
     -- Whether any request has called for this transfer. Otherwise it is not offered to the receiver.
-    is_wanted BIGINT NOT NULL,
+    is_wanted BIGINT NOT NULL DEFAULT 0,
     -- Cumulative amounts: reported by the sender, passed on by head office, and confirmed by the receiver.
-    sent BIGINT NOT NULL,
-    released BIGINT NOT NULL,
-    received BIGINT NOT NULL,
+    sent BIGINT NOT NULL DEFAULT 0,
+    released BIGINT NOT NULL DEFAULT 0,
+    received BIGINT NOT NULL DEFAULT 0,
+    -- The cumulative amounts in the sender's and the receiver's journal.
+    journaled_sent BIGINT NOT NULL DEFAULT 0,
+    journaled_received BIGINT NOT NULL DEFAULT 0,
     PRIMARY KEY (balance, receiver, sender)
 );
 CREATE INDEX transfer_to_send ON transfer (sender, requested_ms) WHERE requested_ms > 0;
 CREATE INDEX transfer_to_receive ON transfer (receiver) WHERE sent > received;
 
--- distributed by code
-CREATE TABLE coupon_hold (
-    code TEXT NOT NULL,
+-- The cumulative amount of a gift card or points balance that a store had transferred by each business day.
+-- distributed by store
+CREATE TABLE transfer_day (
     store BYTEA NOT NULL,
-    held_ms BIGINT NOT NULL,
-    PRIMARY KEY (code)
+    balance TEXT NOT NULL,
+    other BYTEA NOT NULL,
+    is_sent BIGINT NOT NULL,
+    day TEXT NOT NULL,
+    total BIGINT NOT NULL,
+    PRIMARY KEY (store, balance, other, is_sent, day)
 );
-CREATE INDEX coupon_hold_by_store ON coupon_hold (store, held_ms);
+CREATE INDEX transfer_day_by_day ON transfer_day (store, day);
 
+-- The uses of single-use coupons and vouchers.
 -- distributed by code
 CREATE TABLE coupon_use (
     code TEXT NOT NULL,

@@ -26,7 +26,7 @@ const NAME_CHARS_MAX: usize = 64;
 pub enum AccessScope {
     /// Read stores, totals, health and publications.
     Read,
-    /// Read journals and feeds, which contain customers' details and gift card numbers.
+    /// Read journals, feeds and customers, which contain personal details and gift card numbers.
     Journals,
     /// Publish and withdraw changes.
     Publish,

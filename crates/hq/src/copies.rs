@@ -122,6 +122,7 @@ impl DatabaseCopy<'_> {
     pub fn finish_restore(self, now_ms: u64) -> Result<Vec<u64>, HqError> {
         let mut canceled = Vec::new();
         self.step(&mut |tx| {
+            crate::customers::resume_after_restore(tx, now_ms)?;
             canceled = crate::publishing::resume_after_restore(tx, now_ms)?;
             tx.execute("DELETE FROM copy_state", params![]).map(drop)
         })?;

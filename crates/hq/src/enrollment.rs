@@ -429,7 +429,7 @@ fn check_optional_text(what: &str, text: &str) -> Result<(), HqError> {
     check_text(what, text)
 }
 
-fn check_text(what: &str, text: &str) -> Result<(), HqError> {
+pub(crate) fn check_text(what: &str, text: &str) -> Result<(), HqError> {
     let is_too_long = text.chars().count() > TEXT_CHARS_MAX;
     if text.trim().is_empty() || is_too_long || text.contains(char::is_control) {
         return Err(HqError::Invalid(format!(

@@ -11,7 +11,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{DayTotal, Entry, Head, LaneId, StoreId};
-use model::BusinessDay;
+use model::{BusinessDay, Event, SaleEvent};
 use wire::{Heads, HqAck, HqBatch, HqJournal, HqJournals, journals_digest};
 
 use crate::segments::{self, Branch, Segment};
@@ -21,33 +21,41 @@ use crate::{HeadOffice, HqError, feeds, health, sharing};
 pub(crate) use forks::StoredFork;
 pub(crate) use prepare::NewEntry;
 pub use prepare::PreparedBatch;
-use prepare::{PreparedEntries, Run, receipt};
+use prepare::{PreparedEntries, Run, posted_event};
 
 /// The maximum number of journals in one store. It keeps the list of heads within the size of a message.
 const JOURNALS_MAX: usize = 4_096;
 /// The length at which the name of a store or lane is cut, in characters.
 const NAME_CHARS_MAX: usize = 200;
+const NOT_SIGNED: &str = "its lane did not sign it, so another lane's key may have been stolen";
 
 impl HeadOffice {
     /// Atomically ingests a batch and returns the head of each of the store's journals. All entries up to
     /// those heads are durable.
     ///
-    /// Entries that would leave a gap in their journal are ignored. `now_ms` is head office's wall-clock time
-    /// in Unix milliseconds.
+    /// Entries that would leave a gap in their journal are ignored, and so are those that their lane did not
+    /// sign. `now_ms` is head office's wall-clock time in Unix milliseconds.
     ///
     /// Fails with [`HqError::BadBatch`] if the entries cannot be unpacked, and with [`HqError::UnknownStore`]
     /// if the store has not enrolled.
     pub async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck, HqError> {
-        self.ingest_prepared(PreparedBatch::new(batch)?, now_ms)
+        let keys = self.journal_keys(&batch).await?;
+        self.ingest_prepared(PreparedBatch::new(batch, &keys)?, now_ms)
             .await
     }
 
     /// Like [`HeadOffice::ingest`], for a batch that the caller has prepared.
     pub async fn ingest_prepared(
         &self,
-        batch: PreparedBatch,
+        mut batch: PreparedBatch,
         now_ms: u64,
     ) -> Result<HqAck, HqError> {
+        if !batch.rejected.is_empty() {
+            let keys = self.load_journal_keys(batch.header.store).await?;
+            if keys.peers != batch.keys.peers {
+                batch = PreparedBatch::new(batch.header, &keys)?;
+            }
+        }
         self.queues.upload(Upload { batch, now_ms }).await
     }
 }
@@ -151,7 +159,7 @@ struct Ingestion<'a> {
     unsaved_contacts: Vec<Vec<SqlValue>>,
     journals: BTreeMap<(StoreId, LaneId), Journal>,
     unsaved_segments: Vec<Vec<SqlValue>>,
-    /// The totals loaded so far. `None` means that the day has no receipts.
+    /// The totals loaded so far. `None` means that the day has no postings.
     totals: BTreeMap<TotalKey, Option<DayTotal>>,
     changed_totals: BTreeSet<TotalKey>,
 }
@@ -347,6 +355,12 @@ impl<'a> Ingestion<'a> {
     fn complete(&mut self, upload: &Upload, placed: &mut Placed) -> Result<(), HqError> {
         let (store, batch) = (upload.store(), &upload.batch);
         self.apply(store, &batch.entries, &placed.new_from, upload.now_ms)?;
+        for entry in &batch.rejected {
+            // Without a key, the entry may be authentic. The store sends it again after a report of its lane.
+            if batch.keys.peers.contains_key(&entry.lane) {
+                self.quarantine(store, entry, NOT_SIGNED, false, upload.now_ms)?;
+            }
+        }
         for (lane, head) in &batch.header.committed {
             self.switch_branch(store, (*lane, *head), upload.now_ms)?;
         }
@@ -389,19 +403,26 @@ impl<'a> Ingestion<'a> {
             for (lane, seq, reason) in sharing::record(self.tx, store, &new)? {
                 report((lane, seq), reason);
             }
+            crate::customers::record(self.tx, store, &new)?;
             feeds::record(self.tx, store, &new)?;
             health::record(self.tx, store, &new, now_ms)?;
         }
         self.load_totals([(store, entries)].into_iter())?;
         for (entry, place) in valid {
-            if let Some(receipt) = receipt(&entry.body)
+            if let Some((event, day)) = posted_event(&entry.body)
                 && (is_new(*place) || failpoints::is("hq-counts-twice"))
+                && let Some(dated) = event.postings()
             {
-                let key = (store, receipt.day, entry.lane);
-                let zero = || DayTotal::zero(receipt.totals.total.currency());
-                let total = self.totals.entry(key).or_default().get_or_insert_with(zero);
-                if let Err(error) = total.add_receipt(receipt) {
-                    let reason = format!("receipt {} is not in the totals: {error}", receipt.id);
+                let key = (store, day, entry.lane);
+                let total = self.totals.entry(key).or_default();
+                if let Err(error) = DayTotal::add_to(total, event, &dated) {
+                    let subject = match event {
+                        Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                            format!("receipt {}", receipt.id)
+                        }
+                        _ => "the entry".to_owned(),
+                    };
+                    let reason = format!("{subject} is not in the totals: {error}");
                     report((entry.lane, entry.seq), reason);
                 }
                 self.changed_totals.insert(key);
@@ -416,7 +437,7 @@ impl<'a> Ingestion<'a> {
         Ok(())
     }
 
-    /// Loads the totals that the receipts in `batches` belong to, unless they are loaded already.
+    /// Loads the totals that the postings in `batches` belong to, unless they are loaded already.
     fn load_totals<'e>(
         &mut self,
         batches: impl Iterator<Item = (StoreId, &'e PreparedEntries)>,
@@ -424,10 +445,10 @@ impl<'a> Ingestion<'a> {
         let mut missing = Vec::new();
         for (store, entries) in batches {
             for entry in &entries.valid {
-                if let Some(receipt) = receipt(&entry.body) {
-                    let key = (store, receipt.day, entry.lane);
+                if let Some((_, day)) = posted_event(&entry.body) {
+                    let key = (store, day, entry.lane);
                     self.totals.entry(key).or_insert_with(|| {
-                        missing.push(params![store, receipt.day, entry.lane]);
+                        missing.push(params![store, day, entry.lane]);
                         None
                     });
                 }

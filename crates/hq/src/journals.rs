@@ -5,7 +5,7 @@
 
 use std::str::FromStr;
 
-use ledger::{DayTotal, Entry, EntryHash, LaneId, Seq, StoreId};
+use ledger::{DayFigures, DayTotal, Entry, EntryHash, LaneId, LaneSignature, Seq, StoreId};
 use model::BusinessDay;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -82,7 +82,7 @@ pub struct TotalRow {
     pub lane: LaneId,
     pub lane_number: u32,
     #[serde(flatten)]
-    pub total: DayTotal,
+    pub total: DayFigures,
 }
 
 /// A journal entry exactly as the store uploaded it.
@@ -96,6 +96,11 @@ pub struct StoredEntry {
     #[serde(with = "as_hex")]
     #[schemars(with = "String")]
     pub bytes: Vec<u8>,
+    /// The lane's Ed25519 signature of its journal up to this entry. Most entries have none, because a later
+    /// signature covers them.
+    #[serde(default, with = "as_hex", skip_serializing_if = "Vec::is_empty")]
+    #[schemars(with = "String")]
+    pub signature: Vec<u8>,
 }
 
 impl StoredEntry {
@@ -105,6 +110,7 @@ impl StoredEntry {
             lane,
             seq: self.seq,
             bytes: self.bytes.clone(),
+            signature: self.signature[..].try_into().ok().map(LaneSignature),
         }
     }
 }
@@ -285,8 +291,8 @@ impl HeadOffice {
             .await
     }
 
-    /// Returns a compressed page of a journal for a lane to download. It is empty if head office has no
-    /// entries from `from` on.
+    /// Returns a compressed page of a journal for a lane to download, which ends at a signed entry. It is
+    /// empty if head office has no entries from `from` on.
     pub async fn packed_entries(
         &self,
         store: StoreId,
@@ -294,8 +300,10 @@ impl HeadOffice {
         from: Seq,
     ) -> Result<PackedEntries, HqError> {
         self.read(move |tx| {
-            let page =
-                Branch::main(store, lane).read(tx, from, PAGE_ENTRIES_MAX, PAGE_BYTES_MAX)?;
+            let main = Branch::main(store, lane);
+            let read = |from| main.read(tx, from, PAGE_ENTRIES_MAX, PAGE_BYTES_MAX);
+            let mut page = ledger::end_at_signature(read(from)?, read)?;
+            ledger::thin_signatures(&mut page);
             PackedEntries::pack(store, &page).map_err(HqError::Unpackable)
         })
         .await
@@ -346,6 +354,7 @@ pub(crate) fn entry_page(
     let entries = entries.into_iter().map(|entry| StoredEntry {
         seq: entry.seq,
         hash: entry.hash(),
+        signature: entry.signature.map_or_else(Vec::new, |it| it.0.to_vec()),
         bytes: entry.bytes,
     });
     Ok(EntryPage {
@@ -443,7 +452,7 @@ pub(crate) fn totals(
                     day: row.get(0)?,
                     lane: row.get(1)?,
                     lane_number: row.get(2)?,
-                    total: row.get::<Cbor<DayTotal>>(3)?.0,
+                    total: row.get::<Cbor<DayTotal>>(3)?.0.figures(),
                 })
             },
         )

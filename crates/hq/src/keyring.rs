@@ -27,7 +27,7 @@ pub(crate) const KEYS_MAX: usize = 2_000;
 pub enum KeyStanding {
     /// The key speaks for its store.
     Active,
-    /// The key's endorser is no longer trusted. Any active lane can endorse it again.
+    /// The key has no trusted endorser. Any active lane can endorse it.
     Suspended,
     /// A lane reported that the store retired this lane. Only a new enrollment code can undo that.
     Retired,
@@ -158,6 +158,16 @@ impl Keyring {
         // stolen lane, in a report that listed the thief's other keys as active.
         self.suspend_descendants(&retired, &active);
         self.add_all(lanes, Some(signer));
+    }
+
+    /// Adds the keys of unknown lanes, so that their journals can be verified. They speak for the store only
+    /// once a lane has endorsed them.
+    pub fn add_unendorsed(&mut self, lanes: &[HqLaneKey]) {
+        for listed in lanes {
+            if self.0.values().all(|key| key.lane != listed.lane) {
+                self.add(listed, KeyStanding::Suspended, None);
+            }
+        }
     }
 
     /// Revokes the keys of one lane, or of all lanes. Returns `false` if there are none.

@@ -16,12 +16,15 @@
 mod access;
 mod as_hex;
 pub mod audit;
+mod books;
 mod copies;
+mod customers;
 mod enrollment;
 mod error;
 mod feeds;
 mod health;
 mod ingest;
+mod journal_keys;
 mod journals;
 mod keyring;
 mod migrations;
@@ -35,12 +38,15 @@ mod sharing;
 mod signals;
 pub mod sql;
 mod sqlite;
+mod stock;
 mod tables;
 mod workers;
 
 pub use access::{AccessScope, HqToken, HqTokenRequest, IssuedHqToken};
 pub use audit::AuditRecord;
+pub use books::StoreLiabilities;
 pub use copies::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};
+pub use customers::CUSTOMER_REMOVALS_MAX;
 pub use enrollment::{EnrollmentOffer, LaneKeySummary, OwnCertificate, hash_enrollment_secret};
 pub use error::HqError;
 pub use feeds::{Feed, FeedCursor, FeedPage};
@@ -51,6 +57,7 @@ pub use health::{
     StoreHealthSummary, StoreOutage,
 };
 pub use ingest::PreparedBatch;
+pub use journal_keys::JournalKeys;
 pub use journals::{
     EntryPage, ForkSummary, LaneSummary, PAGE_ENTRIES_MAX, QuarantinedEntry, StoreListing,
     StoreSummary, StoredEntry, TotalRow, TotalsFilter,
@@ -66,6 +73,8 @@ pub use publishing::{
     PublicationProgress, PublicationPurpose, PublicationSummary, PublishOutcome, PublishRequest,
     PublishScope, RowOutcome, RowResult, SubmittedKind, SubmittedRows, WithdrawalOutcome,
 };
+pub use sharing::settlement::{SettledBalance, StoreSettlement};
 pub use sharing::{GIFT_CARD_LOOKUPS_MAX, RECEIPT_LOOKUPS_MAX};
 pub use signals::{RaisedSignals, SeenSignals};
+pub use stock::AllocationRequest;
 pub use tables::{SchemaTable, citus_statements, schema_tables};

@@ -16,6 +16,8 @@ pub const MIGRATIONS: &[&str] = &[concat!(
     include_str!("../schema/access.sql"),
     include_str!("../schema/publishing.sql"),
     include_str!("../schema/sharing.sql"),
+    include_str!("../schema/customers.sql"),
+    include_str!("../schema/stock.sql"),
     include_str!("../schema/feeds.sql"),
     include_str!("../schema/health.sql"),
     include_str!("../schema/copies.sql"),

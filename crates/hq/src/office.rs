@@ -1,9 +1,13 @@
 //! The handle through which all requests reach the database.
 
+use std::sync::Arc;
+
 use futures::future::BoxFuture;
+use ledger::{Ed25519Verifier, LaneVerifier};
 use providers::{SharedDisk, WorkerHandle};
 use storage::QuarantinedFile;
 
+use crate::journal_keys::JournalKeyCache;
 use crate::sql::{SqlConnection, Tx};
 use crate::workers::{self, Queues};
 use crate::{HqError, migrate, sqlite};
@@ -12,6 +16,8 @@ use crate::{HqError, migrate, sqlite};
 #[derive(Clone)]
 pub struct HeadOffice {
     pub(crate) queues: Queues,
+    pub(crate) verifier: Arc<dyn LaneVerifier>,
+    pub(crate) key_cache: Arc<JournalKeyCache>,
 }
 
 /// The connections of one head office process. Each one gets a worker.
@@ -76,7 +82,12 @@ impl HeadOffice {
         migrate(writer.as_ref())?;
         crate::copies::check_in_service(writer.as_ref())?;
         let (queues, workers) = workers::start(connections);
-        Ok((HeadOffice { queues }, workers))
+        let hq = HeadOffice {
+            queues,
+            verifier: Arc::new(Ed25519Verifier),
+            key_cache: Arc::default(),
+        };
+        Ok((hq, workers))
     }
 
     /// Runs `read` on a snapshot of the database. It does not wait for writes.

@@ -3,6 +3,7 @@
 //! Head office keeps the current fields of each scope (`state`), and a numbered list of the changes to them
 //! (`log`). A store receives a field only from the most specific scope that sets it (`delivery`).
 
+mod dated;
 mod delivery;
 mod item_keys;
 mod log;
@@ -31,6 +32,7 @@ pub use state::PublishScope;
 use state::{Buckets, TargetStore, pack, unpack};
 pub use withdrawal::WithdrawalOutcome;
 
+use crate::customers::PublishedCustomers;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Paged};
 
@@ -80,7 +82,8 @@ pub enum RowOutcome {
 /// The result of a [`PublishRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishOutcome {
-    /// The publication's number, or `None` if nothing was published.
+    /// The publication's number, or `None` if nothing was published. Customers get no number. Each `valid_from` has a publication of its
+    /// own, and this is the last number.
     pub number: Option<u64>,
     pub starts_ms: Option<u64>,
     pub preview: PublicationPreview,
@@ -127,12 +130,15 @@ impl PublishRequest {
             _ => false,
         };
         let key = self.idempotency.as_ref().map(|(key, _)| key);
+        let is_dated = |record: &Record| matches!(record, Record::Row(row) if !row.get(catalog::RowPatch::VALID_FROM).is_empty());
         Some(if self.records.is_empty() && !self.skips_unchanged {
             "there are no records".to_owned()
         } else if self.records.len() > PUBLICATION_RECORDS_MAX {
             format!("there are more than {PUBLICATION_RECORDS_MAX} records: split them")
         } else if self.records.iter().any(is_too_large) {
             format!("a record has more than {FILE_BYTES_MAX} bytes")
+        } else if self.starts_at.is_some() && self.records.iter().any(is_dated) {
+            "rows with valid_from cannot be scheduled as well: omit the start time".to_owned()
         } else if !is_name(&self.author) || key.is_some_and(|key| !is_name(key)) {
             format!("an author or an idempotency key must have 1 to {NAME_CHARS_MAX} characters")
         } else if !(1..=SCOPES_MAX).contains(&self.scopes.len()) {
@@ -184,13 +190,21 @@ impl PublishRequest {
         })
     }
 
-    fn commit(&self, tx: &Tx<'_>, now_ms: u64) -> Result<PublishOutcome, HqError> {
+    fn commit(
+        &self,
+        tx: &Tx<'_>,
+        customers: &PublishedCustomers,
+        now_ms: u64,
+    ) -> Result<PublishOutcome, HqError> {
         let mut lock = PublicationLock::acquire(tx)?;
         if let Some(outcome) = self.earlier_outcome(tx, now_ms)? {
             return Ok(outcome);
         }
         start_due(&mut lock, now_ms)?;
-        let (mut outcome, changes) = self.plan(tx, now_ms)?;
+        let (mut outcome, mut changes) = self.plan(tx, now_ms)?;
+        let stores = TargetStore::within(tx, &self.scopes)?;
+        let announced = dated::split_off_future(&mut changes, &stores, now_ms)?;
+        customers.publish(tx, self, &mut outcome, now_ms)?;
         if !changes.is_empty() {
             let purpose = match outcome.starts_ms {
                 None => PublicationPurpose::Change,
@@ -201,6 +215,16 @@ impl PublishRequest {
             };
             let draft = PublicationSummary::draft(purpose, &self.author, &self.scopes, now_ms);
             let number = lock.append(draft, changes)?;
+            let detail = format!("publication {number}");
+            crate::audit::record(tx, &self.actor, "publish", &detail, now_ms)?;
+            outcome.number = Some(number);
+        }
+        for (starts_ms, changes) in announced {
+            let purpose = PublicationPurpose::Change;
+            let draft = PublicationSummary::draft(purpose, &self.author, &self.scopes, now_ms);
+            let number = lock.append(draft, changes)?;
+            let sql = "INSERT INTO publication_schedule (number, starts_ms) VALUES ($1, $2)";
+            tx.execute(sql, params![number, starts_ms])?;
             let detail = format!("publication {number}");
             crate::audit::record(tx, &self.actor, "publish", &detail, now_ms)?;
             outcome.number = Some(number);
@@ -254,11 +278,17 @@ fn due_numbers(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>, HqError> {
 fn start_due(lock: &mut PublicationLock<'_>, now_ms: u64) -> Result<(), HqError> {
     let tx = lock.tx;
     for number in due_numbers(tx, now_ms)? {
+        let sql = "SELECT starts_ms FROM publication_schedule WHERE number = $1";
+        let due_ms = tx.query_one(sql, params![number], |row| row.get(0))?;
         tx.execute(
             "DELETE FROM publication_schedule WHERE number = $1",
             params![number],
         )?;
         let mut scheduled = PublicationSummary::load(tx, number)?;
+        if scheduled.purpose == PublicationPurpose::Change {
+            dated::start(lock, &scheduled, due_ms)?;
+            continue;
+        }
         let changes = scheduled.changes(tx)?;
         if let PublicationPurpose::Scheduled {
             starts_ms,
@@ -285,7 +315,16 @@ pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>,
     lock.reserve(lock.issued)?;
     let due = due_numbers(tx, now_ms)?;
     for number in &due {
-        withdrawal::withdraw(&mut lock, *number, "restore", now_ms)?;
+        let summary = PublicationSummary::load(tx, *number)?;
+        if summary.purpose == PublicationPurpose::Change {
+            dated::retire(&lock, &summary)?;
+            tx.execute(
+                "DELETE FROM publication_schedule WHERE number = $1",
+                params![*number],
+            )?;
+        } else {
+            withdrawal::withdraw(&mut lock, *number, "restore", now_ms)?;
+        }
     }
     Ok(due)
 }
@@ -314,10 +353,17 @@ impl HeadOffice {
         if let Some(problem) = request.problem() {
             return Err(HqError::BadPublication(problem));
         }
+        let customers = PublishedCustomers::take(&mut request)?;
         if request.dry_run {
-            self.read(move |tx| Ok(request.plan(tx, now_ms)?.0)).await
+            self.read(move |tx| {
+                let (mut outcome, _) = request.plan(tx, now_ms)?;
+                customers.publish(tx, &request, &mut outcome, now_ms)?;
+                Ok(outcome)
+            })
+            .await
         } else {
-            self.write(move |tx| request.commit(tx, now_ms)).await
+            self.write(move |tx| request.commit(tx, &customers, now_ms))
+                .await
         }
     }
 

@@ -234,7 +234,8 @@ fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>, HqError> {
     }
     let is_large = is_full || to.saturating_sub(from) >= COMPACTED_ENTRIES_MIN;
     let segment = if is_large && count > 1 {
-        let entries = main.read(tx, from, (to - from) as usize, usize::MAX)?;
+        let mut entries = main.read(tx, from, (to - from) as usize, usize::MAX)?;
+        ledger::thin_signatures(&mut entries);
         Some(Segment::pack(main.store, &entries)?)
     } else {
         None

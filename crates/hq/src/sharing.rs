@@ -6,15 +6,17 @@
 //! Locks are taken in this order: the requesting store, then names in the order of their buckets.
 
 mod balances;
-mod coupons;
+mod custody;
 mod receipts;
+pub(crate) mod settlement;
+mod single_use;
 mod witness;
 
 use std::collections::BTreeSet;
 
-use ledger::{Fact, LaneId, Seq, StoreId};
+use ledger::{Decision, Fact, LaneId, Seq, StoreId};
 use model::{Event, Receipt, SaleEvent};
-use wire::{HqReservationRequest, HqReservationResponse};
+use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::ingest::NewEntry;
 use crate::sql::{Tx, params};
@@ -126,18 +128,27 @@ pub(crate) fn record(
     entries: &[NewEntry],
 ) -> Result<Vec<(LaneId, Seq, String)>, HqError> {
     balances::record(tx, store, entries)?;
+    crate::books::record(tx, store, entries)?;
     receipts::index(tx, store, entries)?;
-    receipts::release_holds(tx, store, entries)?;
     let sales = (entries.iter()).filter_map(|entry| Some((entry, completed_receipt(entry)?)));
     let names = sales.clone().flat_map(|(_, receipt)| {
         let returned = receipts::returns(store, receipt).into_keys();
-        (returned.map(|(code, ..)| code)).chain(coupons::used(receipt))
+        returned.chain(single_use::used(receipt))
     });
-    lock_names(tx, names)?;
+    // The rows of a transfer are shared with the other store, and its requests lock their balances.
+    let transferred = entries.iter().filter_map(|entry| match &entry.body.fact {
+        Fact::Decided(Decision::Transferred { sent, received, .. }) => {
+            Some(balances::valid(store, sent).chain(balances::valid(store, received)))
+        }
+        _ => None,
+    });
+    let transferred = transferred.flatten().map(|one| one.balance.clone());
+    lock_names(tx, names.chain(transferred))?;
+    settlement::record(tx, store, entries)?;
     let mut findings = Vec::new();
     for (entry, receipt) in sales {
         let returned = receipts::record_returns(tx, store, entry, receipt)?;
-        let coupon = coupons::record(tx, store, entry, receipt)?;
+        let coupon = single_use::record(tx, store, entry, receipt)?;
         let reasons = Vec::from_iter(returned.into_iter().chain(coupon));
         if !reasons.is_empty() {
             findings.push((entry.lane, entry.seq, reasons.join("; ")));
@@ -151,6 +162,21 @@ pub(crate) fn record(
 pub(crate) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId, from: Seq) -> Result<(), HqError> {
     let sql = "DELETE FROM receipt WHERE store = $1 AND lane = $2 AND seq >= $3";
     tx.execute(sql, params![store, lane, from]).map(drop)
+}
+
+/// Returns whether `store` is still waiting for a balance that it has requested, and where the balance is.
+fn poll(
+    tx: &Tx<'_>,
+    store: StoreId,
+    balance: &str,
+    now_ms: u64,
+) -> Result<(bool, HqCustody), HqError> {
+    let mut is_waiting = false;
+    for name in balances::names_of(balance) {
+        is_waiting = is_waiting || balances::poll(tx, store, &name)?;
+    }
+    let custody = custody::locate(tx, store, balance, is_waiting, now_ms)?;
+    Ok((is_waiting, custody))
 }
 
 fn handle_reservations(
@@ -168,28 +194,25 @@ fn handle_reservations(
         HqReservationRequest::Probe => {}
         HqReservationRequest::RequestBalance(name)
         | HqReservationRequest::PollBalance(name)
-        | HqReservationRequest::Coupon(name)
+        | HqReservationRequest::SendBack(name)
             if !is_storable(name) =>
         {
             return Err(HqError::Invalid(format!(
                 "a card, customer or coupon number must be text of at most {NAME_BYTES_MAX} bytes"
             )));
         }
+        HqReservationRequest::RequestBalance(_) if !response.has_other_stores => {}
         HqReservationRequest::RequestBalance(balance) => {
-            if response.has_other_stores {
-                balances::request(tx, store, balance, now_ms)?;
+            if balances::request(tx, store, balance, now_ms)? {
+                (response.is_elsewhere, response.custody) = poll(tx, store, balance, now_ms)?;
+            } else {
+                response.custody = HqCustody::InUse;
             }
-            response.is_elsewhere = balances::poll(tx, store, balance)?;
         }
         HqReservationRequest::PollBalance(balance) => {
-            response.is_elsewhere = balances::poll(tx, store, balance)?;
+            (response.is_elsewhere, response.custody) = poll(tx, store, balance, now_ms)?;
         }
-        HqReservationRequest::Coupon(code) => {
-            if response.has_other_stores {
-                count_lookup(tx, store, Lookup::Coupon, code, now_ms)?;
-            }
-            response.is_elsewhere = !coupons::reserve(tx, store, code, now_ms)?;
-        }
+        HqReservationRequest::SendBack(balance) => balances::send_back(tx, store, balance, now_ms)?,
         HqReservationRequest::Exchange { sent, received } => {
             response.incoming = balances::exchange(tx, store, sent, received)?;
             response.outgoing = balances::requested_from(tx, store, now_ms)?;
@@ -199,7 +222,7 @@ fn handle_reservations(
 }
 
 impl HeadOffice {
-    /// Handles a request about gift cards, points or coupons, and signals the stores that now have transfers
+    /// Handles a request about a [`ledger::ChainBalance`], and signals the stores that now have transfers
     /// to process. `now_ms` is head office's wall-clock time in Unix milliseconds.
     ///
     /// Fails with [`HqError::Forbidden`] if the store has reached its hourly limit.
@@ -219,8 +242,8 @@ impl HeadOffice {
     }
 
     /// Undoes a stolen lane's effect on other stores' receipts and coupons. The lane's entries from `from` on
-    /// no longer count as refundable receipts, returns or coupon uses, and the store's holds and unreleased
-    /// transfers end. The entries stay in the journal and in the totals.
+    /// no longer count as refundable receipts, returns or coupon uses, and the store's requests and
+    /// unreleased transfers end. The entries stay in the journal and in the totals.
     pub async fn repudiate(
         &self,
         store: StoreId,
@@ -243,8 +266,10 @@ impl HeadOffice {
                 tx.execute(sql, params![store, lane, from])?;
             }
             for sql in [
-                "DELETE FROM return_hold WHERE store = $1",
-                "DELETE FROM coupon_hold WHERE store = $1",
+                "DELETE FROM reported_return WHERE store = $1",
+                // The thief may have confirmed transfers that the store never got. They are delivered again
+                // when the balance is next requested, which is harmless if they did arrive.
+                "UPDATE transfer SET received = 0, is_wanted = 0, wanted_ms = 0 WHERE receiver = $1",
                 // The store reports its true totals again when a balance is next requested.
                 "UPDATE transfer SET sent = released WHERE sender = $1 AND sent > released",
             ] {

@@ -64,6 +64,11 @@ pub trait SqlConnection: Send {
     /// Runs a query once for each list of parameters, in order and in one round trip. Returns all rows.
     fn query_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>, HqError>;
 
+    /// Removes overwritten data from the engine's log, if the engine allows that. No transaction may be open.
+    fn empty_log(&self) -> Result<(), HqError> {
+        Ok(())
+    }
+
     /// Inserts rows in bulk. Fails if a key already exists.
     fn insert_rows(
         &self,

@@ -34,6 +34,9 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
 pub(crate) fn open(disk: &SharedDisk) -> Result<(HqConnections, Option<QuarantinedFile>), HqError> {
     let (database, writer, quarantined) =
         open_database(disk, &HQ_DATABASE, DatabaseLimits::default())?;
+    // This costs no extra writes. Without it, a table's first page keeps a copy of its rows when it splits.
+    let zeroed = writer.pragma_update(None, "secure_delete", "FAST");
+    zeroed.map_err(|error| database.classify_error("open", &error))?;
     let wrap = |connection: DatabaseConnection| -> Box<dyn SqlConnection> {
         connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS_MAX);
         Box::new(Sqlite::Live(database.clone(), connection))
@@ -104,6 +107,13 @@ impl SqlConnection for Sqlite {
                 outcome
             }
             (Sqlite::Offline(_), _) => body(),
+        }
+    }
+
+    fn empty_log(&self) -> Result<(), HqError> {
+        match self {
+            Sqlite::Live(database, connection) => Ok(database.empty_log(connection)?),
+            Sqlite::Offline(_) => Ok(()),
         }
     }
 

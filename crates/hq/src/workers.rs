@@ -51,6 +51,7 @@ impl<F: Fn(&Tx<'_>) -> Result<T, HqError> + Send, T: Send> Call for PendingCall<
 enum Job {
     Call(Box<dyn Call>),
     Upload(Box<Upload>, Reply<HqAck>),
+    EmptyLog(Reply<()>),
 }
 
 #[derive(Clone)]
@@ -73,6 +74,11 @@ impl Queues {
         body: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
     ) -> Result<T, HqError> {
         submit(&self.writes, |reply| Job::Call(pending_call(body, reply))).await
+    }
+
+    /// See [`SqlConnection::empty_log`].
+    pub async fn empty_log(&self) -> Result<(), HqError> {
+        submit(&self.writes, Job::EmptyLog).await
     }
 
     pub async fn upload(&self, upload: Upload) -> Result<HqAck, HqError> {
@@ -163,7 +169,11 @@ async fn run_writer(connection: Box<dyn SqlConnection>, inbox: Inbox<Job>, weigh
                 group.push(job);
             }
         }
+        let waiting = std::mem::take(&mut group.waiting_for_empty_log);
         group.commit(connection.as_ref());
+        for reply in waiting {
+            let _ = reply.send(connection.empty_log());
+        }
     }
 }
 
@@ -186,6 +196,7 @@ pub(crate) fn write_alone(
 struct Group {
     calls: Vec<Box<dyn Call>>,
     uploads: Vec<(Box<Upload>, Reply<HqAck>)>,
+    waiting_for_empty_log: Vec<Reply<()>>,
     weight: usize,
 }
 
@@ -194,6 +205,7 @@ impl Group {
         self.weight += 1;
         match job {
             Job::Call(call) => self.calls.push(call),
+            Job::EmptyLog(reply) => self.waiting_for_empty_log.push(reply),
             Job::Upload(upload, reply) => {
                 self.weight += upload.batch.entry_count();
                 self.uploads.push((upload, reply));

@@ -75,10 +75,11 @@ async fn upload(
     let memory = memory.map_err(|_| HqError::Closed)?;
     let ingest = async move {
         let _memory = memory;
+        let keys = state.hq.journal_keys(&batch).await?;
         let batch = if bytes <= INLINE_BYTES_MAX {
-            PreparedBatch::new(batch)?
+            PreparedBatch::new(batch, &keys)?
         } else {
-            let prepared = tokio::task::spawn_blocking(|| PreparedBatch::new(batch));
+            let prepared = tokio::task::spawn_blocking(move || PreparedBatch::new(batch, &keys));
             prepared.await.map_err(|_| HqError::Closed)??
         };
         let count = batch.entry_count();

@@ -8,7 +8,7 @@ use hq::AccessScope;
 use ledger::WitnessRecord;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use wire::{HoldReturnResponse, HqReceiptResponse, HqReservationRequest, HqReservationResponse};
+use wire::{HqReceiptResponse, HqReservationRequest, HqReservationResponse};
 
 use super::{
     AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms, parse_id,
@@ -16,7 +16,6 @@ use super::{
 
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/receipts/{code}", get(receipt));
-    routes.lane("/v1/stores/{store}/returns", post(hold_return));
     routes.lane("/v1/stores/{store}/reservations", post(reservations));
     routes.lane("/v1/stores/{store}/witness", post(witness));
     routes.post(
@@ -36,15 +35,6 @@ async fn receipt(
     Ok(Cbor(HqReceiptResponse {
         receipt: receipt.map(Box::new),
     }))
-}
-
-async fn hold_return(
-    State(state): State<AppState>,
-    signed: SignedRequest,
-) -> Result<Cbor<HoldReturnResponse>, Problem> {
-    let request = decode_cbor(&signed.body)?;
-    let held = state.hq.hold_return(signed.store, request, now_ms());
-    Ok(Cbor(held.await?))
 }
 
 /// Handles a request about the vote of the store's last lane.

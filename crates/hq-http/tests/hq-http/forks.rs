@@ -58,6 +58,13 @@ impl UploadSource for TestStore {
         Ok(entries.take(entries_max).cloned().collect())
     }
 
+    /// Signs for every lane, which stands in for the signatures that replicas arrive with.
+    fn sign(&self, entries: &mut [Entry]) {
+        for (lane, _) in &self.lanes {
+            ledger::sign_entries(self.store, lane.lane, &self.key(lane.lane), entries);
+        }
+    }
+
     fn committed_head(&self, lane: LaneId) -> Option<Head> {
         self.heads().get(&lane).copied()
     }

@@ -7,7 +7,7 @@ use std::sync::{Arc, mpsc};
 use futures::FutureExt;
 use hq::sql::params;
 use hq::{HqError, OfflineHq, Paged, QuarantinedEntry, StoreSummary, TotalRow, TotalsFilter};
-use ledger::{DayTotal, Fact, LaneId, StoreId};
+use ledger::{DayFigures, Fact, LaneId, StoreId};
 use money::Currency;
 use reqwest::Method;
 use sync::HqLink;
@@ -27,13 +27,13 @@ async fn assert_holds(office: &TestHq, fixture: &TestStore, lanes: usize) {
     assert_eq!(store.entries, fixture.committed.len() as u64);
 }
 
-fn cash(receipts: u64, total: i64) -> DayTotal {
-    DayTotal {
+fn cash(receipts: u64, total: i64) -> DayFigures {
+    DayFigures {
         receipts,
         gross: total,
         total,
         tenders: [("cash".to_owned(), total)].into(),
-        ..DayTotal::zero(Currency::USD)
+        ..DayFigures::zero(Currency::USD)
     }
 }
 
@@ -110,7 +110,7 @@ async fn totals_match_the_receipts() {
         office.deliver(&store.batch(1, 2)).await;
         office.deliver(&store.batch(3, 9)).await;
     }
-    let check = async |query: &str, expected: &[(u8, &str, u32, DayTotal)]| {
+    let check = async |query: &str, expected: &[(u8, &str, u32, DayFigures)]| {
         let rows = office.totals(query).await;
         let days: Vec<String> = rows.iter().map(|r| r.day.to_string()).collect();
         let got: Vec<_> = rows
@@ -207,8 +207,9 @@ async fn a_lane_downloads_a_journal_page_by_page() {
     (0..1_100).for_each(|_| store.commit(0, Fact::LaneClosed));
     office.deliver(&store.full_batch()).await;
     for (from, range) in [
-        (1, 0..1_000),
-        (1_001, 1_000..1_100),
+        // A page ends at its last signed entry.
+        (1, 0..900),
+        (901, 900..1_100),
         (1_101, 0..0),
         (u64::MAX, 0..0),
     ] {

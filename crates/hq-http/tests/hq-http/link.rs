@@ -9,12 +9,9 @@ use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use hq_http::{HqAddress, HttpHqLink};
-use ledger::{CartId, LaneId, StoreId};
+use ledger::{LaneId, StoreId};
 use sync::{HqLink, HqLinkError};
-use wire::{
-    HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqManifest, HqReceiptResponse,
-    ReturnedQuantity,
-};
+use wire::{HqAck, HqBatch, HqManifest, HqReceiptResponse};
 
 fn empty_batch() -> HqBatch {
     HqBatch::empty(StoreId([0xab; 16]))
@@ -177,53 +174,22 @@ async fn requests_the_next_publication() {
     ));
 }
 
-fn hold_request() -> HoldReturnRequest {
-    let lane = LaneId([1; 16]);
-    HoldReturnRequest {
-        cart: CartId { lane, number: 17 },
-        lane,
-        after: 300,
-        items: vec![ReturnedQuantity {
-            receipt: "1-000042-K7QF".to_owned(),
-            line: 1,
-            milli: 1000,
-        }],
-    }
-}
-
 #[tokio::test]
-async fn looks_up_receipts_and_holds_returns() {
+async fn looks_up_receipts() {
     async fn receipt(Path((store, code)): Path<(String, String)>) -> Response {
         assert_eq!((store, code.as_str()), ("ab".repeat(16), "1-000042-K7QF"));
         let none = HqReceiptResponse { receipt: None };
         wire::encode(&none).unwrap().into_response()
     }
-    async fn hold_items(headers: HeaderMap, body: Bytes) -> Response {
-        assert!(headers.contains_key("signature"));
-        let request: HoldReturnRequest = wire::decode(&body).unwrap();
-        let kept = HoldReturnResponse {
-            items: request.items,
-        };
-        wire::encode(&kept).unwrap().into_response()
-    }
     let store = StoreId([0xab; 16]);
-    let routes = Router::new()
-        .route("/v1/stores/{store}/receipts/{code}", get(receipt))
-        .route("/v1/stores/{store}/returns", post(hold_items));
+    let routes = Router::new().route("/v1/stores/{store}/receipts/{code}", get(receipt));
     let link = link_to(&serve(routes).await);
     assert_eq!(link.fetch_receipt(store, "1-000042-K7QF").await, Ok(None));
-    let items = hold_request().items;
-    assert_eq!(
-        link.hold_return(store, hold_request()).await,
-        Ok(HoldReturnResponse { items })
-    );
 
     let elsewhere = Router::new().fallback(async || StatusCode::NOT_FOUND);
     let link = link_to(&serve(elsewhere).await);
     let result = link.fetch_receipt(store, "1-000042-K7QF").await;
     assert!(matches!(result, Err(HqLinkError::Refused(_))), "{result:?}");
-    let kept = link.hold_return(store, hold_request()).await;
-    assert!(matches!(kept, Err(HqLinkError::Refused(_))), "{kept:?}");
 }
 
 #[tokio::test]

@@ -2,8 +2,10 @@
 
 mod access;
 mod copies;
+mod customers;
 mod enrollment;
 mod feeds;
+mod forgeries;
 mod forks;
 mod health;
 mod journals;
@@ -16,5 +18,6 @@ mod receipts;
 mod server;
 mod sharing;
 mod signatures;
+mod stock;
 mod test_store;
 mod witness;

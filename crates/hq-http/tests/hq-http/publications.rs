@@ -487,9 +487,8 @@ async fn put_reports_each_row_and_publishes_only_what_changed() {
     );
 
     let customer = r#"[{"customer_id": "900", "name": "Grace \"G\""}]"#;
-    put(&office, "/v1/customers?scope=region:North", "e", customer)
-        .await
-        .unwrap();
+    let regional = put(&office, "/v1/customers?scope=region:North", "e", customer).await;
+    assert_eq!(regional.unwrap_err().status, Some(400));
     assert_eq!(
         put(&office, "/v1/promotions", "f", "schema = 9")
             .await
@@ -500,12 +499,7 @@ async fn put_reports_each_row_and_publishes_only_what_changed() {
     put(&office, "/v1/promotions", "g", "schema = 1")
         .await
         .unwrap();
-    let all = [
-        "1: Jam,jam,2 | Tea,tea,3",
-        "2: jam,2.5",
-        "3: 900,Grace \"G\"",
-        "4: schema = 1",
-    ];
+    let all = ["1: Jam,jam,2 | Tea,tea,3", "2: jam,2.5", "3: schema = 1"];
     assert_eq!(received(&office, ONE, 0).await, all);
 }
 
@@ -626,4 +620,40 @@ async fn a_restore_skips_lost_numbers_and_cancels_schedules_that_are_due() {
     let hq = office.running.hq();
     hq.start_due_publications(2 * YEAR_2100_MS).await.unwrap();
     assert_eq!(received(&office, ONE, 50_000).await, ["1000003: Jam,jam,2"]);
+}
+
+#[tokio::test]
+async fn a_dated_price_is_announced_and_then_becomes_current() {
+    const IN_2100_MS: u64 = 4_102_444_800_000;
+    let office = open().await;
+    publish(&office, "chain", JAM).await;
+    publish(&office, &format!("store:{TWO}"), "item_id,price\njam,2.50").await;
+    let prices = "item_id,price,valid_from\njam,4.00,2099-03-01\njam,3.00,2020-01-01";
+    let number = publish(&office, "chain", prices).await;
+    assert_eq!(
+        received(&office, ONE, 0).await[1..],
+        ["3: jam,3", "4: jam,4,2099-03-01T00:00"]
+    );
+    assert_eq!(
+        received(&office, TWO, 0).await[3..],
+        ["4: "],
+        "the store's own price wins"
+    );
+    assert!(withdraw(&office, number).await.is_err());
+
+    let (late, later) = (StoreId([4; 16]), StoreId([5; 16]));
+    enroll_late(&office, late, "").await;
+    assert_eq!(
+        received(&office, late, 0).await,
+        ["4: Jam,jam,3 | jam,4,2099-03-01T00:00"]
+    );
+    office
+        .running
+        .hq()
+        .start_due_publications(IN_2100_MS)
+        .await
+        .unwrap();
+    assert_eq!(received(&office, ONE, 4).await, ["5: jam,4"]);
+    enroll_late(&office, later, "").await;
+    assert_eq!(received(&office, later, 0).await, ["5: Jam,jam,4"]);
 }

@@ -1,25 +1,35 @@
 //! Tests that one store can refund another store's sale and that nothing is refunded twice.
 
-use std::collections::BTreeMap;
-
 use catalog::TaxId;
 use hq_http::HttpHqLink;
-use ledger::{CartId, Fact, Seq, StoreId};
+use ledger::{CartId, Fact, Seq, StoreId, Transfer};
 use model::{
-    Event, Line, LineData, LineTax, LineTotal, LocalTime, Receipt, ReceiptCode, Refund,
+    Event, Line, LineData, LinePortion, LineTax, LineTotal, Portion, Receipt, ReceiptCode,
     ReturnBasis, ReturnOrigin, SaleEvent,
 };
 use money::{Currency, Money, Quantity, Rate};
 use sync::HqLink;
-use wire::{HoldReturnRequest, ReturnedQuantity};
+use wire::{HqCustody, HqReservationRequest};
 
 use crate::office::TestHq;
+use crate::sharing::{exchange, transfer};
 use crate::test_store::{DAY, TestStore, receipt};
 
 const NUMBER: &str = "1-000001";
 
 pub fn usd(minor: i64) -> Money {
     Money::from_minor(minor, Currency::USD)
+}
+
+/// Returns `pieces` units of the first line, at 1.00 each.
+fn portion(pieces: i64) -> Portion {
+    let line = LinePortion {
+        line: 1,
+        milli: pieces * 1000,
+        ..LinePortion::default()
+    };
+    let (lines, funds) = (vec![line], vec![(0, pieces * 100)]);
+    Portion { lines, funds }
 }
 
 /// Builds a line that sells `pieces` units. If `of` names a receipt, the units are returned against that
@@ -31,7 +41,10 @@ pub fn line(pieces: i64, of: Option<&str>) -> Line {
                 receipt: receipt.into(),
                 line: 1,
             },
-            before_milli: 0,
+            funding: model::ReturnFunding {
+                taken: portion(pieces),
+                funds: Vec::new(),
+            },
             cost: LineTotal {
                 line: 1,
                 extended: usd(-100 * pieces),
@@ -132,29 +145,10 @@ impl Branch {
         let cart = self.cart();
         let mut receipt = receipt(cart.lane, cart.number, DAY, 0);
         receipt.id = id.into();
-        let of = line.detail.returned.as_ref();
-        let refund = of.map(|of| Refund {
-            receipt: of.sold_line().unwrap().0.clone(),
-            tender: 1,
-            amount: -of.cost.extended,
-        });
-        receipt.detail.refunds = refund.into_iter().collect();
         receipt.lines = vec![line];
         let receipt = Box::new(receipt);
         self.commit(office, Event::Sale(SaleEvent::Completed { cart, receipt }))
             .await;
-    }
-
-    async fn void_sale(&mut self, office: &TestHq) {
-        let event = Event::Sale(SaleEvent::CartVoided {
-            cart: self.cart(),
-            reason: "left the shop".to_owned(),
-            at: LocalTime {
-                unix_ms: 1_795_773_600_000,
-                offset_minutes: 0,
-            },
-        });
-        self.commit(office, event).await;
     }
 
     /// Looks up a receipt. Returns the bytes of its journal entry, the quantity returned in other stores, and
@@ -165,44 +159,31 @@ impl Branch {
             .fetch_receipt(self.store.store, code)
             .await
             .unwrap()?;
-        let first = |sums: &BTreeMap<u32, i64>| sums.get(&1).copied().unwrap_or(0);
-        let (back, given) = (first(&found.returned_milli), first(&found.refunded_minor));
-        Some((found.entry.bytes, back, given))
+        let mut all = Portion::default();
+        found.returns.values().for_each(|portion| all.add(portion));
+        Some((found.entry.bytes, all.milli(1), all.value_minor()))
     }
 
-    fn hold_request(&self, code: &str, pieces: i64) -> HoldReturnRequest {
-        HoldReturnRequest {
-            cart: self.cart(),
-            lane: self.store.lane(0),
-            after: self.last(),
-            items: vec![ReturnedQuantity {
-                receipt: code.to_owned(),
-                line: 1,
-                milli: pieces.saturating_mul(1000),
-            }],
-        }
+    /// Returns the name under which the store's first receipt moves between stores.
+    fn balance(&self) -> String {
+        format!("receipt/{}", self.code())
     }
 
-    /// Requests a hold for `cart`, as if the lane's journal ended at `after`. Returns the number of units
-    /// held.
-    async fn hold_for(&self, code: &str, pieces: i64, cart: CartId, after: Seq) -> Option<i64> {
-        let request = HoldReturnRequest {
-            cart,
-            after,
-            ..self.hold_request(code, pieces)
-        };
-        let held = self
-            .link
-            .hold_return(self.store.store, request)
-            .await
-            .unwrap();
-        held.items.first().map(|items| items.milli / 1000)
+    /// Reports that the store has sent a receipt to `to` for the first time, after refunding `pieces` units.
+    async fn hand_over(&self, office: &TestHq, balance: &str, to: &Branch, pieces: i64) {
+        let mut sent = transfer(balance, to, 1);
+        sent[0].returns.insert(self.id(), portion(pieces));
+        self.ask(office, exchange(sent, Vec::new()), 1).await;
     }
 
-    /// Requests a hold for the open sale and returns the number of units held.
-    async fn hold(&self, code: &str, pieces: i64) -> i64 {
-        let held = self.hold_for(code, pieces, self.cart(), self.last()).await;
-        held.expect("the sale is open")
+    /// Returns the senders of the waiting transfers, each with the units that other stores have refunded.
+    async fn arrivals(&self, office: &TestHq) -> Vec<(StoreId, i64)> {
+        let pieces = |one: &Transfer| one.returns.values().map(|it| it.milli(1) / 1000).sum();
+        let incoming = self.incoming(office).await;
+        incoming
+            .iter()
+            .map(|one| (one.store, pieces(one)))
+            .collect()
     }
 }
 
@@ -233,35 +214,29 @@ async fn a_lookup_includes_returns_made_in_other_stores() {
 }
 
 #[tokio::test]
-async fn items_are_held_for_one_sale_until_it_ends() {
+async fn a_receipt_moves_with_its_returns_and_goes_back_to_the_seller() {
     let office = TestHq::open().await;
-    let [mut a, mut b, mut c] = Branch::three(&office).await;
-    let code = a.code();
-    // Before a receipt is uploaded, only the selling store can place a hold on its items.
-    assert_eq!((a.hold(&code, 1).await, b.hold(&code, 1).await), (1, 0));
+    let [mut a, b, c] = Branch::three(&office).await;
+    let name = a.balance();
+    assert!(!b.request(&name).await, "the receipt has not been uploaded");
     a.complete_sale(&office, NUMBER, line(3, None)).await;
+    assert!(b.request(&name).await);
+    a.hand_over(&office, &name, &b, 1).await;
+    assert_eq!(b.arrivals(&office).await, [(a.id(), 1)]);
 
-    assert_eq!(b.hold(&code, 2).await, 2);
-    assert_eq!(c.hold(&code, 2).await, 1);
-    // Retrying is harmless, and requesting a smaller quantity does not reduce the hold.
-    assert_eq!((b.hold(&code, 2).await, b.hold(&code, 1).await), (2, 2));
-    assert_eq!(a.hold(&code, i64::MAX).await, 0);
+    let send_back = || HqReservationRequest::SendBack(name.clone());
+    b.ask(&office, send_back(), 1).await;
+    let asked = b.ask(&office, exchange(Vec::new(), transfer(&name, &a, 1)), 1);
+    assert_eq!(asked.await.outgoing, transfer(&name, &a, 0));
+    b.hand_over(&office, &name, &a, 2).await;
+    assert_eq!(a.arrivals(&office).await, [(b.id(), 2)]);
+    // The reports count even before the stores have uploaded their returns.
+    assert_eq!(c.look_up(&a.code()).await.unwrap().1, 3000);
 
-    let (sale, before) = (b.cart(), b.last());
-    b.complete_sale(&office, "1-000002", line(2, Some(&code)))
-        .await;
-    assert_eq!(b.hold(&code, 3).await, 0);
-    // This hold request arrives after the sale that it was made for has ended.
-    assert_eq!(b.hold_for(&code, 2, sale, before).await, None);
-    assert_eq!(a.hold(&code, 3).await, 0);
-    c.void_sale(&office).await;
-    assert_eq!(a.hold(&code, 3).await, 1);
-    assert_eq!(c.hold(&code, 3).await, 0);
-    assert!(office.quarantined().await.is_empty());
-
-    let office = TestHq::open_in(office.close().await).await;
-    c.link = office.link(c.id()).await;
-    assert_eq!(c.hold(&code, 3).await, 0, "holds survive a restart");
+    // A store that has refunded at a risk gets the receipt first, so that it can report that.
+    c.ask(&office, send_back(), 1).await;
+    let asked = a.ask(&office, exchange(Vec::new(), Vec::new()), 1);
+    assert_eq!(asked.await.outgoing, transfer(&name, &c, 0));
 }
 
 #[tokio::test]
@@ -278,10 +253,8 @@ async fn stores_with_the_same_mark_keep_separate_receipts() {
     assert!(c.look_up(&a.code()).await.is_some());
     twin.complete_sale(&office, NUMBER, line(1, None)).await;
     assert_eq!(c.look_up(&a.code()).await, None, "the code is ambiguous");
-    assert_eq!(
-        (a.hold(NUMBER, 1).await, twin.hold(NUMBER, 1).await),
-        (0, 1)
-    );
+    assert!(!c.request(&a.balance()).await);
+    assert!(a.look_up(NUMBER).await.is_some());
 }
 
 #[tokio::test]
@@ -335,8 +308,9 @@ async fn a_store_can_ask_about_only_so_many_receipts_per_hour() {
         async |by: &Branch, code: &str, now_ms| hq.find_receipt(by.id(), code, now_ms).await;
     let refused = found(&thief, &a.code(), 0).await;
     assert!(matches!(refused, Err(hq::HqError::Forbidden(_))));
-    let hold = hq.hold_return(thief.id(), thief.hold_request(&a.code(), 1), 0);
-    assert!(matches!(hold.await, Err(hq::HqError::Forbidden(_))));
+    let request = HqReservationRequest::RequestBalance(a.balance());
+    let request = hq.handle_reservations(thief.id(), request, 0);
+    assert!(matches!(request.await, Err(hq::HqError::Forbidden(_))));
     // Repeated questions, the store's own receipts, other stores and the next hour are not affected.
     found(&thief, &code(0), 0).await.unwrap();
     found(&thief, NUMBER, 0).await.unwrap();
@@ -345,34 +319,49 @@ async fn a_store_can_ask_about_only_so_many_receipts_per_hour() {
 }
 
 #[tokio::test]
-async fn repeating_a_hold_does_not_extend_it() {
-    const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+async fn a_store_that_keeps_a_receipt_blocks_the_others_only_for_a_while() {
     let office = TestHq::open().await;
-    let [mut a, thief, c] = Branch::three(&office).await;
+    let [mut a, thief, _] = Branch::three(&office).await;
     a.complete_sale(&office, NUMBER, line(1, None)).await;
-    let hq = office.running.hq();
-    for (by, day, held) in [
-        (&thief, 1, 1000),
-        (&thief, 7, 1000),
-        (&c, 7, 0),
-        (&c, 9, 1000),
-    ] {
-        let hold = hq.hold_return(by.id(), by.hold_request(&a.code(), 1), day * DAY_MS);
-        assert_eq!(hold.await.unwrap().items[0].milli, held, "day {day}");
+    let name = a.balance();
+    let request = || HqReservationRequest::RequestBalance(name.clone());
+    thief.ask(&office, request(), 60_000).await;
+    a.hand_over(&office, &name, &thief, 0).await;
+    for (minute, expected) in [(15, HqCustody::InUse), (17, HqCustody::Unknown)] {
+        let waiting = a.ask(&office, request(), minute * 60_000).await;
+        assert_eq!(
+            (waiting.is_elsewhere, waiting.custody),
+            (true, HqCustody::Unknown)
+        );
+        let declined = exchange(transfer(&name, &a, 0), Vec::new());
+        thief.ask(&office, declined, minute * 60_000).await;
+        let poll = HqReservationRequest::PollBalance(name.clone());
+        assert_eq!(
+            a.ask(&office, poll, minute * 60_000).await.custody,
+            expected
+        );
     }
 }
 
 #[tokio::test]
-async fn simultaneous_holds_never_exceed_the_quantity_sold() {
+async fn a_receipt_is_released_to_only_one_store_and_only_by_its_holder() {
     let office = TestHq::open().await;
     let [mut a, b, c] = Branch::three(&office).await;
-    for _ in 0..5 {
-        a.sell(&office, |receipt| receipt.lines = vec![line(3, None)])
-            .await;
-        let code = ReceiptCode::to_full_code(&format!("1-{:06}", a.last()), a.id());
-        let held = tokio::join!(a.hold(&code, 2), b.hold(&code, 2), c.hold(&code, 2));
-        assert_eq!(held.0 + held.1 + held.2, 3);
-    }
+    a.complete_sale(&office, NUMBER, line(3, None)).await;
+    let name = a.balance();
+    assert_eq!(
+        tokio::join!(b.request(&name), c.request(&name)),
+        (true, true)
+    );
+    // This store has never held the receipt, so neither its transfer nor its returns are passed on.
+    c.hand_over(&office, &name, &b, 3).await;
+    assert_eq!(b.arrivals(&office).await, []);
+    a.hand_over(&office, &name, &b, 0).await;
+    a.hand_over(&office, &name, &c, 0).await;
+    assert_eq!(b.arrivals(&office).await, [(a.id(), 0)]);
+    assert_eq!(c.arrivals(&office).await, []);
+    let misspelled = name.replace("1-000001", "1-1");
+    assert!(!c.request(&misspelled).await);
 }
 
 #[tokio::test]
@@ -385,11 +374,12 @@ async fn a_forged_void_does_not_make_items_returnable_again() {
     thief
         .complete_sale(&office, NUMBER, line(-1, Some(&code)))
         .await;
-    assert_eq!(a.hold(&code, 1).await, 0);
+    thief.hand_over(&office, &a.balance(), &a, -1).await;
+    assert_eq!(a.look_up(&code).await.unwrap().1, 1000);
 }
 
 #[tokio::test]
-async fn repudiating_a_lane_ends_its_forged_receipts_returns_and_holds() {
+async fn repudiating_a_lane_ends_its_forged_receipts_and_returns() {
     let office = TestHq::open().await;
     let [mut a, b, mut thief] = Branch::three(&office).await;
     let code = a.code();
@@ -399,11 +389,11 @@ async fn repudiating_a_lane_ends_its_forged_receipts_returns_and_holds() {
         thief.complete_sale(&office, id, line(1, Some(&code))).await;
     }
     thief.complete_sale(&office, NUMBER, line(9, None)).await;
-    assert_eq!(thief.hold(&code, 2).await, 2);
-    assert_eq!(b.hold(&code, 4).await, 0);
+    thief.hand_over(&office, &a.balance(), &a, 4).await;
+    assert_eq!(b.look_up(&code).await.unwrap().1, 4000);
     assert!(b.look_up(&thief.code()).await.is_some());
 
     crate::sharing::repudiate(&office, &thief, 2).await;
-    assert_eq!(b.hold(&code, 4).await, 3);
+    assert_eq!(b.look_up(&code).await.unwrap().1, 1000);
     assert_eq!(b.look_up(&thief.code()).await, None);
 }

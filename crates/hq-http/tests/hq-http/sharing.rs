@@ -8,7 +8,7 @@ use model::{CustomerEvent, Event, LocalTime, PresentedCoupon, Receipt, Tender};
 use reqwest::Method;
 use serde_json::json;
 use sync::HqLink;
-use wire::{HqReservationRequest, HqReservationResponse};
+use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::office::TestHq;
 use crate::receipts::{Branch, line, usd};
@@ -29,15 +29,11 @@ pub async fn repudiate(office: &TestHq, thief: &Branch, from: u64) {
     operator.send(request.json(&body)).await.unwrap();
 }
 
-fn transfer(balance: &str, other: &Branch, total: i64) -> Vec<Transfer> {
-    vec![Transfer {
-        balance: balance.to_owned(),
-        store: other.id(),
-        total,
-    }]
+pub fn transfer(balance: &str, other: &Branch, total: i64) -> Vec<Transfer> {
+    vec![Transfer::new(balance, other.id(), total)]
 }
 
-fn exchange(sent: Vec<Transfer>, received: Vec<Transfer>) -> HqReservationRequest {
+pub fn exchange(sent: Vec<Transfer>, received: Vec<Transfer>) -> HqReservationRequest {
     HqReservationRequest::Exchange { sent, received }
 }
 
@@ -48,7 +44,7 @@ impl Branch {
     }
 
     /// Requests a balance, and returns whether another store has yet to transfer it.
-    async fn request(&self, balance: &str) -> bool {
+    pub async fn request(&self, balance: &str) -> bool {
         let request = HqReservationRequest::RequestBalance(balance.to_owned());
         self.call(request).await.is_elsewhere
     }
@@ -63,16 +59,41 @@ impl Branch {
         self.call(request).await;
     }
 
-    /// Returns the transfers that are waiting for this store, without a long poll.
-    async fn incoming(&self, office: &TestHq) -> Vec<Transfer> {
-        let (hq, request) = (office.running.hq(), exchange(Vec::new(), Vec::new()));
-        let response = hq.handle_reservations(self.id(), request, 0).await;
-        response.unwrap().incoming
+    /// Makes a request at a given time, without a long poll.
+    pub async fn ask(
+        &self,
+        office: &TestHq,
+        request: HqReservationRequest,
+        now_ms: u64,
+    ) -> HqReservationResponse {
+        let hq = office.running.hq();
+        let response = hq.handle_reservations(self.id(), request, now_ms);
+        response.await.unwrap()
+    }
+
+    /// Returns the transfers that are waiting for this store.
+    pub async fn incoming(&self, office: &TestHq) -> Vec<Transfer> {
+        let request = exchange(Vec::new(), Vec::new());
+        self.ask(office, request, 0).await.incoming
     }
 
     async fn journal_sent(&mut self, office: &TestHq, sent: Vec<Transfer>) {
-        let received = Vec::new();
-        let decision = Decision::Transferred { received, sent };
+        self.journal(office, "2026-11-27", sent, Vec::new()).await;
+    }
+
+    async fn journal(
+        &mut self,
+        office: &TestHq,
+        day: &str,
+        sent: Vec<Transfer>,
+        received: Vec<Transfer>,
+    ) {
+        let day = day.parse().unwrap();
+        let decision = Decision::Transferred {
+            day,
+            received,
+            sent,
+        };
         self.store.commit(0, Fact::Decided(decision));
         office.deliver(&self.store.full_batch()).await;
     }
@@ -245,7 +266,8 @@ async fn a_store_can_guess_only_so_many_gift_cards_per_hour() {
 }
 
 #[tokio::test]
-async fn a_coupon_is_blocked_only_until_its_hold_expires_or_its_use_is_repudiated() {
+async fn a_coupon_is_blocked_only_while_its_holder_may_be_using_it_or_until_its_use_is_repudiated()
+{
     let office = TestHq::open().await;
     let [a, mut b, mut thief] = Branch::three(&office).await;
     let coupon = PresentedCoupon {
@@ -256,9 +278,9 @@ async fn a_coupon_is_blocked_only_until_its_hold_expires_or_its_use_is_repudiate
     };
     let hq = office.running.hq();
     let is_blocked = async |by: &Branch, minute: u64| {
-        let request = HqReservationRequest::Coupon(coupon.to_string());
+        let request = HqReservationRequest::RequestBalance(format!("once/{coupon}"));
         let response = hq.handle_reservations(by.id(), request, minute * 60_000);
-        response.await.unwrap().is_elsewhere
+        response.await.unwrap().custody == HqCustody::InUse
     };
     assert!(!is_blocked(&thief, 100).await);
     assert!(is_blocked(&a, 114).await);
@@ -275,4 +297,137 @@ async fn a_coupon_is_blocked_only_until_its_hold_expires_or_its_use_is_repudiate
     thief.sell(&office, redeem).await;
     let found = office.quarantined().await;
     assert!(found[0].reason.contains("single-use coupon"), "{found:?}");
+}
+
+#[tokio::test]
+async fn a_voucher_is_issued_to_one_store_and_a_second_use_is_reported() {
+    let office = TestHq::open().await;
+    let [mut a, mut b, c] = Branch::three(&office).await;
+    let name = "once/:voucher:V-2200";
+    let request = || HqReservationRequest::RequestBalance(name.to_owned());
+    assert_eq!(a.ask(&office, request(), 1).await.custody, HqCustody::Here);
+    assert_eq!(b.ask(&office, request(), 1).await.custody, HqCustody::InUse);
+    assert_eq!(
+        (
+            a.incoming(&office).await.len(),
+            b.incoming(&office).await.len()
+        ),
+        (1, 0)
+    );
+    let poll = HqReservationRequest::PollBalance(name.to_owned());
+    assert_eq!(
+        c.ask(&office, poll, 1).await.custody,
+        HqCustody::Unknown,
+        "it has not asked"
+    );
+    a.ask(&office, exchange(transfer(name, &b, 1), Vec::new()), 1)
+        .await;
+    assert_eq!(b.incoming(&office).await, transfer(name, &a, 1));
+
+    let (number, face, amount) = ("V-2200".into(), usd(2_200), usd(2_200));
+    let voucher = Tender::Voucher {
+        number,
+        face,
+        amount,
+    };
+    b.sell(&office, |receipt| receipt.tenders.push(voucher.clone()))
+        .await;
+    assert_eq!(
+        c.ask(&office, request(), 86_400_000).await.custody,
+        HqCustody::InUse
+    );
+    assert!(office.quarantined().await.is_empty());
+    a.sell(&office, |receipt| receipt.tenders.push(voucher.clone()))
+        .await;
+    let found = office.quarantined().await;
+    assert!(found[0].reason.starts_with("the voucher"), "{found:?}");
+}
+
+#[tokio::test]
+async fn a_request_for_points_also_moves_a_negative_balance_up_to_the_points_deducted() {
+    let office = TestHq::open().await;
+    let [mut a, b, _] = Branch::three(&office).await;
+    a.sell(&office, |receipt| {
+        receipt.detail.points_lost = vec![("900".into(), 20)]
+    })
+    .await;
+    assert!(b.request("USD/points:900").await);
+    a.ask(
+        &office,
+        exchange(transfer("USD/owed:900", &b, 5_000), Vec::new()),
+        1,
+    )
+    .await;
+    assert_eq!(b.incoming(&office).await, transfer("USD/owed:900", &a, 20));
+}
+
+#[tokio::test]
+async fn the_settlement_shows_whether_each_pair_of_entries_cancels_out() {
+    let office = TestHq::open().await;
+    let [mut a, mut b, _] = Branch::three(&office).await;
+    let check = async |expected: [i64; 4]| {
+        let found: serde_json::Value = office.operator().get("/v1/settlement").await.unwrap();
+        let figures = ["sent", "received", "in_transit", "unmatched"];
+        assert_eq!(
+            figures.map(|name| found["pairs"][0][name].as_i64().unwrap()),
+            expected
+        );
+        assert_eq!(found["is_balanced"], expected[3] == 0);
+    };
+    // A decision can be journaled twice, and the totals are cumulative.
+    for (day, total) in [
+        ("2026-11-27", 500),
+        ("2026-11-27", 500),
+        ("2026-11-28", 800),
+    ] {
+        a.journal(&office, day, transfer(CARD, &b, total), Vec::new())
+            .await;
+    }
+    check([800, 0, 800, 0]).await;
+    b.journal(&office, "2026-11-28", Vec::new(), transfer(CARD, &a, 800))
+        .await;
+    check([800, 800, 0, 0]).await;
+    let other_card = transfer("USD/gift:GC-2", &a, 70);
+    b.journal(&office, "2026-11-28", Vec::new(), other_card)
+        .await;
+    check([800, 870, 0, 70]).await;
+
+    let path = format!("/v1/books?store={}&from=2026-11-28", a.id());
+    let books: ledger::StoreBooks = office.operator().get(&path).await.unwrap();
+    let lines = books.days.iter().flat_map(|day| day.changes.iter());
+    let lines = Vec::from_iter(lines.map(|line| (line.account.name(), line.debit)));
+    assert_eq!(lines, [("other-store", -300), ("gift-card", 300)]);
+    let path = format!("/v1/liabilities?store={}", b.id());
+    let found: hq::StoreLiabilities = office.operator().get(&path).await.unwrap();
+    assert_eq!(
+        (found.owed.gift_cards, found.owed.gift_cards_sent),
+        (870, -870)
+    );
+}
+
+#[tokio::test]
+async fn a_day_that_closes_before_its_stock_is_reported_has_no_supplement() {
+    let office = TestHq::open().await;
+    let [mut a, ..] = Branch::three(&office).await;
+    let mut closed = model::ClosedBooks::default();
+    let (from, to) = (
+        model::AccountClass::Inventory,
+        model::AccountClass::CostOfSales,
+    );
+    closed.changes.add_movement(from, to, 250);
+    let close = model::DrawerEvent::StoreClosed {
+        day: "2026-11-27".parse().unwrap(),
+        lanes: Vec::new(),
+        unreplicated_receipts: 0,
+        books: Some(Box::new(closed.clone())),
+        by: "101".into(),
+        at: LocalTime {
+            unix_ms: 1_795_773_600_000,
+            offset_minutes: 0,
+        },
+    };
+    a.commit(&office, Event::Drawer(close)).await;
+    let books = office.running.hq().books(a.id(), None, None).await.unwrap();
+    assert_eq!(books.days[0].changes, closed.changes);
+    assert_eq!(books.days[0].closed.as_deref(), Some(&closed));
 }

@@ -6,6 +6,8 @@ use model::{CartId, Event, LocalTime, Receipt, SaleEvent, Tender, Totals};
 use money::{Currency, Money};
 use wire::{HqBatch, HqLane, HqRoster, PackedEntries};
 
+use crate::office::{lane_key, secret_key};
+
 pub const DAY: &str = "2026-11-27";
 
 /// A test store, with its lanes and its committed entries in global order.
@@ -69,6 +71,7 @@ impl TestStore {
             lane: LaneId([number; 16]),
             number: u32::from(number),
             name: format!("Lane {number}"),
+            peer: lane_key(StoreId([id; 16]), LaneId([number; 16])).peer,
         };
         TestStore {
             store: StoreId([id; 16]),
@@ -132,7 +135,21 @@ impl TestStore {
         self.batch_of(&Vec::from_iter(selected.map(|(_, entry)| entry.clone())))
     }
 
+    /// Returns a batch in which each lane has signed its entries.
     pub fn batch_of(&self, entries: &[Entry]) -> HqBatch {
+        let mut entries = entries.to_vec();
+        for lane in std::collections::BTreeSet::from_iter(entries.iter().map(|entry| entry.lane)) {
+            ledger::sign_entries(self.store, lane, &self.key(lane), &mut entries);
+        }
+        self.raw_batch(&entries)
+    }
+
+    pub fn key(&self, lane: LaneId) -> ledger::Ed25519LaneKey {
+        ledger::Ed25519LaneKey::from_secret(&secret_key(self.store, lane)).unwrap()
+    }
+
+    /// Returns a batch of entries with the signatures that they already have.
+    pub fn raw_batch(&self, entries: &[Entry]) -> HqBatch {
         HqBatch {
             roster: Some(HqRoster {
                 store_name: format!("Shop {}", self.store.short()),

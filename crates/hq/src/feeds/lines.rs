@@ -85,7 +85,7 @@ fn line(feed: Feed, store: StoreId, entry: &Entry) -> Option<Value> {
             json!({ "item": moved.item, "lot": moved.lot, "milli": milli })
         });
         let moves = Vec::from_iter(moves);
-        if moves.is_empty() {
+        if moves.is_empty() && !matches!(event, Event::Stock(_)) {
             return None;
         }
         line["moves"] = moves.into();

@@ -6,11 +6,11 @@
 use std::collections::BTreeSet;
 
 use ledger::{DayTotal, Entry, Head, LaneId, Seq, StoreId};
-use model::BusinessDay;
+use model::{BusinessDay, Event, SaleEvent};
 use serde::{Deserialize, Serialize};
 use wire::HqFork;
 
-use super::prepare::{PreparedEntries, receipt};
+use super::prepare::{PreparedEntries, posted_event};
 use super::{Ingestion, Journal};
 use crate::segments::Branch;
 use crate::sql::{Tx, params};
@@ -49,8 +49,15 @@ fn head_after(entry: &Entry) -> Head {
     }
 }
 
-fn receipt_day(entry: &Entry) -> Option<BusinessDay> {
-    receipt(&entry.body().ok()?).map(|receipt| receipt.day)
+fn posting_day(entry: &Entry) -> Option<BusinessDay> {
+    posted_event(&entry.body().ok()?).map(|(_, day)| day)
+}
+
+fn is_receipt(entry: &Entry) -> bool {
+    matches!(
+        entry.event(),
+        Some(Event::Sale(SaleEvent::Completed { .. }))
+    )
 }
 
 impl Journal {
@@ -148,7 +155,7 @@ impl Journal {
     fn extend_fork(&mut self, tx: &Tx<'_>, id: i64, entries: &[Entry]) -> Result<(), HqError> {
         self.main.fork(id).append(tx, entries)?;
         let head = head_after(&entries[entries.len() - 1]);
-        let sales = entries.iter().filter_map(receipt_day).count() as u64;
+        let sales = entries.iter().filter(|entry| is_receipt(entry)).count() as u64;
         if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
             fork.position.head = head;
             fork.sales += sales;
@@ -191,7 +198,7 @@ impl Journal {
     fn displace(&mut self, tx: &Tx<'_>, base: Head) -> Result<BTreeSet<BusinessDay>, HqError> {
         let (main, id, mut days) = (self.main, self.unused_fork_id(), BTreeSet::new());
         main.for_each_page(tx, (base.next_seq, self.head.next_seq), |page| {
-            days.extend(page.iter().filter_map(receipt_day));
+            days.extend(page.iter().filter_map(posting_day));
             self.extend_fork(tx, id, &page)
         })?;
         if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
@@ -255,11 +262,13 @@ impl Ingestion<'_> {
         }
         main.for_each_page(tx, (1, Seq::MAX), |page| {
             for body in page.iter().filter_map(|entry| entry.body().ok()) {
-                if let Some(receipt) = receipt(&body).filter(|sale| days.contains(&sale.day)) {
-                    let zero = || DayTotal::zero(receipt.totals.total.currency());
-                    let total = self.totals.entry(key(receipt.day)).or_default();
-                    // A receipt that cannot be added was quarantined when it arrived.
-                    let _ = total.get_or_insert_with(zero).add_receipt(receipt);
+                if let Some((event, day)) =
+                    posted_event(&body).filter(|(_, day)| days.contains(day))
+                    && let Some(dated) = event.postings()
+                {
+                    // An event that cannot be added was quarantined when it arrived.
+                    let _ =
+                        DayTotal::add_to(self.totals.entry(key(day)).or_default(), event, &dated);
                 }
             }
             Ok(())

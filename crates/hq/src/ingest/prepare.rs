@@ -1,13 +1,14 @@
-//! The part of ingestion that needs no database: unpacking, checking hash chains, decoding and compressing.
+//! The part of ingestion that needs no database: unpacking, checking signatures and hash chains, decoding and
+//! compressing.
 
 use std::collections::BTreeMap;
 
 use ledger::{Entry, EntryBody, EntryError, EntryHash, Fact, Head, Hlc, LaneId, Seq, StoreId};
-use model::{Event, Receipt, SaleEvent};
+use model::{BusinessDay, Event};
 use wire::{HQ_PROBES_MAX, HqBatch, PackedEntries};
 
-use crate::HqError;
 use crate::segments::{Segment, fits_segment};
+use crate::{HqError, JournalKeys};
 
 /// A valid entry that was just added to the main branch of its journal.
 #[derive(Clone)]
@@ -17,13 +18,10 @@ pub(crate) struct NewEntry {
     pub body: EntryBody,
 }
 
-/// Returns the receipt in an entry, if it completes a sale.
-pub(super) fn receipt(body: &EntryBody) -> Option<&Receipt> {
+/// Returns the register event in an entry, with the business day of its postings, if it may have any.
+pub(super) fn posted_event(body: &EntryBody) -> Option<(&Event, BusinessDay)> {
     match &body.fact {
-        Fact::Register {
-            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
-            ..
-        } => Some(receipt),
+        Fact::Register { event, .. } => Some((event, event.posting_day()?)),
         _ => None,
     }
 }
@@ -31,23 +29,31 @@ pub(super) fn receipt(body: &EntryBody) -> Option<&Receipt> {
 /// A batch that is ready to be committed. Preparing is pure and takes most of an upload's processor time, so
 /// it can run on any thread.
 pub struct PreparedBatch {
-    /// The batch without its entries.
+    /// The batch. It keeps its entries only if some were rejected, so that it can be prepared again.
     pub(super) header: HqBatch,
     pub(super) entries: PreparedEntries,
+    /// The first entry of each journal that no valid signature covers.
+    pub(super) rejected: Vec<Entry>,
+    pub(super) keys: JournalKeys,
 }
 
 impl PreparedBatch {
     /// Fails with [`HqError::BadBatch`] if the batch exceeds a limit or its entries cannot be unpacked.
-    pub fn new(mut batch: HqBatch) -> Result<PreparedBatch, HqError> {
+    pub fn new(mut batch: HqBatch, keys: &JournalKeys) -> Result<PreparedBatch, HqError> {
         if batch.probes.len().max(batch.committed.len()) > HQ_PROBES_MAX {
             let reason = format!("it asks about more than {HQ_PROBES_MAX} positions");
             return Err(HqError::BadBatch(reason));
         }
         let entries = batch.entries.unpack(batch.store);
         let entries = entries.map_err(|error| HqError::BadBatch(error.to_string()))?;
-        batch.entries = PackedEntries::default();
+        let checked = ledger::authenticate_entries(entries, |entry| keys.is_signed(entry));
+        if checked.rejected.is_empty() {
+            batch.entries = PackedEntries::default();
+        }
         Ok(PreparedBatch {
-            entries: PreparedEntries::new(batch.store, entries)?,
+            entries: PreparedEntries::new(batch.store, checked.authentic)?,
+            rejected: checked.rejected.into_values().collect(),
+            keys: keys.clone(),
             header: batch,
         })
     }

@@ -189,11 +189,12 @@ fn changes_for(
     store: &TargetStore,
     summary: &PublicationSummary,
 ) -> Result<Patches, HqError> {
-    let (changes, scopes) = (summary.changes(tx)?, store.scopes());
+    let (mut changes, scopes) = (summary.changes(tx)?, store.scopes());
     let level = scopes.iter().rposition(|it| summary.scopes.contains(it));
     let (inherited, overriding) = scopes.split_at(level.map_or(0, |level| level + 1));
     let buckets = Buckets::of(&changes);
     let overrides = buckets.combine(tx, overriding)?;
+    super::dated::remove_overridden(&mut changes, &overrides);
     let current = match summary.purpose {
         PublicationPurpose::Change => None,
         _ => Some(buckets.combine(tx, inherited)?),
@@ -211,9 +212,11 @@ fn changes_for(
                 Some(patch)
             }
             (None, Some(_)) => patch.select(|field| !is_overridden(field)),
-            // Sending an old stock count again would undo the sales since then.
+            // Sending an old stock count or cost again would undo the movements since then.
             (Some(current), _) => current.get(&key).and_then(|values| {
-                let is_named = |field: &str| patch.fields.contains_key(field) && field != "stock";
+                let is_named = |field: &str| {
+                    patch.fields.contains_key(field) && !matches!(field, "stock" | "cost")
+                };
                 let values = values.select(|field| is_named(field) && !is_overridden(field));
                 values.filter(|values| values.has_values())
             }),

@@ -46,7 +46,7 @@ impl BarcodeIndex {
     pub fn add(&mut self, (_, key): &PatchKey, patch: &FieldPatch) {
         for code in codes_in(patch.get("gtin")) {
             let holder = BarcodeHolder {
-                key: key.clone(),
+                key: super::dated::record_id(key).to_owned(),
                 has_id: !patch.get("item_id").is_empty(),
                 barcodes: patch.get("gtin").to_owned(),
             };

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::HqError;
 
 /// The fields whose meaning depends on a row's currency.
-const AMOUNTS: [&str; 3] = ["price", "deposit", "floor"];
+const AMOUNTS: [&str; 4] = ["cost", "price", "deposit", "floor"];
 /// The fields by which a store finds an item that has no `item_id`, in order of preference.
 const ITEM_NAMES: [&str; 4] = ["other_id", "gtin", "group", "description"];
 /// The fields that list an item's codes.
@@ -59,6 +59,11 @@ impl FieldPatch {
     pub fn from_record(record: &Record) -> Result<(PatchKey, FieldPatch), HqError> {
         let mut patch = FieldPatch::default();
         let key = match record {
+            Record::Row(row) if row.kind == ImportKind::GiftCards => {
+                return Err(unusable(
+                    "gift cards are imported in one store, not published",
+                ));
+            }
             Record::Row(row) => return Ok(FieldPatch::from_row(row)),
             Record::SettingsPatch(text) => {
                 flatten("", &toml::from_str(text).map_err(unusable)?, &mut patch);
@@ -107,7 +112,8 @@ impl FieldPatch {
                 RecordSection::Recalls,
                 format!("{}\n{}", id("item_id"), id("recalled_lots")),
             ),
-            ImportKind::Items => (RecordSection::Items, patch.item_key()),
+            // `from_record` refuses gift cards.
+            ImportKind::Items | ImportKind::GiftCards => (RecordSection::Items, patch.item_key()),
         };
         (key, patch)
     }
@@ -132,8 +138,13 @@ impl FieldPatch {
     pub fn is_identifying(&self, field: &str) -> bool {
         let by_name = self.item_name_field();
         match field {
-            "item_id" | "tax_id" | "department_id" | "employee_id" | "customer_id"
-            | "recalled_lots" => true,
+            "item_id"
+            | "tax_id"
+            | "department_id"
+            | "employee_id"
+            | "customer_id"
+            | "recalled_lots"
+            | RowPatch::VALID_FROM => true,
             "other_id" | "gtin" | "group" | "option" => by_name.is_some(),
             _ => by_name == Some(field),
         }
@@ -162,15 +173,15 @@ impl FieldPatch {
 
     /// Replaces the fields that `newer` names.
     pub fn overlay(&mut self, newer: &FieldPatch) {
-        let names = |fields: [&str; 3]| fields.iter().any(|it| newer.fields.contains_key(*it));
+        let names = |fields: &[&str]| fields.iter().any(|it| newer.fields.contains_key(*it));
         self.format = match (self.format, newer.format) {
             (Some((_, old, was_foreign)), Some((kind, new, is_foreign))) => {
-                let currency = if names(AMOUNTS) { new } else { old };
+                let currency = if names(&AMOUNTS) { new } else { old };
                 Some((kind, currency, was_foreign || is_foreign))
             }
             (_, format) => format,
         };
-        if names(CODES) || newer.fields.contains_key("recalled_lots") {
+        if names(&CODES) || newer.fields.contains_key("recalled_lots") {
             self.order = self.order.max(newer.order);
         }
         for (field, value) in &newer.fields {
@@ -263,7 +274,6 @@ fn whole_id(record: &Record) -> String {
         Record::Department(one) => format!("department {}", one.id),
         Record::Tax(tax) => format!("tax {}", tax.id),
         Record::Employee(one) => format!("employee {}", one.id),
-        Record::Customer(one) => format!("customer {}", one.id),
         Record::Recall(recall) => format!("recall {}", recall.item),
         Record::Stock { item, .. } => format!("stock {item}"),
         // Settings come first, because they set the currency.
@@ -294,7 +304,10 @@ pub(super) fn codes_in(cell: &str) -> impl Iterator<Item = &str> {
 /// Leaves each code only with the item that was given it last. A store refuses an item whose code appears
 /// earlier in the same publication.
 pub(super) fn release_moved_codes(patches: &mut Patches) {
-    let mut newest_first = Vec::from_iter(patches.values_mut());
+    let is_on_sale =
+        |patch: &FieldPatch| !super::dated::is_announced(patch) && patch.get("archived") != "yes";
+    let current = patches.values_mut().filter(|patch| is_on_sale(patch));
+    let mut newest_first = Vec::from_iter(current);
     newest_first.sort_by_key(|patch| std::cmp::Reverse(patch.order));
     let mut taken = BTreeSet::new();
     for patch in newest_first {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::Record;
-use money::Money;
+use money::UnitPrice;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -83,6 +83,12 @@ pub(super) fn plan(tx: &Tx<'_>, request: &PublishRequest) -> Result<PublishPlan,
         let own = buckets.load(tx, scope)?;
         for ((key, patch), difference) in patches.iter().zip(&mut differences) {
             difference.compare(patch, inherited.get(key), own.get(key));
+            // A dated row is compared with the current values, but is published even if it repeats them.
+            let undated = (key.0, super::dated::record_id(&key.1).to_owned());
+            if undated != *key && difference.is_new {
+                difference.is_new = false;
+                difference.compare(patch, inherited.get(&undated), own.get(&undated));
+            }
         }
     }
     let (mut changes, mut preview) = (Patches::new(), PublicationPreview::default());
@@ -99,7 +105,7 @@ pub(super) fn plan(tx: &Tx<'_>, request: &PublishRequest) -> Result<PublishPlan,
         // stock count would undo the sales since then.
         let is_needed = |field: &str| match field {
             _ if !request.skips_unchanged => true,
-            "stock" => difference.unpublished.iter().any(|it| it == field),
+            "stock" | "cost" => difference.unpublished.iter().any(|it| it == field),
             _ => outcome != RowOutcome::Unchanged,
         };
         if let Some(mut patch) = patch.select(is_needed) {
@@ -130,6 +136,7 @@ fn to_patches(tx: &Tx<'_>, request: &PublishRequest) -> Result<(Vec<PatchKey>, P
         if let Some(index) = &mut barcodes {
             index.add(&key, &patch);
         }
+        let key = super::dated::key_of(key, &patch);
         overlay_one(&mut patches, &key, &patch);
         keys.push(key);
     }
@@ -163,16 +170,20 @@ impl RecordDifference {
 }
 
 /// Returns the old and the new price, if they differ by much.
-fn large_change(old: &FieldPatch, new: &FieldPatch) -> Option<(Money, Money)> {
-    let price = |patch: &FieldPatch| Money::parse(patch.get("price"), patch.currency()?).ok();
+fn large_change(old: &FieldPatch, new: &FieldPatch) -> Option<(UnitPrice, UnitPrice)> {
+    let price = |patch: &FieldPatch| UnitPrice::parse(patch.get("price"), patch.currency()?).ok();
     price(old).zip(price(new)).filter(|(old, new)| {
-        let (old, new) = (i128::from(old.minor()), i128::from(new.minor()));
+        let (old, new) = (
+            i128::from(old.ceiling.minor()),
+            i128::from(new.ceiling.minor()),
+        );
         (new - old).abs() * 100 > old * LARGE_CHANGE_PERCENT
     })
 }
 
 impl PublicationPreview {
     fn count(&mut self, (section, id): &PatchKey, patch: &FieldPatch, found: &RecordDifference) {
+        let id = super::dated::record_id(id);
         let lacks_tax = match patch.fields.get("tax") {
             Some(tax) => tax.is_empty() || tax.eq_ignore_ascii_case("none"),
             None => found.is_new && patch.fields.contains_key("description"),
@@ -187,7 +198,7 @@ impl PublicationPreview {
         };
         self.changed += 1;
         for (field, value) in &patch.fields {
-            if !patch.agrees_with(Some(old), field) {
+            if !patch.agrees_with(Some(old), field) && field != catalog::RowPatch::VALID_FROM {
                 let counts = if value.is_empty() {
                     &mut self.cleared
                 } else {

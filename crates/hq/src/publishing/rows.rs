@@ -13,8 +13,9 @@ use super::{PUBLICATION_RECORDS_MAX, RowOutcome};
 use crate::HqError;
 
 /// The columns that a price list may have.
-const PRICE_COLUMNS: [&str; 6] = [
+const PRICE_COLUMNS: [&str; 7] = [
     "item_id",
+    "valid_from",
     "gtin",
     "price",
     "price_per_kg",
@@ -52,7 +53,7 @@ pub struct SubmittedRows {
 }
 
 impl SubmittedRows {
-    /// Reads a CSV file. Rows that describe nothing to sell, such as archived items, have no result.
+    /// Reads a CSV file. Rows that describe nothing to sell, such as images, have no result.
     pub fn from_csv(
         kind: SubmittedKind,
         bytes: &[u8],
@@ -101,7 +102,7 @@ impl SubmittedRows {
                 .err();
             let read = std::collections::BTreeSet::from_iter(&rows.rows[start..]);
             let unread = places.iter().filter(|place| !read.contains(place));
-            let reason = failure.unwrap_or_else(|| "it is empty, archived or inactive".to_owned());
+            let reason = failure.unwrap_or_else(|| "it is empty".to_owned());
             for place in unread {
                 let problems = rows.problems.entry(*place);
                 problems.or_insert_with(|| vec![reason.clone()]);
@@ -198,7 +199,11 @@ impl SubmittedRows {
     /// Returns the result of each row in order, given the outcome of each record.
     pub fn into_results(self, outcomes: Vec<RowOutcome>) -> Vec<RowResult> {
         let accepted = self.rows.into_iter().zip(outcomes);
-        let accepted = accepted.map(|(row, outcome)| (row, outcome, Vec::new()));
+        let accepted = accepted.map(|(row, outcome)| {
+            let problem = "the customer was erased or merged, has no name, or has an invalid value";
+            let problem = (outcome == RowOutcome::Rejected).then(|| problem.to_owned());
+            (row, outcome, Vec::from_iter(problem))
+        });
         let rejected = self.problems.into_iter();
         let rejected = rejected.map(|(row, problems)| (row, RowOutcome::Rejected, problems));
         let all = accepted.chain(rejected);

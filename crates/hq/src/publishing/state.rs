@@ -151,7 +151,7 @@ pub(super) fn unpack<T: DeserializeOwned>(packed: Vec<u8>) -> Result<T, HqError>
 
 /// Returns a hash of a key that is the same in every release.
 pub(super) fn key_hash((_, id): &PatchKey) -> [u8; 32] {
-    blake3::hash(id.as_bytes()).into()
+    blake3::hash(super::dated::record_id(id).as_bytes()).into()
 }
 
 /// The buckets to read or write. With 256 buckets, one price touches few records and a catalog few rows.
@@ -192,6 +192,7 @@ impl Buckets {
             if combined.is_empty() {
                 combined = records;
             } else {
+                super::dated::remove_overridden(&mut combined, &records);
                 overlay_all(&mut combined, &records);
             }
         }

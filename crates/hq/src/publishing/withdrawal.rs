@@ -57,7 +57,7 @@ pub(super) fn withdraw(
     }
     summary.update(tx)?;
     match summary.purpose {
-        PublicationPurpose::Change => {}
+        PublicationPurpose::Change => super::dated::check_not_announced(tx, &summary)?,
         PublicationPurpose::Scheduled { started_as, .. } => {
             tx.execute(
                 "DELETE FROM publication_schedule WHERE number = $1",

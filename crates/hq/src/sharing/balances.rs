@@ -1,4 +1,4 @@
-//! Arranges transfers of gift card and points balances between stores. See [`Transfer`] for the stores' side.
+//! Arranges the transfers of every [`ChainBalance`] between stores. See [`Transfer`] for the stores' side.
 //!
 //! Invariant: for every balance and store, the amount released from the store is at most the amount that its
 //! uploaded receipts added plus the amount released to it. A store may report more than that, for example
@@ -11,11 +11,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ledger::{Decision, Fact, StoreId, Transfer, credited_balances};
-use model::{CustomerEvent, Event, parse_points_key};
+use ledger::{ChainBalance, StoreId, Transfer, gained_balances};
+use model::{CustomerEvent, Event};
 use wire::HQ_TRANSFERS_MAX;
 
-use super::{AMOUNT_MAX, Lookup, completed_receipt, count_lookup, event, is_storable, lock_names};
+use super::{AMOUNT_MAX, Lookup, count_lookup, custody, event, is_storable, lock_names, receipts};
 use crate::ingest::NewEntry;
 use crate::sql::{SqlRow, Tx, params};
 use crate::{HqError, signals};
@@ -28,24 +28,14 @@ const RELEASE_STEPS_MAX: usize = 256;
 /// The number of merged customer numbers whose points count toward one balance.
 const FAMILY_MAX: usize = 100;
 
-/// Records the balances that entries increase, the transfers that they report and the customers that they
-/// merge.
+/// Records the balances that entries increase and the customers that they merge.
 pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
     let mut gains: BTreeMap<String, i64> = BTreeMap::new();
-    let mut transfers = BTreeMap::new();
     for entry in entries {
-        for (balance, added) in completed_receipt(entry)
-            .into_iter()
-            .flat_map(credited_balances)
-        {
+        let postings = event(entry).and_then(Event::postings);
+        for (balance, added) in postings.iter().flat_map(gained_balances) {
             let gained = gains.entry(balance).or_default();
             *gained = gained.saturating_add(added).min(AMOUNT_MAX);
-        }
-        if let Fact::Decided(Decision::Transferred { sent, .. }) = &entry.body.fact {
-            for one in valid(store, sent).filter(|one| one.total > 0) {
-                let total: &mut i64 = transfers.entry((&one.balance, one.store)).or_default();
-                *total = one.total.max(*total);
-            }
         }
         if let Some(Event::Customer(CustomerEvent::CustomersMerged { from, into, .. })) =
             event(entry)
@@ -58,17 +48,10 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
     let sql = "INSERT INTO balance_gain (balance, store, gained) VALUES ($1, $2, $3)
                ON CONFLICT (balance, store) DO UPDATE SET gained = balance_gain.gained + excluded.gained
                WHERE balance_gain.gained < $4";
-    tx.execute_each(sql, gains.collect())?;
-    let transfers = (transfers.into_iter())
-        .map(|((balance, receiver), total)| params![balance, receiver, store, total]);
-    let sql = "INSERT INTO transfer (balance, receiver, sender, requested_ms, is_wanted, sent, released, received)
-               VALUES ($1, $2, $3, 0, 0, $4, 0, 0)
-               ON CONFLICT (balance, receiver, sender) DO UPDATE SET sent = excluded.sent
-               WHERE transfer.sent < excluded.sent";
-    tx.execute_each(sql, transfers.collect()).map(drop)
+    tx.execute_each(sql, gains.collect()).map(drop)
 }
 
-fn valid(store: StoreId, transfers: &[Transfer]) -> impl Iterator<Item = &Transfer> {
+pub(super) fn valid(store: StoreId, transfers: &[Transfer]) -> impl Iterator<Item = &Transfer> {
     let transfers = transfers.iter().take(HQ_TRANSFERS_MAX);
     transfers.filter(move |one| one.store != store && is_storable(&one.balance))
 }
@@ -95,7 +78,12 @@ fn record_merge(tx: &Tx<'_>, store: StoreId, from: &str, into: &str) -> Result<(
 
 /// Returns the customer number in the name of a points balance.
 fn customer_of(balance: &str) -> Option<&str> {
-    parse_points_key(balance.split_once('/')?.1)
+    match ChainBalance::parse(balance)? {
+        ChainBalance::Points { customer, .. } | ChainBalance::PointsOwed { customer, .. } => {
+            Some(customer)
+        }
+        _ => None,
+    }
 }
 
 /// The cumulative amounts of one balance that one store has sent to another.
@@ -129,7 +117,8 @@ impl Account {
                 released: row.get(3)?,
             })
         })?;
-        let gains = gains.into_iter().collect();
+        let issued = custody::issuer(tx, balance)?.map(|issuer| (issuer, 1));
+        let gains = gains.into_iter().chain(issued).collect();
         Ok(Account { gains, flows })
     }
 
@@ -142,6 +131,12 @@ impl Account {
         }
         allowances
     }
+}
+
+/// Returns the store that holds a balance of which there is exactly one.
+pub(super) fn holder(tx: &Tx<'_>, balance: &str) -> Result<Option<StoreId>, HqError> {
+    let mut allowances = Account::load(tx, balance)?.allowances().into_iter();
+    Ok(allowances.find_map(|(store, allowance)| (allowance > 0).then_some(store)))
 }
 
 /// Returns the total allowance that `store` has under the other numbers of a merged customer.
@@ -221,36 +216,104 @@ fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>, HqError> {
     Ok(holders)
 }
 
-fn is_active(tx: &Tx<'_>, store: StoreId) -> Result<bool, HqError> {
+pub(super) fn is_active(tx: &Tx<'_>, store: StoreId) -> Result<bool, HqError> {
     let sql = "SELECT store FROM store WHERE store = $1 AND revoked_ms = 0";
     Ok(tx.query_opt(sql, params![store], |_| Ok(()))?.is_some())
 }
 
-/// Asks every other store that may hold part of a balance to transfer it to `store`.
+/// Returns the names that a request for `balance` covers. A customer's points include any negative balances.
+pub(super) fn names_of(balance: &str) -> Vec<String> {
+    let mut names = vec![balance.to_owned()];
+    if let Some(ChainBalance::Points { currency, customer }) = ChainBalance::parse(balance) {
+        names.push(ChainBalance::PointsOwed { currency, customer }.to_string());
+    }
+    names
+}
+
+/// Asks every other store that may hold part of a balance to transfer it to `store`. Returns false, and asks
+/// nobody, if the balance is a coupon or voucher that another store has used.
 pub(super) fn request(
     tx: &Tx<'_>,
     store: StoreId,
     balance: &str,
     now_ms: u64,
-) -> Result<(), HqError> {
+) -> Result<bool, HqError> {
     // A store can make itself a holder with a forged receipt, so holders are counted too.
-    let lookup = customer_of(balance).map_or(Lookup::GiftCard, |_| Lookup::Points);
-    count_lookup(tx, store, lookup, balance, now_ms)?;
-    lock_names(tx, [balance])?;
-    for holder in release(tx, balance)? {
+    let (lookup, name) = match ChainBalance::parse(balance) {
+        Some(ChainBalance::Points { .. } | ChainBalance::PointsOwed { .. }) => {
+            (Lookup::Points, balance)
+        }
+        Some(ChainBalance::SingleUse(key)) => (Lookup::Coupon, key),
+        Some(ChainBalance::Receipt(code)) => (Lookup::Receipt, code),
+        Some(ChainBalance::GiftCard { .. }) | None => (Lookup::GiftCard, balance),
+    };
+    count_lookup(tx, store, lookup, name, now_ms)?;
+    let names = names_of(balance);
+    lock_names(tx, &names)?;
+    if custody::is_used(tx, store, balance)? {
+        return Ok(false);
+    }
+    custody::issue(tx, store, balance)?;
+    for name in &names {
+        let mut holders = release(tx, name)?;
+        // Only one store has a coupon, voucher or receipt, so an earlier holder that is offline delays nobody.
+        if custody::issuer(tx, name)?.is_some() {
+            holders = holder(tx, name)?.into_iter().collect();
+        }
+        ask(tx, store, holders, name, now_ms)?;
+    }
+    Ok(true)
+}
+
+/// Asks `holders` to transfer a balance to `store`. The balance must be locked.
+fn ask(
+    tx: &Tx<'_>,
+    store: StoreId,
+    holders: impl IntoIterator<Item = StoreId>,
+    balance: &str,
+    now_ms: u64,
+) -> Result<(), HqError> {
+    for holder in holders {
         if holder != store && is_active(tx, holder)? {
-            let sql = "INSERT INTO transfer (balance, receiver, sender, requested_ms, is_wanted, sent, released, received)
-                       VALUES ($1, $2, $3, $4, 1, 0, 0, 0)
+            let sql = "INSERT INTO transfer (balance, receiver, sender, requested_ms, is_wanted)
+                       VALUES ($1, $2, $3, $4, 1)
                        ON CONFLICT (balance, receiver, sender)
                        DO UPDATE SET requested_ms = excluded.requested_ms, is_wanted = 1";
             tx.execute(sql, params![balance, store, holder, now_ms])?;
             signals::raise(tx, holder)?;
         }
     }
+    let sql = "UPDATE transfer SET wanted_ms = $3 WHERE balance = $1 AND receiver = $2";
+    tx.execute(sql, params![balance, store, now_ms])?;
     // A transfer that was rebuilt from a journal may never have reached its receiver.
     let sql =
-        "UPDATE transfer SET is_wanted = 1 WHERE balance = $1 AND is_wanted = 0 AND released > 0";
-    tx.execute(sql, params![balance]).map(drop)
+        "UPDATE transfer SET is_wanted = 1 WHERE balance = $1 AND is_wanted = 0 AND released > 0
+               RETURNING receiver";
+    let receivers: Vec<StoreId> = tx.query(sql, params![balance], |row| row.get(0))?;
+    (BTreeSet::from_iter(receivers).into_iter()).try_for_each(|store| signals::raise(tx, store))
+}
+
+/// Moves a receipt from `store` to the store that issued it. If `store` refunded the receipt without holding it,
+/// the receipt is fetched first, because a store reports its returns by handing the receipt over.
+pub(super) fn send_back(
+    tx: &Tx<'_>,
+    store: StoreId,
+    balance: &str,
+    now_ms: u64,
+) -> Result<(), HqError> {
+    let issuer = custody::issuer(tx, balance)?;
+    let Some(seller) = issuer.filter(|issuer| ![store, custody::HEAD_OFFICE].contains(issuer))
+    else {
+        return Ok(());
+    };
+    tx.lock_store(store)?;
+    lock_names(tx, [balance])?;
+    release(tx, balance)?;
+    if holder(tx, balance)? == Some(store) {
+        ask(tx, seller, [store], balance, now_ms)
+    } else {
+        request(tx, store, balance, now_ms).map(drop)
+    }
 }
 
 /// Returns whether `store` is still waiting for part of a balance that it has requested.
@@ -282,7 +345,7 @@ pub(super) fn exchange(
     sent: &[Transfer],
     received: &[Transfer],
 ) -> Result<Vec<Transfer>, HqError> {
-    // Uploads do not release anything, so that they never wait for a balance's lock.
+    // Uploads do not release anything, which keeps them fast.
     let sql = "SELECT balance FROM transfer
                WHERE receiver = $1 AND sent > received AND sent > released AND is_wanted = 1
                ORDER BY balance LIMIT $2";
@@ -296,6 +359,7 @@ pub(super) fn exchange(
         "UPDATE transfer SET requested_ms = 0, sent = CASE WHEN sent < $4 THEN $4 ELSE sent END
                WHERE balance = $1 AND receiver = $2 AND sender = $3";
     tx.execute_each(sql, answers.collect())?;
+    receipts::record_reports(tx, store, sent)?;
     let confirmations =
         valid(store, received).map(|one| params![one.balance, store, one.store, one.total]);
     let sql = "UPDATE transfer SET received = CASE WHEN released < $4 THEN released ELSE $4 END
@@ -307,7 +371,36 @@ pub(super) fn exchange(
     let sql = "SELECT balance, sender, released FROM transfer
                WHERE receiver = $1 AND sent > received AND released > received AND is_wanted = 1
                ORDER BY balance, sender LIMIT $2";
-    tx.query(sql, params![store, HQ_TRANSFERS_MAX], read_transfer)
+    let waiting = tx.query(sql, params![store, HQ_TRANSFERS_MAX], read_transfer)?;
+    add_returns(tx, store, waiting)
+}
+
+/// Adds the other stores' returns to the transfers of receipts. If that makes the response large, the remaining
+/// transfers wait for the next one.
+fn add_returns(
+    tx: &Tx<'_>,
+    store: StoreId,
+    waiting: Vec<Transfer>,
+) -> Result<Vec<Transfer>, HqError> {
+    let (mut incoming, mut bytes) = (Vec::new(), 0);
+    for mut one in waiting {
+        if let Some(ChainBalance::Receipt(code)) = ChainBalance::parse(&one.balance) {
+            // A store records these returns permanently, so only a store that held the receipt is believed.
+            let holders = Account::load(tx, &one.balance)?.allowances();
+            one.returns = receipts::reported_returns(tx, code)?;
+            (one.returns).retain(|by, _| *by != store && holders.contains_key(by));
+            bytes += one
+                .returns
+                .values()
+                .map(receipts::encoded_len)
+                .sum::<usize>();
+        }
+        incoming.push(one);
+        if bytes > receipts::PORTION_BYTES_MAX {
+            break;
+        }
+    }
+    Ok(incoming)
 }
 
 /// Returns the balances that other stores have recently requested from `store`.
@@ -328,9 +421,9 @@ pub(super) fn requested_from(
 }
 
 fn read_transfer(row: &SqlRow) -> Result<Transfer, HqError> {
-    Ok(Transfer {
-        balance: row.get(0)?,
-        store: row.get(1)?,
-        total: row.get(2)?,
-    })
+    Ok(Transfer::new(
+        row.get::<String>(0)?,
+        row.get(1)?,
+        row.get(2)?,
+    ))
 }

@@ -1,28 +1,25 @@
-//! Cross-store returns, which let one store refund another store's sale without anything being refunded
-//! twice.
+//! Finds receipts for returns in other stores, and keeps track of what each store has refunded from them.
 //!
-//! Head office keeps an index of receipts and the quantities returned in each store, both derived from
-//! journal entries. It also keeps holds, which reserve items for a return in progress. A hold is released
-//! when the journal entry that ends the sale arrives.
+//! The right to refund a receipt moves between stores like any other balance. The records here accompany it.
+//! They also show a store that takes a risk what was already refunded, and detect a refund that was paid twice.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use ledger::{CartId, Entry, Fact, LaneId, Seq, StoreId};
-use model::{BASE32_ALPHABET, CART_LINES_MAX, Event, MaskCodes, Receipt, ReceiptCode, SaleEvent};
-use wire::{HoldReturnRequest, HoldReturnResponse, HqReceipt, ReturnedQuantity};
+use ledger::{ChainBalance, Entry, Fact, LaneId, Seq, StoreId, Transfer, is_later_portion};
+use model::{BASE32_ALPHABET, Event, MaskCodes, Portion, Receipt, ReceiptCode, SaleEvent};
+use wire::HqReceipt;
 
-use super::{AMOUNT_MAX, Lookup, completed_receipt, count_lookup, event, is_storable, lock_names};
+use super::{Lookup, balances, completed_receipt, count_lookup, is_storable};
 use crate::ingest::NewEntry;
-use crate::sql::{Tx, params};
+use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, journals};
 
-/// How long a hold lasts if the end of its sale is never reported, for example because the lane was lost.
-/// This is measured by head office's clock from the first request, so repeating a request does not extend it.
-const RETURN_HOLD_TTL_MS: u64 = 7 * 24 * 60 * 60 * 1000;
+/// The largest portion that is recorded. It is far more than the longest receipt needs.
+pub(super) const PORTION_BYTES_MAX: usize = 256 * 1024;
 
-/// The maximum number of journal entries to search for the end of a sale when a hold request arrives. If the
-/// lane has written more entries than this since sending the request, the request timed out long ago.
-const LATER_ENTRIES_MAX: usize = 1_000;
+pub(super) fn encoded_len(portion: &Portion) -> usize {
+    wire::encode(portion).map_or(usize::MAX, |bytes| bytes.len())
+}
 
 pub(super) fn index(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
     let rows = entries.iter().filter_map(|entry| {
@@ -36,42 +33,25 @@ pub(super) fn index(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result
     tx.execute_each(sql, rows.collect()).map(drop)
 }
 
-/// Releases the holds of the sales that `entries` end.
-pub(super) fn release_holds(
-    tx: &Tx<'_>,
-    store: StoreId,
-    entries: &[NewEntry],
-) -> Result<(), HqError> {
-    let ended = entries.iter().filter_map(|entry| ended_cart(event(entry)?));
-    let ended = BTreeSet::from_iter(ended.map(cart_key));
-    if ended.is_empty() {
-        return Ok(());
-    }
-    let sql = "SELECT DISTINCT cart FROM return_hold WHERE store = $1";
-    let held: Vec<Vec<u8>> = tx.query(sql, params![store], |row| row.get(0))?;
-    let released = held.iter().filter(|cart| ended.contains(*cart));
-    let sql = "DELETE FROM return_hold WHERE store = $1 AND cart = $2";
-    tx.execute_each(sql, released.map(|cart| params![store, cart]).collect())
-        .map(drop)
+/// Returns the portions that a receipt takes from earlier receipts, by their full codes.
+pub(super) fn returns(store: StoreId, receipt: &Receipt) -> BTreeMap<String, Portion> {
+    let taken = receipt.portions_taken().into_iter();
+    let taken = taken.map(|(of, portion)| (ReceiptCode::to_full_code(of, store), portion));
+    // A negative portion would make items returnable again.
+    taken
+        .filter(|(code, portion)| is_storable(code) && is_valid(portion))
+        .collect()
 }
 
-/// Returns the amounts that a receipt returns, keyed by receipt code, whether the amount belongs to a tender,
-/// and the number of the tender or line.
-pub(super) fn returns(store: StoreId, receipt: &Receipt) -> BTreeMap<(String, bool, u32), i64> {
-    let items = (receipt.lines.iter()).filter_map(|line| line.receipted_return());
-    let money = receipt.refunds().map(|part| (true, part));
-    let mut sums = BTreeMap::new();
-    for (is_tender, (of, number, amount)) in items.map(|part| (false, part)).chain(money) {
-        let code = ReceiptCode::to_full_code(of, store);
-        if is_storable(&code) {
-            let sum: &mut i64 = sums.entry((code, is_tender, number)).or_default();
-            *sum = sum.saturating_add(amount).clamp(-AMOUNT_MAX, AMOUNT_MAX);
-        }
-    }
-    sums
+fn is_valid(portion: &Portion) -> bool {
+    encoded_len(portion) <= PORTION_BYTES_MAX && is_later_portion(portion, &Portion::default())
 }
 
-/// Records a receipt's returns and refunds. The receipts that it refers to must be locked.
+fn total_milli(portion: &Portion) -> i64 {
+    (portion.lines.iter()).fold(0, |sum, line| sum.saturating_add(line.milli))
+}
+
+/// Records a receipt's returns. The receipts that it refers to must be locked.
 ///
 /// Returns a message if the returned quantity is now above the quantity sold. Cases that involve only the
 /// selling store are skipped, because its own ledger detects them.
@@ -82,34 +62,84 @@ pub(super) fn record_returns(
     receipt: &Receipt,
 ) -> Result<Option<String>, HqError> {
     let returns = returns(store, receipt);
-    let rows = returns.iter().map(|((code, is_tender, number), amount)| {
+    let rows = returns.iter().map(|(code, portion)| {
         let (lane, seq, prev) = (entry.lane, entry.seq, entry.body.prev);
-        let cart = cart_key(receipt.cart);
-        params![
-            code, store, lane, seq, prev, cart, is_tender, number, amount
-        ]
+        let cart = [&receipt.cart.lane.0[..], &receipt.cart.number.to_be_bytes()].concat();
+        params![code, store, lane, seq, prev, cart, Cbor(portion)]
     });
-    let sql =
-        "INSERT INTO returned (receipt, store, lane, seq, prev, cart, is_tender, number, amount)
-               VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9) ON CONFLICT DO NOTHING";
+    let sql = "INSERT INTO returned (receipt, store, lane, seq, prev, cart, portion)
+               VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT DO NOTHING";
     tx.execute_each(sql, rows.collect())?;
-    for (code, _, line) in returns.keys().filter(|(_, is_tender, _)| !is_tender) {
+    for (code, portion) in &returns {
         let Some(sold) = sold(tx, code, store)? else {
             continue;
         };
-        let returned = Returned::load(tx, code)?;
-        let elsewhere = returned.sums(false, |by| by != sold.by && sold.is_resolved_by(by));
-        let all = returned.sums(false, |by| sold.is_resolved_by(by));
-        if all.get(line) > Some(&sold.sold_milli(*line)) && elsewhere.contains_key(line) {
-            return Ok(Some(format!(
-                "more of line {line} of receipt {code} was returned than was sold, at least \
-                 partly in another store; the last return was on receipt {}: check who \
-                 received the refund",
-                receipt.id
-            )));
+        let mut by_store = uploaded_returns(tx, code)?;
+        by_store.retain(|by, _| sold.is_resolved_by(*by));
+        for line in portion.lines.iter().map(|taken| taken.line) {
+            let returned = by_store.values().map(|portion| portion.milli(line));
+            let mut elsewhere = by_store.iter().filter(|(by, _)| **by != sold.by);
+            if returned.fold(0, i64::saturating_add) > sold.sold_milli(line)
+                && elsewhere.any(|(_, portion)| portion.milli(line) > 0)
+            {
+                return Ok(Some(format!(
+                    "more of line {line} of receipt {code} was returned than was sold, at least \
+                     partly in another store; the last return was on receipt {}: check who \
+                     received the refund",
+                    receipt.id
+                )));
+            }
         }
     }
     Ok(None)
+}
+
+/// Records what `store` states about its own returns in the transfers that it has sent.
+pub(super) fn record_reports(
+    tx: &Tx<'_>,
+    store: StoreId,
+    sent: &[Transfer],
+) -> Result<(), HqError> {
+    let rows = balances::valid(store, sent).filter_map(|one| {
+        let ChainBalance::Receipt(code) = ChainBalance::parse(&one.balance)? else {
+            return None;
+        };
+        let own = one.returns.get(&store).filter(|own| is_valid(own))?;
+        Some(params![code, store, total_milli(own), Cbor(own)])
+    });
+    let sql = "INSERT INTO reported_return (receipt, store, milli, portion) VALUES ($1, $2, $3, $4)
+               ON CONFLICT (receipt, store) DO UPDATE SET milli = excluded.milli, portion = excluded.portion
+               WHERE reported_return.milli < excluded.milli";
+    tx.execute_each(sql, rows.collect()).map(drop)
+}
+
+fn sum_by_store(
+    tx: &Tx<'_>,
+    sql: &'static str,
+    code: &str,
+) -> Result<BTreeMap<StoreId, Portion>, HqError> {
+    let mut sums: BTreeMap<StoreId, Portion> = BTreeMap::new();
+    tx.query(sql, params![code], |row| {
+        let Cbor(portion): Cbor<Portion> = row.get(1)?;
+        sums.entry(row.get(0)?).or_default().add(&portion);
+        Ok(())
+    })?;
+    Ok(sums)
+}
+
+/// Returns what each store had refunded from a receipt when it last handed the receipt over.
+pub(super) fn reported_returns(
+    tx: &Tx<'_>,
+    code: &str,
+) -> Result<BTreeMap<StoreId, Portion>, HqError> {
+    let sql = "SELECT store, portion FROM reported_return WHERE receipt = $1";
+    sum_by_store(tx, sql, code)
+}
+
+/// Returns what each store's uploaded receipts have refunded from a receipt.
+fn uploaded_returns(tx: &Tx<'_>, code: &str) -> Result<BTreeMap<StoreId, Portion>, HqError> {
+    let sql = "SELECT store, portion FROM returned WHERE receipt = $1";
+    sum_by_store(tx, sql, code)
 }
 
 /// A receipt that a store has uploaded.
@@ -170,32 +200,50 @@ fn ids_with_mark(mark: &str) -> Option<(StoreId, StoreId)> {
     ))
 }
 
-/// Resolves a full receipt code on behalf of the store `requester`. Returns `None` if the receipt is unknown
-/// or the code is ambiguous. A code is ambiguous if two other stores have the same mark and receipt number.
-fn sold(tx: &Tx<'_>, code: &str, requester: StoreId) -> Result<Option<Sold>, HqError> {
-    let Some(ReceiptCode {
-        id,
-        mark: Some(mark),
-        ..
-    }) = ReceiptCode::parse(code)
-    else {
-        return Ok(None);
-    };
-    let stores: Vec<StoreId> = match ids_with_mark(mark) {
-        _ if mark == requester.mark() => vec![requester],
-        Some((lowest, highest)) => {
+/// Finds the entry of a full receipt code. A `requester` resolves a code with its own mark to its own receipt.
+/// Returns `None` if the receipt is unknown, or if two stores have the same mark and receipt number.
+fn position(
+    tx: &Tx<'_>,
+    code: &ReceiptCode<'_>,
+    requester: Option<StoreId>,
+) -> Result<Option<(StoreId, LaneId, Seq)>, HqError> {
+    let own = requester.filter(|store| code.mark == Some(store.mark().as_str()));
+    let stores: Vec<StoreId> = match (own, code.mark.and_then(ids_with_mark)) {
+        (Some(own), _) => vec![own],
+        (None, Some((lowest, highest))) => {
             let sql = "SELECT store FROM store WHERE store >= $1 AND store <= $2";
             tx.query(sql, params![lowest, highest], |row| row.get(0))?
         }
-        None => Vec::new(),
+        (None, None) => Vec::new(),
     };
     let sql = "SELECT store, lane, seq FROM receipt WHERE store = $1 AND id = $2";
-    let keys = stores.iter().map(|store| params![store, id]).collect();
-    let found: Vec<(StoreId, LaneId, Seq)> =
-        tx.query_each(sql, keys, |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))?;
-    let [(by, lane, seq)] = found[..] else {
+    let keys = stores.iter().map(|store| params![store, code.id]).collect();
+    let mut found = tx.query_each(sql, keys, |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))?;
+    Ok(found.pop().filter(|_| found.is_empty()))
+}
+
+/// Returns the store that issued the receipt with this full code.
+pub(super) fn seller(tx: &Tx<'_>, code: &str) -> Result<Option<StoreId>, HqError> {
+    // Only one spelling is accepted, because each would otherwise be a balance of its own.
+    let is_canonical = |parsed: &ReceiptCode<'_>| {
+        let mark = parsed.mark.map(str::to_ascii_uppercase);
+        mark.is_some_and(|mark| format!("{}-{mark}", parsed.id) == code)
+    };
+    let Some(parsed) = ReceiptCode::parse(code).filter(is_canonical) else {
         return Ok(None);
     };
+    Ok(position(tx, &parsed, None)?.map(|(store, ..)| store))
+}
+
+/// Resolves a full receipt code on behalf of the store `requester`. See [`position`].
+fn sold(tx: &Tx<'_>, code: &str, requester: StoreId) -> Result<Option<Sold>, HqError> {
+    let Some(code) = ReceiptCode::parse(code) else {
+        return Ok(None);
+    };
+    let Some((by, lane, seq)) = position(tx, &code, Some(requester))? else {
+        return Ok(None);
+    };
+    let id = code.id;
     let entry = journals::entries(tx, by, lane, seq, 1)?.pop();
     Ok(entry.and_then(|entry| match entry.event()? {
         Event::Sale(SaleEvent::Completed { receipt, .. }) if receipt.id.as_str() == id => {
@@ -203,36 +251,6 @@ fn sold(tx: &Tx<'_>, code: &str, requester: StoreId) -> Result<Option<Sold>, HqE
         }
         _ => None,
     }))
-}
-
-/// The amounts returned against one receipt, by store, whether they belong to a tender, and number.
-struct Returned(BTreeMap<(StoreId, bool, u32), i64>);
-
-impl Returned {
-    fn load(tx: &Tx<'_>, code: &str) -> Result<Returned, HqError> {
-        let sql = "SELECT store, is_tender, number, amount FROM returned WHERE receipt = $1";
-        let mut sums = BTreeMap::new();
-        tx.query(sql, params![code], |row| {
-            let key = (row.get(0)?, row.get(1)?, row.get(2)?);
-            let sum: &mut i64 = sums.entry(key).or_default();
-            *sum = sum.saturating_add(row.get(3)?);
-            Ok(())
-        })?;
-        Ok(Returned(sums))
-    }
-
-    /// Sums the lines (in thousandths) or the tenders (in minor units) over the stores that `counts` selects.
-    fn sums(&self, of_tenders: bool, counts: impl Fn(StoreId) -> bool) -> BTreeMap<u32, i64> {
-        let mut sums = BTreeMap::new();
-        for ((store, is_tender, number), amount) in &self.0 {
-            if *is_tender == of_tenders && counts(*store) {
-                // A store can void its own returns, but not those of other stores.
-                let sum: &mut i64 = sums.entry(*number).or_default();
-                *sum = sum.saturating_add((*amount).max(0));
-            }
-        }
-        sums
-    }
 }
 
 fn is_own(code: &str, store: StoreId) -> bool {
@@ -243,116 +261,16 @@ fn find_receipt(tx: &Tx<'_>, store: StoreId, code: &str) -> Result<Option<HqRece
     let Some(sold) = sold(tx, code, store)? else {
         return Ok(None);
     };
-    let elsewhere = |by: StoreId| by != store && sold.is_resolved_by(by);
-    let returned = Returned::load(tx, code)?;
-    Ok(Some(HqReceipt {
-        entry: sold.entry_for(store),
-        returned_milli: returned.sums(false, elsewhere),
-        refunded_minor: returned.sums(true, elsewhere),
-    }))
-}
-
-fn hold_return(
-    tx: &Tx<'_>,
-    store: StoreId,
-    request: &HoldReturnRequest,
-    now_ms: u64,
-) -> Result<HoldReturnResponse, HqError> {
-    // This lock keeps the end of the sale from arriving between the check and the hold.
-    tx.lock_store(store)?;
-    let mut held = HoldReturnResponse { items: Vec::new() };
-    if has_ended(tx, store, request)? {
-        return Ok(held);
-    }
-    let items = request.items.iter().take(CART_LINES_MAX);
-    let items = items.map(|item| (ReceiptCode::to_full_code(&item.receipt, store), item));
-    let codes = BTreeSet::from_iter(items.clone().map(|(code, _)| code));
-    for code in codes.iter().filter(|code| !is_own(code, store)) {
-        count_lookup(tx, store, Lookup::Receipt, code, now_ms)?;
-    }
-    lock_names(tx, &codes)?;
-    let expired_ms = now_ms.saturating_sub(RETURN_HOLD_TTL_MS);
-    let expire = "DELETE FROM return_hold WHERE receipt = $1 AND held_ms < $2";
-    let expired = codes.iter().map(|code| params![code, expired_ms]);
-    tx.execute_each(expire, expired.collect())?;
-    let cart = cart_key(request.cart);
-    for (code, item) in items {
-        let milli = hold_line(tx, (store, &cart), &code, item, now_ms)?;
-        held.items.push(ReturnedQuantity {
-            milli,
-            ..item.clone()
-        });
-    }
-    Ok(held)
-}
-
-/// Holds as much of `item` as the sale may still return, and returns the quantity held in thousandths.
-fn hold_line(
-    tx: &Tx<'_>,
-    (store, cart): (StoreId, &[u8]),
-    code: &str,
-    item: &ReturnedQuantity,
-    now_ms: u64,
-) -> Result<i64, HqError> {
-    let sql = "SELECT store, cart, milli FROM return_hold WHERE receipt = $1 AND line = $2";
-    let holds: Vec<(StoreId, Vec<u8>, i64)> = tx.query(sql, params![code, item.line], |row| {
-        Ok((row.get(0)?, row.get(1)?, row.get(2)?))
-    })?;
-    let left = match sold(tx, code, store)? {
-        // The store's own receipt has not been uploaded yet, so no other store can refund it.
-        None if is_own(code, store) => i64::MAX,
-        None => 0,
-        Some(sold) => {
-            let returned = Returned::load(tx, code)?.sums(false, |by| sold.is_resolved_by(by));
-            // The selling store's own holds do not compete, because its ledger coordinates its lanes.
-            let others = holds.iter().filter(|(by, of, _)| {
-                if *by == store {
-                    store != sold.by && of != cart
-                } else {
-                    sold.is_resolved_by(*by)
-                }
-            });
-            let taken = others
-                .map(|(.., milli)| milli)
-                .chain(returned.get(&item.line));
-            taken.fold(sold.sold_milli(item.line), |left, milli| {
-                left.saturating_sub(*milli)
-            })
+    let mut returns = uploaded_returns(tx, code)?;
+    for (by, reported) in reported_returns(tx, code)? {
+        let known = returns.entry(by).or_default();
+        if is_later_portion(&reported, known) {
+            *known = reported;
         }
-    };
-    // A request never reduces a hold, so the order in which requests arrive does not matter.
-    let before = holds.iter().find(|(by, of, _)| *by == store && of == cart);
-    let before = before.map_or(0, |(.., milli)| *milli);
-    let milli = item.milli.max(before).min(left).max(0);
-    if milli != before && is_storable(code) {
-        let sql = "INSERT INTO return_hold (receipt, line, store, cart, milli, held_ms)
-                   VALUES ($1, $2, $3, $4, $5, $6)
-                   ON CONFLICT (receipt, line, store, cart) DO UPDATE SET milli = excluded.milli";
-        tx.execute(sql, params![code, item.line, store, cart, milli, now_ms])?;
     }
-    Ok(milli)
-}
-
-fn cart_key(cart: CartId) -> Vec<u8> {
-    [cart.lane.0.as_slice(), &cart.number.to_be_bytes()].concat()
-}
-
-/// Returns whether the sale ended before this hold request arrived.
-fn has_ended(tx: &Tx<'_>, store: StoreId, request: &HoldReturnRequest) -> Result<bool, HqError> {
-    let from = request.after.saturating_add(1);
-    let later = journals::entries(tx, store, request.lane, from, LATER_ENTRIES_MAX)?;
-    let ends = |entry: &Entry| entry.event().as_ref().and_then(ended_cart) == Some(request.cart);
-    Ok(later.len() >= LATER_ENTRIES_MAX || later.iter().any(ends))
-}
-
-/// Returns the sale that `event` ends, if any.
-fn ended_cart(event: &Event) -> Option<CartId> {
-    match event {
-        Event::Sale(SaleEvent::Completed { cart, .. } | SaleEvent::CartVoided { cart, .. }) => {
-            Some(*cart)
-        }
-        _ => None,
-    }
+    returns.retain(|by, _| *by != store && sold.is_resolved_by(*by));
+    let entry = sold.entry_for(store);
+    Ok(Some(HqReceipt { entry, returns }))
 }
 
 impl HeadOffice {
@@ -377,17 +295,5 @@ impl HeadOffice {
             find_receipt(tx, store, &code)
         })
         .await
-    }
-
-    /// Places a hold on the items in a return, up to the quantities that are still returnable. Responds once
-    /// the hold is durable. `now_ms` is head office's wall-clock time in Unix milliseconds.
-    pub async fn hold_return(
-        &self,
-        store: StoreId,
-        request: HoldReturnRequest,
-        now_ms: u64,
-    ) -> Result<HoldReturnResponse, HqError> {
-        self.write(move |tx: &Tx<'_>| hold_return(tx, store, &request, now_ms))
-            .await
     }
 }

@@ -1,0 +1,78 @@
+//! Routes for the chain's customer directory. `PUT /v1/customers` is in [`super::publishing`].
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::NoContent;
+use axum::routing::post;
+use catalog::{CustomerField, CustomerId};
+use hq::AccessScope;
+use wire::{HqCustomerPage, HqPurchase};
+
+use super::{AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms};
+
+/// How often each process checks whether erased details remain in the database's log.
+const PURGE_INTERVAL: Duration = Duration::from_secs(1);
+
+pub(crate) fn routes(routes: &mut Routes) {
+    routes.lane("/v1/stores/{store}/customers", post(sync));
+    routes.lane("/v1/stores/{store}/customer-purchases", post(purchases));
+    let path = "/v1/customers/{number}";
+    routes.get(
+        path,
+        AccessScope::Journals,
+        "Read a customer's fields.",
+        read,
+    );
+    let summary = "Erase a customer at head office and in all stores.";
+    routes.delete(path, AccessScope::Publish, summary, erase);
+    routes.every(
+        "purging erased customers",
+        PURGE_INTERVAL,
+        |state: AppState| async move { state.hq.purge_erased_customers().await },
+    );
+}
+
+async fn sync(
+    State(state): State<AppState>,
+    signed: SignedRequest,
+) -> Result<Cbor<HqCustomerPage>, Problem> {
+    let request = decode_cbor(&signed.body)?;
+    let page = state.hq.sync_customers(signed.store, request, now_ms());
+    Ok(Cbor(page.await?))
+}
+
+async fn purchases(
+    State(state): State<AppState>,
+    signed: SignedRequest,
+) -> Result<Cbor<Vec<HqPurchase>>, Problem> {
+    let numbers = decode_cbor(&signed.body)?;
+    let purchases = state.hq.customer_purchases(signed.store, numbers);
+    Ok(Cbor(purchases.await?))
+}
+
+async fn read(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path(number): Path<String>,
+) -> Result<Json<BTreeMap<CustomerField, String>>, Problem> {
+    caller.require_chain()?;
+    let customer = state.hq.customer(CustomerId(number)).await?;
+    let fields = CustomerField::ALL.map(|field| (field, customer.field_text(field)));
+    let fields = fields.into_iter().filter(|(_, text)| !text.is_empty());
+    Ok(Json(fields.collect()))
+}
+
+async fn erase(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path(number): Path<String>,
+) -> Result<NoContent, Problem> {
+    caller.require_chain()?;
+    let id = CustomerId(number);
+    let erased = state.hq.erase_customer(id, caller.actor(), now_ms());
+    erased.await?;
+    Ok(NoContent)
+}

@@ -1,0 +1,115 @@
+//! Routes for stock levels, transfers and allocation.
+
+use axum::Json;
+use axum::extract::{Path, Query, State};
+use axum::routing::post;
+use hq::{AccessScope, AllocationRequest, Paged, page_limit};
+use model::{StockDayTotals, StockInStore, StockTransfer};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use wire::HqStockResponse;
+
+use super::{
+    AppState, Caller, Cbor, PageQuery, Problem, Routes, SignedRequest, decode_cbor, now_ms,
+    parse_id,
+};
+
+pub(crate) fn routes(routes: &mut Routes) {
+    routes.lane("/v1/stores/{store}/stock", post(exchange));
+    routes.get(
+        "/v1/stock/{item}",
+        AccessScope::Read,
+        "List an item's stock in each store, with the age of each number.",
+        levels,
+    );
+    routes.get(
+        "/v1/stock-days/{store}/{day}",
+        AccessScope::Read,
+        "Get a store's cost of sales, shrinkage and other changes in the value of its stock on one day.",
+        stock_day,
+    );
+    routes.get(
+        "/v1/stock-transfers",
+        AccessScope::Read,
+        "List the transfers that are requested or in transit.",
+        transfers,
+    );
+    routes.post(
+        "/v1/allocations",
+        AccessScope::Publish,
+        "Divide a warehouse's stock among stores by sales rate, and request the transfers.",
+        allocate,
+    );
+}
+
+async fn exchange(
+    State(state): State<AppState>,
+    signed: SignedRequest,
+) -> Result<Cbor<HqStockResponse>, Problem> {
+    let request = decode_cbor(&signed.body)?;
+    Ok(Cbor(
+        state
+            .hq
+            .handle_stock(signed.store, request, now_ms())
+            .await?,
+    ))
+}
+
+async fn levels(
+    State(state): State<AppState>,
+    Path(item): Path<String>,
+    Query(page): Query<PageQuery>,
+) -> Result<Json<Paged<StockInStore>>, Problem> {
+    let after = page.after.as_deref().map(parse_id).transpose()?;
+    let page = (after, page_limit(page.limit));
+    Ok(Json(state.hq.stock_of_item(item, page, now_ms()).await?))
+}
+
+async fn stock_day(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path((store, day)): Path<(String, model::BusinessDay)>,
+) -> Result<Json<Option<StockDayTotals>>, Problem> {
+    let store = parse_id(&store)?;
+    caller.require_store(&state, store).await?;
+    Ok(Json(state.hq.stock_day(store, day).await?))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct TransfersQuery {
+    /// Whether to include the transfers that were received or declined.
+    #[serde(default)]
+    all: bool,
+    /// The value of `next` from the previous page.
+    #[serde(default)]
+    after: String,
+    limit: Option<usize>,
+}
+
+async fn transfers(
+    State(state): State<AppState>,
+    Query(query): Query<TransfersQuery>,
+) -> Result<Json<Paged<StockTransfer>>, Problem> {
+    let limit = page_limit(query.limit);
+    Ok(Json(
+        state
+            .hq
+            .stock_transfers(query.all, query.after, limit)
+            .await?,
+    ))
+}
+
+async fn allocate(
+    State(state): State<AppState>,
+    caller: Caller,
+    Json(request): Json<AllocationRequest>,
+) -> Result<Json<Vec<StockTransfer>>, Problem> {
+    caller.require_chain()?;
+    Ok(Json(
+        state
+            .hq
+            .allocate_stock(request, caller.actor(), now_ms())
+            .await?,
+    ))
+}

@@ -1,0 +1,219 @@
+//! Tests of the chain's customer directory, including attacks with an enrolled lane's key.
+
+use catalog::CustomerField;
+use hq::CUSTOMER_REMOVALS_MAX;
+use hq_http::HttpHqLink;
+use ledger::{CustomerCursor, CustomerRecord, MemoryTables, StoreId, StoreView, Table, Tables};
+use model::PurchaseHistory;
+use money::Currency;
+use reqwest::Method;
+use serde_json::{Value, json};
+use sync::HqLink;
+use wire::{HqCustomerPage, HqCustomerSync};
+
+use crate::office::{TestHq, now_ms};
+
+struct Shop(StoreId, HttpHqLink);
+
+fn spent(minor: i64) -> PurchaseHistory {
+    PurchaseHistory {
+        receipts: 1,
+        spent_minor: minor,
+        ..PurchaseHistory::default()
+    }
+}
+
+impl Shop {
+    async fn enroll(office: &TestHq, id: u8) -> Shop {
+        let store = StoreId([id; 16]);
+        Shop(store, office.link(store).await)
+    }
+
+    fn person(&self, id: &str, name: &str) -> CustomerRecord {
+        let mut record = CustomerRecord::new(id.into(), Some(self.0));
+        record.write(CustomerField::Name, name, now_ms());
+        record
+    }
+
+    /// Sends records and the spend of customer 1 as of a log index, and returns the first page of customers.
+    async fn sync(
+        &self,
+        records: Vec<CustomerRecord>,
+        total: Option<(u64, i64)>,
+    ) -> HqCustomerPage {
+        let request = HqCustomerSync {
+            after: CustomerCursor::default(),
+            records,
+            totals: Vec::from_iter(total.map(|(_, minor)| ("1".into(), spent(minor)))),
+            applied_index: total.map_or(0, |(index, _)| index),
+            currency: Currency::USD,
+        };
+        self.1.sync_customers(self.0, request).await.unwrap()
+    }
+
+    async fn first_customer(&self) -> CustomerRecord {
+        let records = self.sync(Vec::new(), None).await.records;
+        records.into_iter().find(|it| it.id.0 == "1").unwrap()
+    }
+
+    async fn spent_elsewhere(&self) -> i64 {
+        let (mut tables, bytes) = (
+            MemoryTables::default(),
+            self.first_customer().await.to_bytes(),
+        );
+        tables.set(Table::Customer, b"1", Some(&bytes)).unwrap();
+        let history = StoreView::new(&tables).chain_history(&"1".into());
+        history.unwrap().spent_minor
+    }
+}
+
+async fn call(office: &TestHq, method: Method, path: &str, body: &Value) -> Value {
+    let operator = office.operator();
+    let response = operator
+        .request(method, path)
+        .json(body)
+        .send()
+        .await
+        .unwrap();
+    response.json().await.unwrap_or_default()
+}
+
+#[tokio::test]
+async fn a_store_speaks_only_for_its_own_totals() {
+    let office = TestHq::open().await;
+    let (a, b) = (
+        Shop::enroll(&office, 1).await,
+        Shop::enroll(&office, 2).await,
+    );
+    let thief = Shop::enroll(&office, 3).await;
+    a.sync(vec![a.person("1", "Ada")], Some((7, 1000))).await;
+    b.sync(Vec::new(), Some((7, 200))).await;
+    // A lane that is behind reports an older total.
+    a.sync(Vec::new(), Some((6, 900))).await;
+    let future = CustomerCursor {
+        generation: u64::MAX,
+        change: 0,
+    };
+    let forged = thief
+        .first_customer()
+        .await
+        .for_store(future, spent(999_999));
+    thief.sync(vec![forged], Some((1, 30))).await;
+    let as_a = HqCustomerSync {
+        after: future,
+        records: Vec::new(),
+        totals: vec![("1".into(), spent(0))],
+        applied_index: 99,
+        currency: Currency::USD,
+    };
+    assert!(thief.1.sync_customers(a.0, as_a).await.is_err());
+    assert_eq!(
+        (a.spent_elsewhere().await, b.spent_elsewhere().await),
+        (230, 1030)
+    );
+}
+
+#[tokio::test]
+async fn a_number_that_another_store_uses_for_someone_else_is_not_merged() {
+    let office = TestHq::open().await;
+    let (a, b) = (
+        Shop::enroll(&office, 1).await,
+        Shop::enroll(&office, 2).await,
+    );
+    a.sync(vec![a.person("1", "Ada King")], None).await;
+    b.sync(Vec::new(), Some((1, 500))).await;
+    let page = b.sync(vec![b.person("1", "Bo Lind")], None).await;
+    assert_eq!(page.taken, ["1".into()]);
+    assert_eq!(
+        a.first_customer().await.customer().unwrap().name,
+        "Ada King"
+    );
+    assert_eq!(a.spent_elsewhere().await, 0);
+}
+
+#[tokio::test]
+async fn a_database_that_is_behind_a_store_starts_one_new_generation() {
+    let office = TestHq::open().await;
+    let shop = Shop::enroll(&office, 1).await;
+    let first = shop.sync(vec![shop.person("1", "Ada")], None).await.cursor;
+    let (hq, later) = (office.running.hq(), now_ms() + 7_200_000);
+    let generation_after = async |generation, change| {
+        let request = HqCustomerSync {
+            after: CustomerCursor { generation, change },
+            records: Vec::new(),
+            totals: Vec::new(),
+            applied_index: 0,
+            currency: Currency::USD,
+        };
+        let page = hq.sync_customers(shop.0, request, later).await.unwrap();
+        page.cursor.generation
+    };
+    let old = first.generation;
+    assert_eq!(generation_after(old, first.change).await, old);
+    assert_eq!(generation_after(old, first.change + 1).await, later);
+    assert_eq!(generation_after(later, first.change + 1).await, later);
+}
+
+#[tokio::test]
+async fn a_store_can_erase_only_so_many_customers_per_hour() {
+    let office = TestHq::open().await;
+    let thief = Shop::enroll(&office, 1).await;
+    let all = (0..CUSTOMER_REMOVALS_MAX + 5).map(|n| thief.person(&n.to_string(), "Ada"));
+    let mut records = thief.sync(all.collect(), None).await.records;
+    records.iter_mut().for_each(CustomerRecord::erase);
+    let records = thief.sync(records, None).await.records;
+    assert_eq!(records.iter().filter(|it| !it.is_erased()).count(), 5);
+}
+
+#[tokio::test]
+async fn a_repeated_row_undoes_neither_an_edit_nor_an_erasure() {
+    let office = TestHq::open().await;
+    let shop = Shop::enroll(&office, 1).await;
+    let rows = json!([{ "customer_id": "1", "name": "Ada", "phone": "555-0100" }]);
+    let put = async || call(&office, Method::PUT, "/v1/customers", &rows).await["rows"][0].clone();
+    assert_eq!(put().await["outcome"], "created");
+    let mut edited = shop.first_customer().await;
+    edited.write(CustomerField::Phone, "555-0199", now_ms());
+    shop.sync(vec![edited.clone()], None).await;
+    assert_eq!(put().await["outcome"], "unchanged");
+    let found = call(&office, Method::GET, "/v1/customers/1", &Value::Null).await;
+    assert_eq!(found, json!({ "name": "Ada", "phone": "555-0199" }));
+    call(&office, Method::DELETE, "/v1/customers/1", &Value::Null).await;
+    assert_eq!(put().await["outcome"], "rejected");
+    edited.write(CustomerField::Name, "Ada King", now_ms() + 60_000);
+    shop.sync(vec![edited], None).await;
+    assert!(shop.first_customer().await.is_erased());
+}
+
+/// Hundreds of rows of varying size make SQLite split and reuse pages. With PostgreSQL, the directory has no
+/// database.
+#[tokio::test]
+async fn erased_details_are_in_no_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().to_owned();
+    let office = TestHq::open_in(dir).await;
+    let shop = Shop::enroll(&office, 1).await;
+    let is_chosen = |n: usize| n.is_multiple_of(5);
+    let name = |n| if is_chosen(n) { "Quillon" } else { "Keeper" };
+    let all = (0..400).map(|n| shop.person(&n.to_string(), name(n)));
+    let mut records = Vec::from_iter(all);
+    for round in 0..4 {
+        for (n, record) in records.iter_mut().enumerate() {
+            record.write(
+                CustomerField::Note,
+                &"x".repeat((n * 7 + round * 53) % 200),
+                now_ms(),
+            );
+            if round == 3 && is_chosen(n) {
+                record.erase();
+            }
+        }
+        shop.sync(records.clone(), None).await;
+    }
+    office.running.hq().purge_erased_customers().await.unwrap();
+    let files = testkit::files_with(&path, "Quillon");
+    assert_eq!(files, [""; 0]);
+    if path.join("hq.db").exists() {
+        assert_eq!(testkit::files_with(&path, "Keeper"), ["hq.db"]);
+    }
+}

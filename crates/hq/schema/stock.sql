@@ -1,0 +1,49 @@
+-- The stock that stores report, and the transfers between them.
+
+-- distributed by store
+CREATE TABLE stock_report (
+    store BYTEA NOT NULL,
+    -- See wire::HqStockReport.
+    token BIGINT NOT NULL,
+    -- When the store last confirmed that its levels are complete, or 0.
+    confirmed_ms BIGINT NOT NULL,
+    PRIMARY KEY (store)
+);
+
+-- distributed by store
+CREATE TABLE stock_level (
+    store BYTEA NOT NULL,
+    item TEXT NOT NULL,
+    -- A money::Unit as CBOR.
+    unit BYTEA NOT NULL,
+    milli BIGINT NOT NULL,
+    daily_milli BIGINT NOT NULL,
+    reported_ms BIGINT NOT NULL,
+    PRIMARY KEY (store, item)
+);
+CREATE INDEX stock_level_by_item ON stock_level (item, store);
+
+-- distributed by store
+CREATE TABLE stock_day (
+    store BYTEA NOT NULL,
+    day TEXT NOT NULL,
+    -- A model::StockDayTotals as CBOR.
+    totals BYTEA NOT NULL,
+    PRIMARY KEY (store, day)
+);
+
+-- Each transfer has two rows, one for each of its stores. The lock on the sender's row guards both.
+-- distributed by store
+CREATE TABLE stock_transfer (
+    store BYTEA NOT NULL,
+    number TEXT NOT NULL,
+    is_sender BIGINT NOT NULL,
+    is_open BIGINT NOT NULL,
+    -- Whether the transfer has a step that this store does not know of yet.
+    is_news BIGINT NOT NULL,
+    -- A model::StockTransfer as CBOR.
+    document BYTEA NOT NULL,
+    PRIMARY KEY (store, number)
+);
+CREATE INDEX stock_transfer_news ON stock_transfer (store, is_news);
+CREATE INDEX stock_transfer_open ON stock_transfer (is_open, number);

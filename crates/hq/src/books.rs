@@ -1,0 +1,208 @@
+//! Each store's books by business day, for the accounting export and the report of liabilities.
+
+use std::collections::BTreeMap;
+
+use ledger::{DayBooks, DayTotal, Fact, Liabilities, StoreBooks, StoreId};
+use model::{
+    AccountClass, BookSettings, BusinessDay, ClosedBooks, DrawerEvent, Event, StockDayTotals,
+};
+use money::Currency;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::ingest::NewEntry;
+use crate::sharing::settlement::transfer_postings;
+use crate::sql::{Cbor, Tx, params};
+use crate::{HeadOffice, HqError, OfflineHq};
+
+/// The number of trading days in one page of books.
+const BOOK_DAYS_MAX: usize = 92;
+
+/// A store's liabilities according to the entries that it has uploaded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StoreLiabilities {
+    pub store: StoreId,
+    pub name: String,
+    pub currency: Currency,
+    pub settings: BookSettings,
+    pub owed: Liabilities,
+}
+
+/// Records the books of the days that `entries` close. If a day is closed twice, the first close is kept.
+pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+    for entry in entries {
+        if let Fact::Register {
+            event:
+                Event::Drawer(DrawerEvent::StoreClosed {
+                    day,
+                    books: Some(books),
+                    ..
+                }),
+            ..
+        } = &entry.body.fact
+        {
+            let stock = crate::stock::day_totals(tx, store, day)?.unwrap_or_default();
+            let sql = "INSERT INTO closed_books (store, day, books, earlier_stock) VALUES ($1, $2, $3, $4)
+                       ON CONFLICT DO NOTHING";
+            tx.execute(sql, params![store, day, Cbor(books), Cbor(stock)])?;
+        }
+    }
+    Ok(())
+}
+
+fn of(days: &mut BTreeMap<BusinessDay, DayBooks>, day: BusinessDay) -> &mut DayBooks {
+    days.entry(day).or_insert_with(|| DayBooks::new(day))
+}
+
+/// Returns stock totals that add the same changes as the stock in a closed day's books.
+fn stock_in(closed: &ClosedBooks) -> StockDayTotals {
+    let debit = |account| {
+        let mut changes = closed.changes.iter();
+        let found = changes.find(|one| one.account == account && one.detail.is_empty());
+        found.map_or(0, |one| one.debit)
+    };
+    StockDayTotals {
+        cost_of_sales: debit(AccountClass::CostOfSales),
+        shrinkage: debit(AccountClass::Shrinkage),
+        transferred_out: debit(AccountClass::OtherStore),
+        ..StockDayTotals::default()
+    }
+}
+
+/// Returns the settings with which a store last closed a day.
+fn last_settings(tx: &Tx<'_>, store: StoreId) -> Result<BookSettings, HqError> {
+    let sql = "SELECT books FROM closed_books WHERE store = $1 ORDER BY day DESC LIMIT 1";
+    let last = tx.query_opt(sql, params![store], |row| row.get::<Cbor<ClosedBooks>>(0))?;
+    Ok(last.map(|last| last.0.settings).unwrap_or_default())
+}
+
+fn books(
+    tx: &Tx<'_>,
+    store: StoreId,
+    from: Option<BusinessDay>,
+    to: Option<BusinessDay>,
+) -> Result<StoreBooks, HqError> {
+    let sql = "SELECT name, currency FROM store WHERE store = $1";
+    let found = tx.query_opt(sql, params![store], |row| Ok((row.get(0)?, row.get(1)?)))?;
+    let (name, currency): (String, String) = found.ok_or(HqError::UnknownStore(store))?;
+    let mut currency = currency.parse().unwrap_or(Currency::USD);
+    // Days are compared as text, and every date sorts between these defaults.
+    let from = from.map(|day| day.to_string()).unwrap_or_default();
+    let mut to = to.map_or("~".to_owned(), |day| day.to_string());
+    let sql = "SELECT DISTINCT day FROM total WHERE store = $1 AND day >= $2 AND day <= $3
+               ORDER BY day LIMIT $4";
+    let page = params![store, from, to, BOOK_DAYS_MAX + 1];
+    let page: Vec<BusinessDay> = tx.query(sql, page, |row| row.get(0))?;
+    let next = page.get(BOOK_DAYS_MAX).copied();
+    if let Some(next) = next {
+        to = next.previous().to_string();
+    }
+    let range = || params![store, from, to];
+    let mut days = BTreeMap::new();
+    let sql = "SELECT day, total FROM total WHERE store = $1 AND day >= $2 AND day <= $3";
+    tx.query(sql, range(), |row| {
+        let Cbor(total): Cbor<DayTotal> = row.get(1)?;
+        currency = total.currency;
+        of(&mut days, row.get(0)?).add_total(&total);
+        Ok(())
+    })?;
+    for (day, sums) in transfer_postings(tx, store, (&from, &to))? {
+        of(&mut days, day).changes.add_postings(&sums);
+    }
+    let sql = "SELECT day, totals FROM stock_day WHERE store = $1 AND day >= $2 AND day <= $3";
+    let stock = tx.query(sql, range(), |row| {
+        Ok((row.get(0)?, row.get::<Cbor<_>>(1)?.0))
+    })?;
+    let mut stock: BTreeMap<BusinessDay, StockDayTotals> = stock.into_iter().collect();
+    let sql = "SELECT day, books, earlier_stock FROM closed_books
+               WHERE store = $1 AND day >= $2 AND day <= $3";
+    tx.query(sql, range(), |row| {
+        let (day, Cbor(closed)): (BusinessDay, Cbor<ClosedBooks>) = (row.get(0)?, row.get(1)?);
+        // Stock is reported apart from the journals. Until it is reported again, the close is more recent.
+        let reported = stock.entry(day).or_default();
+        if *reported == row.get::<Cbor<StockDayTotals>>(2)?.0 {
+            *reported = stock_in(&closed);
+        }
+        of(&mut days, day).closed = Some(Box::new(closed));
+        Ok(())
+    })?;
+    for (day, totals) in &stock {
+        of(&mut days, *day).add_stock(totals);
+    }
+    Ok(StoreBooks {
+        store,
+        name,
+        currency,
+        settings: last_settings(tx, store)?,
+        days: days.into_values().collect(),
+        next,
+    })
+}
+
+fn liabilities(
+    tx: &Tx<'_>,
+    store: StoreId,
+    to: Option<BusinessDay>,
+) -> Result<StoreLiabilities, HqError> {
+    let (mut owed, mut from) = (Liabilities::default(), None);
+    loop {
+        let page = books(tx, store, from, to)?;
+        for day in &page.days {
+            owed.add_changes(&day.changes);
+        }
+        from = page.next;
+        if from.is_none() {
+            return Ok(StoreLiabilities {
+                store,
+                name: page.name,
+                currency: page.currency,
+                settings: page.settings,
+                owed,
+            });
+        }
+    }
+}
+
+impl HeadOffice {
+    /// Returns a page of a store's books for the days from `from` to `to`, inclusive.
+    pub async fn books(
+        &self,
+        store: StoreId,
+        from: Option<BusinessDay>,
+        to: Option<BusinessDay>,
+    ) -> Result<StoreBooks, HqError> {
+        self.read(move |tx: &Tx<'_>| books(tx, store, from, to))
+            .await
+    }
+
+    /// Returns a store's liabilities at the end of the day `to`, or now.
+    pub async fn liabilities(
+        &self,
+        store: StoreId,
+        to: Option<BusinessDay>,
+    ) -> Result<StoreLiabilities, HqError> {
+        self.read(move |tx: &Tx<'_>| liabilities(tx, store, to))
+            .await
+    }
+}
+
+impl OfflineHq {
+    /// See [`HeadOffice::books`].
+    pub fn books(
+        &self,
+        store: StoreId,
+        from: Option<BusinessDay>,
+        to: Option<BusinessDay>,
+    ) -> Result<StoreBooks, HqError> {
+        self.read(|tx| books(tx, store, from, to))
+    }
+
+    /// See [`HeadOffice::liabilities`].
+    pub fn liabilities(
+        &self,
+        store: StoreId,
+        to: Option<BusinessDay>,
+    ) -> Result<StoreLiabilities, HqError> {
+        self.read(|tx| liabilities(tx, store, to))
+    }
+}

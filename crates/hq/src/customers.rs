@@ -1,0 +1,371 @@
+//! The chain's customer directory (see [`ledger::CustomerRecord`]), and each store's purchases by customer.
+//!
+//! Any store may add and edit customers. It reports only its own purchases, under the id that its key proves,
+//! and receives the sum of all other stores'. An erasure or a merge cannot be undone, so a store may make only
+//! a limited number of them per hour.
+//!
+//! Every write locks the counter first, so changes become visible in the order of their numbers.
+
+mod published;
+mod purchases;
+
+use std::collections::BTreeMap;
+
+use catalog::{Customer, CustomerId};
+use ledger::{CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, StoreId};
+use model::PurchaseHistory;
+use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync};
+
+use crate::sql::{Cbor, Tx, params};
+use crate::{HeadOffice, HqError};
+pub(crate) use published::PublishedCustomers;
+pub(crate) use purchases::record;
+
+/// The number of the chain's customers that one store may erase or merge per hour. It sends the rest again
+/// later.
+pub const CUSTOMER_REMOVALS_MAX: u64 = 100;
+const HOUR_MS: u64 = 3_600_000;
+/// The maximum size of the totals that travel with a record.
+const TOTALS_BYTES_MAX: usize = CUSTOMER_RECORD_BYTES_MAX / 2;
+
+/// A customer's current row.
+struct Stored {
+    record: CustomerRecord,
+    version: u64,
+    bytes: usize,
+    published: i64,
+}
+
+fn decode(bytes: &[u8]) -> Result<CustomerRecord, HqError> {
+    CustomerRecord::from_bytes(bytes)
+        .map_err(|error| HqError::Database(format!("a customer is damaged: {}", error.reason)))
+}
+
+fn load(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>, HqError> {
+    let sql = "SELECT v.record, c.version, c.published FROM customer c
+               JOIN customer_version v ON v.version = c.version WHERE c.customer = $1";
+    tx.query_opt(sql, params![id.0], |row| {
+        let bytes: Vec<u8> = row.get(0)?;
+        Ok(Stored {
+            record: decode(&bytes)?,
+            version: row.get(1)?,
+            bytes: bytes.len(),
+            published: row.get(2)?,
+        })
+    })
+}
+
+fn position(tx: &Tx<'_>) -> Result<Option<CustomerCursor>, HqError> {
+    let sql = "SELECT generation, issued FROM customer_counter";
+    tx.query_opt(sql, params![], |row| {
+        Ok(CustomerCursor {
+            generation: row.get(0)?,
+            change: row.get(1)?,
+        })
+    })
+}
+
+/// Returns whether a store's cursor shows that the database was rolled back, for example with PostgreSQL's own
+/// tools. A new generation makes all stores send everything again, so a store can cause only one per hour.
+fn is_rolled_back(tx: &Tx<'_>, after: CustomerCursor, now_ms: u64) -> Result<bool, HqError> {
+    let is_behind = |at: CustomerCursor| at < after && now_ms >= at.generation + HOUR_MS;
+    Ok(position(tx)?.is_some_and(is_behind))
+}
+
+/// The directory, locked for writing until the transaction ends.
+struct Directory<'a> {
+    tx: &'a Tx<'a>,
+    issued: u64,
+}
+
+impl<'a> Directory<'a> {
+    fn write<T>(
+        tx: &'a Tx<'a>,
+        now_ms: u64,
+        write: impl FnOnce(&mut Directory<'a>) -> Result<T, HqError>,
+    ) -> Result<T, HqError> {
+        let lock = "INSERT INTO customer_counter (id, generation, issued, purge_after)
+                    VALUES (1, $1, 0, 0)
+                    ON CONFLICT (id) DO UPDATE SET issued = customer_counter.issued";
+        tx.execute(lock, params![now_ms.max(1)])?;
+        let issued = position(tx)?.unwrap_or_default().change;
+        let mut directory = Directory { tx, issued };
+        let result = write(&mut directory)?;
+        let sql = "UPDATE customer_counter SET issued = $1";
+        tx.execute(sql, params![directory.issued])?;
+        Ok(result)
+    }
+
+    fn next_number(&mut self) -> u64 {
+        self.issued += 1;
+        self.issued
+    }
+
+    /// Replaces the row `old` with `record`.
+    fn save(&mut self, old: Option<&Stored>, record: &CustomerRecord) -> Result<(), HqError> {
+        let (tx, number, id) = (self.tx, self.next_number(), &record.id.0);
+        if let Some(old) = old {
+            let sql = "UPDATE customer_version SET record = $2 WHERE version = $1";
+            tx.execute(sql, params![old.version, vec![0_u8; old.bytes]])?;
+        }
+        let sql = "INSERT INTO customer_version (version, record) VALUES ($1, $2)";
+        tx.execute(sql, params![number, record.to_bytes()])?;
+        let sql = "INSERT INTO customer (customer, last_change, version, published)
+                   VALUES ($1, $2, $2, 0)
+                   ON CONFLICT (customer) DO UPDATE SET last_change = $2, version = $2";
+        tx.execute(sql, params![id, number])?;
+        if record.is_erased() {
+            for sql in [
+                "UPDATE customer SET published = 0 WHERE customer = $1",
+                "DELETE FROM customer_total WHERE customer = $1",
+                "DELETE FROM customer_receipt WHERE customer = $1",
+            ] {
+                tx.execute(sql, params![id])?;
+            }
+            let sql = "UPDATE customer_counter SET purge_after = $1";
+            tx.execute(sql, params![number])?;
+        }
+        Ok(())
+    }
+
+    /// Counts an erasure or a merge. Returns `false` if the store has reached its limit.
+    fn count_removal(&self, store: StoreId, now_ms: u64) -> Result<bool, HqError> {
+        let (tx, hour) = (self.tx, now_ms / HOUR_MS);
+        let sql = "SELECT removed FROM customer_removals WHERE store = $1 AND unix_hour = $2";
+        let removed = tx.query_opt(sql, params![store, hour], |row| row.get::<u64>(0))?;
+        let removed = removed.unwrap_or(0) + 1;
+        if removed > CUSTOMER_REMOVALS_MAX {
+            return Ok(false);
+        } else if removed == CUSTOMER_REMOVALS_MAX {
+            tracing::warn!("store {store} has erased or merged {removed} customers within an hour");
+        }
+        let sql = "INSERT INTO customer_removals (store, unix_hour, removed) VALUES ($1, $2, $3)
+                   ON CONFLICT (store) DO UPDATE SET unix_hour = $2, removed = $3";
+        tx.execute(sql, params![store, hour, removed]).map(|_| true)
+    }
+
+    /// Merges a store's record. Returns `false` if the chain uses its number for someone else.
+    fn receive(
+        &mut self,
+        store: StoreId,
+        record: &CustomerRecord,
+        now_ms: u64,
+    ) -> Result<bool, HqError> {
+        let Some(old) = load(self.tx, &record.id)? else {
+            self.save(None, &record.clone().into_shared(record.origin))?;
+            return Ok(true);
+        };
+        if record.is_separate_from(&old.record) {
+            let sql = "DELETE FROM customer_total WHERE customer = $1 AND store = $2";
+            if self.tx.execute(sql, params![record.id.0, store])? > 0 {
+                self.announce(&record.id)?;
+            }
+            return Ok(false);
+        }
+        let mut merged = record.clone().into_shared(old.record.origin);
+        merged.merge(old.record.clone());
+        let is_removal = merged.is_erased() != old.record.is_erased()
+            || merged.merged_into() != old.record.merged_into();
+        if merged != old.record && (!is_removal || self.count_removal(store, now_ms)?) {
+            self.save(Some(&old), &merged)?;
+        }
+        Ok(true)
+    }
+
+    /// Makes all stores fetch a customer again.
+    fn announce(&mut self, id: &CustomerId) -> Result<(), HqError> {
+        let sql = "UPDATE customer SET last_change = $2 WHERE customer = $1";
+        let number = self.next_number();
+        self.tx.execute(sql, params![id.0, number]).map(drop)
+    }
+
+    fn sync(
+        &mut self,
+        store: StoreId,
+        request: &HqCustomerSync,
+        now_ms: u64,
+    ) -> Result<Vec<CustomerId>, HqError> {
+        if is_rolled_back(self.tx, request.after, now_ms)? {
+            tracing::warn!("store {store} has customer changes that this database has lost");
+            resume_after_restore(self.tx, now_ms)?;
+        }
+        let mut taken = Vec::new();
+        for record in request.records.iter().filter(|it| it.is_valid(now_ms)) {
+            if !self.receive(store, record, now_ms)? {
+                taken.push(record.id.clone());
+            }
+        }
+        for (id, history) in &request.totals {
+            let is_wanted = CustomerRecord::new(id.clone(), None).is_valid(now_ms)
+                && !taken.contains(id)
+                && load(self.tx, id)?.is_none_or(|it| !it.record.is_erased());
+            let sql =
+                "INSERT INTO customer_total (customer, store, applied_index, currency, history)
+                       VALUES ($1, $2, $3, $4, $5) ON CONFLICT (customer, store)
+                       DO UPDATE SET applied_index = $3, currency = $4, history = $5
+                       WHERE customer_total.applied_index <= $3 AND customer_total.history <> $5";
+            let (index, currency) = (request.applied_index, request.currency.code());
+            let params = params![id.0, store, index, currency, Cbor(bounded(history.clone()))];
+            if is_wanted && self.tx.execute(sql, params)? > 0 {
+                self.announce(id)?;
+            }
+        }
+        Ok(taken)
+    }
+}
+
+/// Drops the breakdown of a history that is too large to travel with a record.
+fn bounded(history: PurchaseHistory) -> PurchaseHistory {
+    if wire::encode(&history).is_ok_and(|bytes| bytes.len() <= TOTALS_BYTES_MAX) {
+        return history;
+    }
+    PurchaseHistory {
+        receipts: history.receipts,
+        spent_minor: history.spent_minor,
+        ..PurchaseHistory::default()
+    }
+}
+
+/// Returns the changes that follow the request's cursor, or `None` if the directory does not exist yet.
+fn read_page(
+    tx: &Tx<'_>,
+    store: StoreId,
+    after: CustomerCursor,
+    currency: &str,
+) -> Result<Option<HqCustomerPage>, HqError> {
+    let Some(CustomerCursor { generation, .. }) = position(tx)? else {
+        return Ok(None);
+    };
+    let change = if after.generation == generation {
+        after.change
+    } else {
+        0
+    };
+    let sql = "SELECT c.last_change, v.record FROM customer c
+               JOIN customer_version v ON v.version = c.version
+               WHERE c.last_change > $1 ORDER BY c.last_change LIMIT $2";
+    let rows = tx.query(sql, params![change, CUSTOMERS_PER_MESSAGE_MAX], |row| {
+        Ok((row.get::<u64>(0)?, decode(&row.get::<Vec<u8>>(1)?)?))
+    })?;
+    let sql = "SELECT customer, history FROM customer_total
+               WHERE customer = $1 AND store <> $2 AND currency = $3 ORDER BY store";
+    let keys = rows.iter().map(|(_, it)| params![it.id.0, store, currency]);
+    let mut elsewhere: BTreeMap<String, PurchaseHistory> = BTreeMap::new();
+    tx.query_each(sql, keys.collect(), |row| {
+        let Cbor(history) = row.get(1)?;
+        elsewhere.entry(row.get(0)?).or_default().merge(history);
+        Ok(())
+    })?;
+    let mut page = HqCustomerPage {
+        cursor: CustomerCursor { generation, change },
+        has_more: rows.len() == CUSTOMERS_PER_MESSAGE_MAX,
+        records: Vec::new(),
+        taken: Vec::new(),
+    };
+    let mut bytes = 0;
+    for (change, record) in rows {
+        if bytes >= CUSTOMER_PAGE_BYTES {
+            page.has_more = true;
+            break;
+        }
+        page.cursor.change = change;
+        let totals = bounded(elsewhere.remove(&record.id.0).unwrap_or_default());
+        let record = record.for_store(page.cursor, totals);
+        bytes += record.to_bytes().len();
+        page.records.push(record);
+    }
+    Ok(Some(page))
+}
+
+/// Starts a new generation in a restored backup. Stores then send their records and totals again, including
+/// the erasures that the backup lacks.
+pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<(), HqError> {
+    let generation = position(tx)?.map_or(0, |at| at.generation + 1).max(now_ms);
+    let sql = "UPDATE customer_counter SET generation = $1";
+    tx.execute(sql, params![generation]).map(drop)
+}
+
+fn not_found(id: &CustomerId) -> HqError {
+    HqError::NotFound(format!(
+        "the chain has no customer {id:.60}: check the number",
+        id = id.0
+    ))
+}
+
+impl HeadOffice {
+    /// Merges a store's customers and totals, and returns the next page of the chain's changes.
+    pub async fn sync_customers(
+        &self,
+        store: StoreId,
+        request: HqCustomerSync,
+        now_ms: u64,
+    ) -> Result<HqCustomerPage, HqError> {
+        if request.records.len().max(request.totals.len()) > CUSTOMERS_PER_MESSAGE_MAX {
+            return Err(HqError::Invalid(format!(
+                "a request may have at most {CUSTOMERS_PER_MESSAGE_MAX} customers"
+            )));
+        }
+        let (after, currency) = (request.after, request.currency);
+        let read = move |tx: &Tx<'_>| read_page(tx, store, after, currency.code());
+        let read_if_current = move |tx: &Tx<'_>| {
+            if is_rolled_back(tx, after, now_ms)? {
+                return Ok(None);
+            }
+            read(tx)
+        };
+        if request.records.is_empty()
+            && request.totals.is_empty()
+            && let Some(page) = self.read(read_if_current).await?
+        {
+            return Ok(page);
+        }
+        let taken = self
+            .write(move |tx| Directory::write(tx, now_ms, |it| it.sync(store, &request, now_ms)))
+            .await?;
+        let page = self.read(read).await?.ok_or(HqError::Closed)?;
+        Ok(HqCustomerPage { taken, ..page })
+    }
+
+    /// Returns a customer's fields. Fails with [`HqError::NotFound`] if the number is unknown or erased.
+    pub async fn customer(&self, id: CustomerId) -> Result<Customer, HqError> {
+        self.read(move |tx| {
+            let found = load(tx, &id)?.and_then(|it| it.record.customer());
+            found.ok_or_else(|| not_found(&id))
+        })
+        .await
+    }
+
+    /// Erases a customer here and, as they connect, in all stores. It is safe to repeat.
+    pub async fn erase_customer(
+        &self,
+        id: CustomerId,
+        actor: &str,
+        now_ms: u64,
+    ) -> Result<(), HqError> {
+        let actor = actor.to_owned();
+        self.write(move |tx| {
+            Directory::write(tx, now_ms, |directory| {
+                let old = load(tx, &id)?.ok_or_else(|| not_found(&id))?;
+                let mut record = old.record.clone();
+                record.erase();
+                directory.save(Some(&old), &record)
+            })?;
+            crate::audit::record(tx, &actor, "erase-customer", &id.0, now_ms)
+        })
+        .await
+    }
+
+    /// Removes erased details from the database's log, if it may hold any. Every process calls this
+    /// periodically.
+    pub async fn purge_erased_customers(&self) -> Result<(), HqError> {
+        let sql = "SELECT purge_after FROM customer_counter WHERE purge_after > 0";
+        let due = self.read(move |tx| tx.query_opt(sql, params![], |row| row.get::<u64>(0)));
+        let Some(number) = due.await? else {
+            return Ok(());
+        };
+        self.queues.empty_log().await?;
+        let sql = "UPDATE customer_counter SET purge_after = 0 WHERE purge_after = $1";
+        self.write(move |tx| tx.execute(sql, params![number]).map(drop))
+            .await
+    }
+}

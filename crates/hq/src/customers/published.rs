@@ -1,0 +1,150 @@
+//! Writes the customers of a request to publish into the directory. They never become part of a publication,
+//! because publications are kept.
+
+use std::collections::BTreeMap;
+
+use catalog::{Customer, CustomerField, CustomerId, ImportKind, Record};
+use ledger::{CustomerRecord, short_digest};
+
+use super::{Directory, load};
+use crate::sql::{Tx, params};
+use crate::{HqError, PublishOutcome, PublishRequest, PublishScope, RowOutcome};
+
+struct CustomerRow {
+    /// The position among the request's records.
+    place: usize,
+    id: CustomerId,
+    fields: BTreeMap<CustomerField, String>,
+}
+
+impl CustomerRow {
+    fn from_record(place: usize, record: &Record) -> Option<CustomerRow> {
+        let all = CustomerField::ALL.into_iter();
+        let (id, fields) = match record {
+            Record::Customer(one) => {
+                let fields = all.map(|field| (field, one.field_text(field)));
+                (one.id.clone(), fields.collect())
+            }
+            Record::Row(row) if row.kind == ImportKind::Customers => {
+                let stated = all.filter(|field| row.columns().any(|name| name == field.name()));
+                let fields = stated.map(|field| (field, row.get(field.name()).to_owned()));
+                (row.get("customer_id").into(), fields.collect())
+            }
+            _ => return None,
+        };
+        Some(CustomerRow { place, id, fields })
+    }
+
+    /// Writes the fields that differ into `record` and returns them, or `None` if the row cannot be used.
+    fn apply(&self, record: &mut CustomerRecord, now_ms: u64) -> Option<Vec<CustomerField>> {
+        let old = record.customer()?;
+        let mut new = old.clone();
+        for (field, text) in &self.fields {
+            new.set_field(*field, text).ok()?;
+        }
+        let differs = |field: &CustomerField| new.field_text(*field) != old.field_text(*field);
+        let changed = Vec::from_iter(CustomerField::ALL.into_iter().filter(differs));
+        for field in &changed {
+            record.write(*field, &new.field_text(*field), now_ms);
+        }
+        let Customer { name, .. } = new;
+        (!name.is_empty() && record.merged_into().is_empty() && record.is_valid(now_ms))
+            .then_some(changed)
+    }
+}
+
+/// The customers that were taken out of a request.
+pub(crate) struct PublishedCustomers(Vec<CustomerRow>);
+
+impl PublishedCustomers {
+    /// Removes the customers from a request.
+    pub fn take(request: &mut PublishRequest) -> Result<PublishedCustomers, HqError> {
+        let (mut rows, mut places) = (Vec::new(), 0..);
+        request.records.retain(|record| {
+            let row = places
+                .next()
+                .and_then(|place| CustomerRow::from_record(place, record));
+            row.map(|row| rows.push(row)).is_none()
+        });
+        let is_limited = request.starts_at.is_some() || request.scopes != [PublishScope::Chain];
+        if is_limited && !rows.is_empty() {
+            let reason = "customers belong to the whole chain and change at once: publish them \
+                          without a scope or a start time";
+            return Err(HqError::BadPublication(reason.to_owned()));
+        }
+        Ok(PublishedCustomers(rows))
+    }
+
+    /// Writes the customers unless the request is a dry run, and adds their results to `outcome`.
+    pub fn publish(
+        &self,
+        tx: &Tx<'_>,
+        request: &PublishRequest,
+        outcome: &mut PublishOutcome,
+        now_ms: u64,
+    ) -> Result<(), HqError> {
+        if self.0.is_empty() {
+            return Ok(());
+        } else if request.dry_run {
+            return self.each_row(tx, None, request, outcome, now_ms);
+        }
+        Directory::write(tx, now_ms, |directory| {
+            self.each_row(tx, Some(directory), request, outcome, now_ms)
+        })?;
+        let detail = format!("{} customers", self.0.len());
+        crate::audit::record(tx, &request.actor, "publish", &detail, now_ms)
+    }
+
+    fn each_row(
+        &self,
+        tx: &Tx<'_>,
+        mut directory: Option<&mut Directory<'_>>,
+        request: &PublishRequest,
+        outcome: &mut PublishOutcome,
+        now_ms: u64,
+    ) -> Result<(), HqError> {
+        let mut others = std::mem::take(&mut outcome.rows).into_iter();
+        let PublishOutcome { rows, preview, .. } = outcome;
+        for row in &self.0 {
+            rows.extend(others.by_ref().take(row.place - rows.len()));
+            let old = load(tx, &row.id)?;
+            let digest = short_digest(&wire::encode(&row.fields).unwrap_or_default()).cast_signed();
+            // A program that sends the same row every night must not undo the stores' edits.
+            if request.skips_unchanged && old.as_ref().is_some_and(|old| old.published == digest) {
+                preview.unchanged += 1;
+                rows.push(RowOutcome::Unchanged);
+                continue;
+            }
+            let new = || CustomerRecord::new(row.id.clone(), None);
+            let mut record = old.as_ref().map_or_else(new, |old| old.record.clone());
+            let Some(changed) = row.apply(&mut record, now_ms) else {
+                rows.push(RowOutcome::Rejected);
+                continue;
+            };
+            let (count, result) = match (&old, changed.is_empty()) {
+                (None, _) => (&mut preview.new, RowOutcome::Created),
+                (Some(_), false) => (&mut preview.changed, RowOutcome::Changed),
+                (Some(_), true) => (&mut preview.unchanged, RowOutcome::Unchanged),
+            };
+            *count += 1;
+            rows.push(result);
+            for field in changed.iter().filter(|_| old.is_some()) {
+                let counts = if row.fields[field].is_empty() {
+                    &mut preview.cleared
+                } else {
+                    &mut preview.changes
+                };
+                *counts.entry(field.name().to_owned()).or_default() += 1;
+            }
+            if let Some(directory) = &mut directory {
+                if !changed.is_empty() {
+                    directory.save(old.as_ref(), &record)?;
+                }
+                let sql = "UPDATE customer SET published = $2 WHERE customer = $1";
+                tx.execute(sql, params![row.id.0, digest])?;
+            }
+        }
+        rows.extend(others);
+        Ok(())
+    }
+}

@@ -1,0 +1,102 @@
+//! The keys that verify a store's journals.
+//!
+//! A journal belongs to the first key that head office learned for its lane, whatever that key's standing is
+//! now. A retired lane's last sales must still count, and no report may hand a journal to another key. Only a
+//! new enrollment code replaces the keys.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use ledger::{Entry, LaneId, LaneVerifier, StoreId};
+use wire::{HqBatch, HqLaneKey};
+
+use crate::enrollment::check_text;
+use crate::keyring::{KEYS_MAX, Keyring};
+use crate::{HeadOffice, HqError};
+
+type Peers = Arc<BTreeMap<LaneId, String>>;
+
+/// The keys of the stores that have uploaded to this process. They may be out of date, so a batch is never
+/// rejected without loading them again.
+#[derive(Default)]
+pub(crate) struct JournalKeyCache(Mutex<BTreeMap<StoreId, Peers>>);
+
+impl JournalKeyCache {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<StoreId, Peers>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The key of each of a store's journals.
+#[derive(Clone)]
+pub struct JournalKeys {
+    store: StoreId,
+    pub(crate) peers: Peers,
+    verifier: Arc<dyn LaneVerifier>,
+}
+
+impl JournalKeys {
+    pub(crate) fn is_signed(&self, entry: &Entry) -> bool {
+        let peer = self.peers.get(&entry.lane);
+        peer.is_some_and(|peer| entry.is_signed_by(self.store, peer, self.verifier.as_ref()))
+    }
+}
+
+impl HeadOffice {
+    /// Replaces Ed25519 with another signature scheme. This is for simulations.
+    pub fn with_verifier(self, verifier: Arc<dyn LaneVerifier>) -> HeadOffice {
+        HeadOffice { verifier, ..self }
+    }
+
+    /// Returns the keys for preparing a batch. If its roster has new lanes, their keys are stored first,
+    /// because a lane's entries can arrive before the report that endorses it.
+    ///
+    /// Fails with [`HqError::UnknownStore`] if the batch has a roster and the store has not enrolled.
+    pub async fn journal_keys(&self, batch: &HqBatch) -> Result<JournalKeys, HqError> {
+        let store = batch.store;
+        let cached = self.key_cache.lock().get(&store).cloned();
+        let keys = match cached {
+            Some(peers) => self.keys_of(store, peers),
+            None => self.load_journal_keys(store).await?,
+        };
+        let listed = batch.roster.iter().flat_map(|roster| &roster.lanes);
+        let new = listed.take(KEYS_MAX).filter(|listed| {
+            !keys.peers.contains_key(&listed.lane) && check_text("peer id", &listed.peer).is_ok()
+        });
+        let new = Vec::from_iter(new.map(|listed| HqLaneKey {
+            lane: listed.lane,
+            peer: listed.peer.clone(),
+        }));
+        if new.is_empty() {
+            return Ok(keys);
+        }
+        let added = self.write(move |tx| {
+            tx.lock_store(store)?;
+            let before = Keyring::load(tx, store)?;
+            let mut after = before.clone();
+            after.add_unendorsed(&new);
+            after.save(tx, store, &before)
+        });
+        added.await?;
+        self.load_journal_keys(store).await
+    }
+
+    pub(crate) async fn load_journal_keys(&self, store: StoreId) -> Result<JournalKeys, HqError> {
+        let Keyring(keys) = self.read(move |tx| Keyring::load(tx, store)).await?;
+        let mut peers = BTreeMap::new();
+        for key in keys.into_values() {
+            peers.entry(key.lane).or_insert(key.peer);
+        }
+        let peers = Arc::new(peers);
+        self.key_cache.lock().insert(store, peers.clone());
+        Ok(self.keys_of(store, peers))
+    }
+
+    fn keys_of(&self, store: StoreId, peers: Peers) -> JournalKeys {
+        JournalKeys {
+            store,
+            peers,
+            verifier: self.verifier.clone(),
+        }
+    }
+}

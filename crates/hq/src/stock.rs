@@ -1,0 +1,297 @@
+//! Stock across the chain: the levels that stores report, and the transfers that head office passes on.
+//!
+//! Head office stores the results of each store's ledger and computes no stock of its own. It accepts a
+//! transfer's shipment only from the sender, and its receipt only from the receiver.
+
+mod allocation;
+
+use ledger::StoreId;
+use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer};
+use wire::{
+    HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockReport, HqStockRequest, HqStockResponse,
+};
+
+use crate::sql::{Cbor, SqlRow, Tx, params};
+use crate::{HeadOffice, HqError, Paged};
+pub use allocation::AllocationRequest;
+
+/// The maximum number of other stores in the list sent to a store. Those in its own region come first.
+const STORES_MAX: usize = 2000;
+/// The maximum number of stores in a price check.
+const LOOKUP_STORES_MAX: usize = 20;
+/// How often an idle store's confirmation is saved. Its other reports only read.
+const CONFIRM_INTERVAL_MS: u64 = 25_000;
+/// The maximum length of an item id in bytes. PostgreSQL cannot index much longer keys.
+const ITEM_BYTES_MAX: usize = 1024;
+
+/// Returns the changes in the value of a store's stock on one day, as the store last reported them.
+pub(crate) fn day_totals(
+    tx: &Tx<'_>,
+    store: StoreId,
+    day: &BusinessDay,
+) -> Result<Option<StockDayTotals>, HqError> {
+    let sql = "SELECT totals FROM stock_day WHERE store = $1 AND day = $2";
+    tx.query_opt(sql, params![store, day], |row| Ok(row.get::<Cbor<_>>(0)?.0))
+}
+
+fn region_of(tx: &Tx<'_>, store: StoreId) -> Result<Option<String>, HqError> {
+    let sql = "SELECT region FROM store WHERE store = $1";
+    tx.query_opt(sql, params![store], |row| row.get(0))
+}
+
+fn other_stores(tx: &Tx<'_>, store: StoreId) -> Result<Vec<ChainStore>, HqError> {
+    let sql = "SELECT store, name FROM store WHERE store <> $1 AND revoked_ms = 0
+               ORDER BY CASE WHEN region = $2 THEN 0 ELSE 1 END, name, store LIMIT $3";
+    let region = region_of(tx, store)?.unwrap_or_default();
+    tx.query(sql, params![store, region, STORES_MAX], chain_store)
+}
+
+fn chain_store(row: &SqlRow) -> Result<ChainStore, HqError> {
+    let (store, name) = (row.get(0)?, row.get(1)?);
+    Ok(ChainStore { store, name })
+}
+
+fn stock_in_store(row: &SqlRow, now_ms: u64) -> Result<StockInStore, HqError> {
+    let known_ms = row.get::<u64>(3)?.max(row.get(4)?);
+    Ok(StockInStore {
+        store: row.get(0)?,
+        name: row.get(1)?,
+        milli: row.get(2)?,
+        age_s: now_ms.saturating_sub(known_ms) / 1000,
+    })
+}
+
+/// Returns an item's stock in other stores: first those that have any, and among them those in the same region.
+fn look_up(
+    tx: &Tx<'_>,
+    store: StoreId,
+    item: &str,
+    now_ms: u64,
+) -> Result<Vec<StockInStore>, HqError> {
+    let sql = "SELECT s.store, s.name, l.milli, l.reported_ms, r.confirmed_ms FROM stock_level l
+               JOIN store s ON s.store = l.store JOIN stock_report r ON r.store = l.store
+               WHERE l.item = $1 AND l.store <> $2 AND s.revoked_ms = 0
+               ORDER BY CASE WHEN l.milli > 0 THEN 0 ELSE 1 END,
+                        CASE WHEN s.region = $3 THEN 0 ELSE 1 END, l.milli DESC, s.store LIMIT $4";
+    let region = region_of(tx, store)?.unwrap_or_default();
+    tx.query(
+        sql,
+        params![item, store, region, LOOKUP_STORES_MAX],
+        |row| stock_in_store(row, now_ms),
+    )
+}
+
+fn document(row: &SqlRow) -> Result<StockTransfer, HqError> {
+    Ok(row.get::<Cbor<_>>(0)?.0)
+}
+
+/// Returns the response to a report, and when the store last confirmed its levels.
+fn report_status(tx: &Tx<'_>, store: StoreId) -> Result<(HqStockResponse, u64), HqError> {
+    let sql = "SELECT token, confirmed_ms FROM stock_report WHERE store = $1";
+    let known = tx.query_opt(sql, params![store], |row| Ok((row.get(0)?, row.get(1)?)))?;
+    let (previous_token, confirmed_ms) = known.unwrap_or((0, 0));
+    let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND is_news = 1
+               ORDER BY number LIMIT $2";
+    let response = HqStockResponse {
+        previous_token,
+        transfers: tx.query(sql, params![store, HQ_STOCK_TRANSFERS_MAX], document)?,
+        ..HqStockResponse::default()
+    };
+    Ok((response, confirmed_ms))
+}
+
+fn save_report(
+    tx: &Tx<'_>,
+    store: StoreId,
+    report: &HqStockReport,
+    now_ms: u64,
+) -> Result<HqStockResponse, HqError> {
+    let sql = "INSERT INTO stock_level (store, item, unit, milli, daily_milli, reported_ms)
+               VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (store, item) DO UPDATE
+               SET unit = $3, milli = $4, daily_milli = $5, reported_ms = $6";
+    let levels = report
+        .levels
+        .iter()
+        .filter(|it| it.item.0.len() <= ITEM_BYTES_MAX);
+    let levels = levels.map(|it| {
+        params![
+            store,
+            it.item.0,
+            Cbor(it.unit),
+            it.milli,
+            it.daily_milli,
+            now_ms
+        ]
+    });
+    tx.execute_each(sql, levels.collect())?;
+    let sql = "INSERT INTO stock_day (store, day, totals) VALUES ($1, $2, $3)
+               ON CONFLICT (store, day) DO UPDATE SET totals = $3";
+    let days = report
+        .days
+        .iter()
+        .map(|(day, totals)| params![store, day, Cbor(totals)]);
+    tx.execute_each(sql, days.collect())?;
+    for copy in &report.transfers {
+        // One unusable transfer must not hold up the store's other data.
+        if let Some(partner) = copy.partner_of(store).filter(|_| copy.validate().is_ok())
+            && region_of(tx, partner.store)?.is_some()
+        {
+            pass_on(tx, (store, partner.store), copy)?;
+        }
+    }
+    let (response, confirmed_ms) = report_status(tx, store)?;
+    let confirmed_ms = if report.is_complete {
+        now_ms
+    } else {
+        confirmed_ms
+    };
+    let sql = "INSERT INTO stock_report (store, token, confirmed_ms) VALUES ($1, $2, $3)
+               ON CONFLICT (store) DO UPDATE SET token = $2, confirmed_ms = $3";
+    tx.execute(sql, params![store, report.token, confirmed_ms])?;
+    Ok(response)
+}
+
+/// Creates both rows of a transfer unless they exist. Returns the number of new rows.
+fn create_transfer(tx: &Tx<'_>, transfer: &StockTransfer, is_news: bool) -> Result<u64, HqError> {
+    let sql = "INSERT INTO stock_transfer (store, number, is_sender, is_open, is_news, document)
+               VALUES ($1, $2, $3, 1, $4, $5) ON CONFLICT DO NOTHING";
+    let rows =
+        [(transfer.from.store, true), (transfer.to.store, false)].map(|(store, is_sender)| {
+            params![store, transfer.number, is_sender, is_news, Cbor(transfer)]
+        });
+    tx.execute_each(sql, rows.into())
+}
+
+/// Merges a store's copy of a transfer, and marks it as news for each store that lacks a step.
+fn pass_on(
+    tx: &Tx<'_>,
+    (store, partner): (StoreId, StoreId),
+    copy: &StockTransfer,
+) -> Result<(), HqError> {
+    // A store must not overwrite a transfer between other stores by reusing its number.
+    let is_same = |known: &StockTransfer| {
+        (known.from.store, known.to.store) == (copy.from.store, copy.to.store)
+    };
+    let rows = [store, partner].map(|store| params![store, copy.number]);
+    let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2";
+    if !tx
+        .query_each(sql, rows.into(), document)?
+        .iter()
+        .all(is_same)
+    {
+        return Ok(());
+    }
+    create_transfer(tx, &copy.without_steps(), false)?;
+    let lock = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2 FOR UPDATE";
+    let mut merged = tx.query_one(lock, params![copy.from.store, copy.number], document)?;
+    let mut news = vec![(store, copy.clone().merge(&merged, partner))];
+    news.extend(merged.merge(copy, store).then_some((partner, true)));
+    let sql = "UPDATE stock_transfer SET is_open = $3, is_news = $4, document = $5
+               WHERE store = $1 AND number = $2";
+    let rows = news.into_iter().map(|(store, is_news)| {
+        params![
+            store,
+            merged.number,
+            merged.is_open(),
+            is_news,
+            Cbor(&merged)
+        ]
+    });
+    tx.execute_each(sql, rows.collect()).map(drop)
+}
+
+impl HeadOffice {
+    /// Handles a request from `store` about stock. Repeating a request is harmless.
+    pub async fn handle_stock(
+        &self,
+        store: StoreId,
+        request: HqStockRequest,
+        now_ms: u64,
+    ) -> Result<HqStockResponse, HqError> {
+        let mut response = HqStockResponse::default();
+        match request {
+            HqStockRequest::Report(report) => {
+                return self.report_stock(store, report, now_ms).await;
+            }
+            HqStockRequest::Stores => {
+                response.stores = self.read(move |tx| other_stores(tx, store)).await?;
+            }
+            HqStockRequest::LookUp(item) => {
+                response.levels = self
+                    .read(move |tx| look_up(tx, store, &item.0, now_ms))
+                    .await?;
+            }
+        }
+        Ok(response)
+    }
+
+    async fn report_stock(
+        &self,
+        store: StoreId,
+        report: HqStockReport,
+        now_ms: u64,
+    ) -> Result<HqStockResponse, HqError> {
+        let rows = report.levels.len().max(report.days.len());
+        if rows > HQ_STOCK_ROWS_MAX || report.transfers.len() > HQ_STOCK_TRANSFERS_MAX {
+            return Err(HqError::Invalid(
+                "the stock report has too many rows".to_owned(),
+            ));
+        }
+        if rows == 0 && report.transfers.is_empty() {
+            let (response, confirmed_ms) = self.read(move |tx| report_status(tx, store)).await?;
+            let is_fresh = now_ms.saturating_sub(confirmed_ms) < CONFIRM_INTERVAL_MS;
+            // Levels that head office may lack must not be confirmed.
+            if is_fresh || response.previous_token != report.token {
+                return Ok(response);
+            }
+        }
+        self.write(move |tx| save_report(tx, store, &report, now_ms))
+            .await
+    }
+
+    /// Returns the changes in the value of a store's stock on one day, or `None` if it has reported none.
+    pub async fn stock_day(
+        &self,
+        store: StoreId,
+        day: BusinessDay,
+    ) -> Result<Option<StockDayTotals>, HqError> {
+        self.read(move |tx| day_totals(tx, store, &day)).await
+    }
+
+    /// Returns a page of the stores that stock an item, ordered by id.
+    pub async fn stock_of_item(
+        &self,
+        item: String,
+        (after, limit): (Option<StoreId>, usize),
+        now_ms: u64,
+    ) -> Result<Paged<StockInStore>, HqError> {
+        let sql = "SELECT s.store, s.name, l.milli, l.reported_ms, r.confirmed_ms FROM stock_level l
+                   JOIN store s ON s.store = l.store JOIN stock_report r ON r.store = l.store
+                   WHERE l.item = $1 AND l.store > $2 AND s.revoked_ms = 0 ORDER BY l.store LIMIT $3";
+        let after = after.map_or(Vec::new(), |store| store.0.to_vec());
+        let rows = self.read(move |tx| {
+            tx.query(sql, params![item, after, limit + 1], |row| {
+                stock_in_store(row, now_ms)
+            })
+        });
+        Ok(Paged::from_rows(rows.await?, limit, |last| {
+            last.store.to_string()
+        }))
+    }
+
+    /// Returns a page of the open transfers, or of all transfers, ordered by number.
+    pub async fn stock_transfers(
+        &self,
+        with_closed: bool,
+        after: String,
+        limit: usize,
+    ) -> Result<Paged<StockTransfer>, HqError> {
+        let sql = "SELECT document FROM stock_transfer WHERE is_sender = 1 AND is_open >= $1
+                   AND number > $2 ORDER BY number LIMIT $3";
+        let rows =
+            self.read(move |tx| tx.query(sql, params![!with_closed, after, limit + 1], document));
+        Ok(Paged::from_rows(rows.await?, limit, |last| {
+            last.number.clone()
+        }))
+    }
+}
