@@ -42,6 +42,8 @@ pub struct ItemChanges {
     pub add_codes: Vec<String>,
     pub remove_codes: Vec<ItemCode>,
     pub archived: Option<bool>,
+    /// The stock level at which the item is running low, or an empty text to remove it.
+    pub min_stock: Option<String>,
 }
 
 /// An item with its stock, and the data that the code used to look it up contains.

@@ -13,6 +13,7 @@ mod reports;
 mod setup;
 mod staff;
 mod status;
+mod stock;
 mod tenders;
 mod view;
 
@@ -34,7 +35,8 @@ pub use query::{
 pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
 pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, ReportFigures, StoreSales};
 pub use setup::{NewStore, SetupFault, StoreDetails, StoreTax, is_name};
-pub use staff::{EmployeeEdit, EmployeeSummary, RecoveryCode};
+pub use staff::{AccessNotice, EmployeeEdit, EmployeeSummary, RecoveryCode};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};
+pub use stock::{ListedStock, StockList, StockListKind};
 pub use tenders::{CardTerminalKind, PaymentTypes, TenderOptions};
 pub use view::LaneView;

@@ -89,6 +89,11 @@ pub enum Query {
     },
     /// Lists the exceptions that need manual review.
     Exceptions,
+    /// Marks the access changes with these ids as read by the signed-in manager, and lists the others that the
+    /// manager has not read.
+    AccessChanges {
+        read: Vec<u64>,
+    },
     /// Records the signed-in manager's decision on an exception.
     Settle {
         number: u64,
@@ -157,6 +162,10 @@ pub enum Query {
     EditItem {
         item: catalog::ItemId,
         changes: Box<crate::ItemChanges>,
+    },
+    /// Lists the open transfers, the items to count again or the items that are running low.
+    StockList {
+        list: crate::StockListKind,
     },
     /// Lists the barcodes that were sold as custom amounts and have no item yet, most recent first.
     UnknownCodes,
@@ -237,6 +246,7 @@ pub enum QueryReply {
     Item(Box<crate::ItemDetails>),
     Tiles(crate::TileCatalog),
     UnknownCodes(Vec<crate::UnknownBarcode>),
+    StockList(crate::StockList),
     Customers(Vec<CustomerMatch>),
     Customer(Box<CustomerProfile>),
     Purchases(Vec<PurchaseSummary>),
@@ -255,6 +265,7 @@ pub enum QueryReply {
     StoreSales(Box<crate::StoreSales>),
     EndOfDay(Box<crate::EndOfDayStatus>),
     Exceptions(Vec<OpenException>),
+    AccessChanges(Vec<crate::AccessNotice>),
     Settled,
     Printing,
     /// The address to which the receipt will be emailed.
@@ -369,7 +380,7 @@ pub struct CustomerProfile {
     #[serde(flatten)]
     pub found: CustomerMatch,
     pub receipts: u64,
-    /// The total spent, net of returns.
+    /// The total spent in all stores as far as this lane knows, net of returns.
     pub spent: Money,
     /// The loyalty points balance. Negative if items were returned after their points had been spent.
     pub points: i64,
@@ -383,7 +394,11 @@ pub struct PurchaseSummary {
     pub receipt: String,
     pub day: BusinessDay,
     pub at: LocalTime,
+    /// Empty for a purchase in another store.
     pub lane_name: String,
+    /// The name of the store that made the sale, unless it is this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub other_store: Option<String>,
     /// The receipt's total, which is negative for a refund.
     pub total: Money,
 }
@@ -396,6 +411,7 @@ impl From<Receipt> for PurchaseSummary {
             day: receipt.day,
             at: receipt.priced_at,
             lane_name: receipt.lane_name,
+            other_store: None,
         }
     }
 }
@@ -411,7 +427,7 @@ pub struct ReceiptLookup {
     pub name: String,
     /// The return status of each sold line.
     pub returns: Vec<ReturnableLine>,
-    /// The refundable amount for each tender, in the order in which the tenders are refunded.
+    /// The refundable amount for each type of tender, in refund order.
     pub refunds: Vec<TenderBalance>,
 }
 
@@ -423,24 +439,62 @@ pub struct ReturnableLine {
     pub returnable_milli: i64,
 }
 
-/// The part of a tender that has not been refunded yet.
+/// The part of a receipt's funding that is refunded with one type of tender and has not been refunded yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TenderBalance {
-    /// The 1-based position among the receipt's tenders.
-    pub tender: u32,
-    /// The tender type used to refund this tender, such as `cash`.
+    /// The tender type used for the refund, such as `cash`.
     pub refund_kind: String,
     pub refundable: Money,
 }
 
+impl TenderBalance {
+    fn list(sold: &model::SoldReceipt) -> Vec<TenderBalance> {
+        let receipt = &sold.receipt;
+        let mark = if sold.is_from_other_store {
+            ""
+        } else {
+            &receipt.detail.store
+        };
+        let is_final = |number| {
+            (receipt.lines.iter()).any(|line| line.number == number && line.is_non_merchandise())
+        };
+        let mut funds = Vec::from_iter((0..).zip(receipt.funding()));
+        funds.retain(|(_, fund)| !fund.line.is_some_and(is_final));
+        funds.sort_by_key(|(_, fund)| fund.origin.refund_method(mark));
+        let mut all = Vec::new();
+        for (index, fund) in funds {
+            let minor = sold.remainder.fund_minor(index).max(0);
+            let balance = TenderBalance {
+                refund_kind: fund.origin.refund_kind(mark).to_owned(),
+                refundable: Money::from_minor(minor, receipt.change.currency()),
+            };
+            balance.add_to(&mut all);
+        }
+        all
+    }
+
+    fn add_to(self, all: &mut Vec<TenderBalance>) {
+        match all
+            .iter_mut()
+            .find(|one| one.refund_kind == self.refund_kind)
+        {
+            Some(known) => known.refundable = known.refundable.saturating_add(self.refundable),
+            None => all.push(self),
+        }
+    }
+}
+
 impl ReceiptLookup {
     /// Adjusts the result based on the receipt code that the customer presented. Returns with a gift receipt
-    /// are refunded as store credit.
+    /// are refunded as store credit, except for EBT.
     pub fn for_presented_code(mut self, code: &str) -> ReceiptLookup {
         if model::ReceiptCode::is_gift(code) {
             self.name = model::ReceiptCode::gift_receipt_id(&self.name);
-            for refund in &mut self.refunds {
-                "store-credit".clone_into(&mut refund.refund_kind);
+            for mut refund in std::mem::take(&mut self.refunds) {
+                if refund.refund_kind != model::EBT_TENDER_KIND {
+                    "store-credit".clone_into(&mut refund.refund_kind);
+                }
+                refund.add_to(&mut self.refunds);
             }
         }
         self
@@ -452,14 +506,6 @@ impl From<&model::SoldReceipt> for ReceiptLookup {
         let receipt = &sold.receipt;
         let lines = receipt.lines.iter();
         let returns = lines.filter(|line| line.detail.returned.is_none());
-        let refunds = sold
-            .refundable_tenders()
-            .into_iter()
-            .map(|with| TenderBalance {
-                tender: with.number,
-                refund_kind: with.refund_kind().to_owned(),
-                refundable: Money::from_minor(with.refundable_minor, receipt.change.currency()),
-            });
         ReceiptLookup {
             name: sold.local_id().to_string(),
             returns: returns
@@ -469,7 +515,7 @@ impl From<&model::SoldReceipt> for ReceiptLookup {
                     returnable_milli: sold.returnable_milli(line),
                 })
                 .collect(),
-            refunds: refunds.collect(),
+            refunds: TenderBalance::list(sold),
             receipt: receipt.clone().masked(),
         }
     }
@@ -518,8 +564,8 @@ impl SuspendedSaleSummary {
             until: document.and_then(|document| document.until),
             due: document.map(|document| document.due),
             paid: cart.amount_paid(),
-            customer: customer.map(|(id, _, _)| id.clone()),
-            customer_name: customer.map(|(_, name, _)| name.clone()),
+            customer: customer.map(|(id, _)| id.clone()),
+            customer_name: None,
             lines: cart.live_lines().count(),
             first_item: cart
                 .live_lines()
@@ -532,7 +578,7 @@ impl SuspendedSaleSummary {
 }
 
 /// Formats a price with a unit suffix such as `/kg`. Items sold by the piece get no suffix.
-pub fn format_unit_price(price: Money, unit: Unit) -> String {
+pub fn format_unit_price(price: money::UnitPrice, unit: Unit) -> String {
     match unit {
         Unit::Each => price.to_string(),
         unit => format!("{price} /{}", unit.symbol()),

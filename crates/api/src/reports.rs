@@ -10,9 +10,11 @@ use serde::{Deserialize, Serialize};
 use crate::SuspendedSaleSummary;
 
 /// A report that can be printed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PrintableReport {
+    /// The delivery note of a stock transfer, by number.
+    DeliveryNote(String),
     /// This lane's totals since its last Z report.
     X,
     /// One of this lane's Z reports, by number.

@@ -74,3 +74,13 @@ impl std::fmt::Debug for RecoveryCode {
         f.write_str("RecoveryCode(…)")
     }
 }
+
+/// A new manager, token or lane, described for a manager in the store's language.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccessNotice {
+    /// Changes that were made together have the same id.
+    pub id: u64,
+    pub summary: String,
+    /// When and where the change was made, and by whom.
+    pub origin: String,
+}

@@ -133,6 +133,9 @@ pub struct LaneStatus {
     pub items: u64,
     /// The number of exceptions that need manual review.
     pub exceptions: u64,
+    /// The number of new managers, tokens and lanes that the manager at this lane has not reviewed. It is 0 if no
+    /// manager is signed in.
+    pub access_changes: u64,
     pub lanes: Vec<PeerStatus>,
     /// The numbers of the absent lanes that the store needs in order to commit. If they cannot be switched
     /// on, a manager can continue without them. This is empty while the store works.

@@ -39,6 +39,9 @@ pub struct LaneView {
     pub daily_risk_limit: Money,
     pub now: LocalTime,
     pub register: Register,
+    /// The name of the open cart's customer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer_name: Option<String>,
     /// The open cart's current totals, or `None` if no cart is open.
     pub totals: Option<Totals>,
     /// Promotions that the customer could get by buying a little more, closest first.

@@ -237,11 +237,21 @@ impl LaneClient {
         fetch(self.request(Method::POST, "/v1/invitations"))
     }
 
-    /// Removes a lane from the store.
-    pub fn retire_lane(&self, lane: LaneId, manager: &str, pin: &str) -> Pending<'static, ()> {
+    /// Removes a lane from the store, and returns its change sets, newest first.
+    pub fn retire_lane(
+        &self,
+        lane: LaneId,
+        manager: &str,
+        pin: &str,
+    ) -> Pending<'static, Vec<ledger::LoggedChangeSet>> {
+        #[derive(serde::Deserialize)]
+        struct Retired {
+            changes: Vec<ledger::LoggedChangeSet>,
+        }
         let path = format!("/v1/lanes/{lane}/retire");
         let body = serde_json::json!({ "manager": manager, "pin": pin });
-        self.post_no_content(&path, &body)
+        let response = fetch::<Retired>(self.request(Method::POST, &path).json(&body));
+        Box::pin(async move { Ok(response.await?.changes) })
     }
 
     /// Continues the store without the lanes that it is waiting for, and returns their numbers.

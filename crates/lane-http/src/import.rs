@@ -1,5 +1,6 @@
 //! Imports reference data into a running store by turning CSV, promotion and settings files into change
-//! sets. Each file becomes one change set, so it takes effect completely or not at all.
+//! sets. Each file becomes one change set, so it takes effect completely or not at all. Rows with a
+//! `valid_from` become one more change set for each date.
 //!
 //! A bad row does not prevent good rows from being imported. Each problem is reported with its row and
 //! column, and the other rows take effect.
@@ -9,8 +10,8 @@ use std::io::{Cursor, Read};
 
 use axum::body::Bytes;
 use catalog::{
-    ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, Record, Reference,
-    Settings,
+    ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, ImportedBalance,
+    Record, Reference, Settings,
 };
 use flate2::read::MultiGzDecoder;
 use futures::future::BoxFuture;
@@ -42,8 +43,8 @@ pub struct ImportSource {
     pub dry_run: bool,
     /// When the import takes effect, or `None` for immediately. See [`validation::parse_start_time`].
     pub starts_at: Option<String>,
-    /// One of `items`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `promotions` or
-    /// `settings`. If omitted, the kind is detected from the header row.
+    /// One of `items`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `gift-cards`,
+    /// `promotions` or `settings`. If omitted, the kind is detected from the header row.
     pub kind: Option<String>,
     pub author: String,
     /// The file's contents, plain or gzip-compressed.
@@ -57,6 +58,8 @@ pub struct ImportReport {
     pub kind: String,
     /// The number of rows imported. For promotions and settings, this counts files.
     pub imported: u64,
+    /// The number of those rows that wait for their `valid_from`.
+    pub scheduled: u64,
     /// The first price book version that includes the import, or 0 if the import has not taken effect.
     pub version: u64,
     pub problems: Vec<ImportProblem>,
@@ -80,6 +83,17 @@ pub struct ImportReport {
 }
 
 impl ImportReport {
+    fn add_problem(&mut self, problem: ImportProblem) {
+        // A row's problems are reported consecutively.
+        if self.last_skipped_row.replace(problem.row) != Some(problem.row) {
+            self.rows_skipped += 1;
+        }
+        self.problem_count += 1;
+        if self.problems.len() < PROBLEMS_MAX {
+            self.problems.push(problem);
+        }
+    }
+
     pub(crate) fn new(kind: &str) -> ImportReport {
         ImportReport {
             kind: kind.to_owned(),
@@ -92,7 +106,7 @@ impl ImportReport {
 pub enum ImportError {
     #[error(
         "'{0}' cannot be imported: choose items, departments, taxes, employees, customers, \
-         recalls, promotions or settings"
+         recalls, gift-cards, promotions or settings"
     )]
     UnknownKind(String),
     #[error("the settings file cannot be used: {0}")]
@@ -134,9 +148,19 @@ async fn parse_and_commit(
         Some("settings") => import_settings(lane, &source, &mut edit).await?,
         name => {
             let kind = name.map(parse_kind).transpose()?;
-            import_rows(lane, &source, kind, &mut edit, progress).await?
+            return import_rows(lane, &source, kind, edit, progress).await;
         }
     };
+    commit(lane, &source, edit, &mut report).await?;
+    Ok(report)
+}
+
+async fn commit(
+    lane: &Lane,
+    source: &ImportSource,
+    mut edit: Edit,
+    report: &mut ImportReport,
+) -> Result<(), ImportError> {
     if source.dry_run {
         let reasons = lane
             .read_tentative(|tables| StoreView::new(tables).remove_unusable(&mut edit.records))?;
@@ -144,14 +168,13 @@ async fn parse_and_commit(
             return Err(EditError::Refused(reason).into());
         }
     } else if !edit.records.is_empty() {
+        let is_immediate = edit.starts_ms.is_none();
         let version = lane.edit(edit).await?;
-        report.version = if source.starts_at.is_none() {
-            version.0
-        } else {
-            0
-        };
+        if is_immediate {
+            report.version = version.0;
+        }
     }
-    Ok(report)
+    Ok(())
 }
 
 /// A reader that fails when it reaches its size limit. A plain `Take` would silently stop in the middle of a
@@ -180,45 +203,113 @@ fn open(bytes: &Bytes) -> Box<dyn Read + Send> {
     }
 }
 
+type FileRows = Import<Box<dyn Read + Send>>;
+
+/// Imports the rows that take effect with `first`, and then those of each `valid_from`.
 async fn import_rows(
     lane: &Lane,
     source: &ImportSource,
     kind: Option<ImportKind>,
-    edit: &mut Edit,
+    mut first: Edit,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
-    let (currency, taxes) = lane.read_tentative(|tables| {
+    let (settings, taxes) = lane.read_tentative(|tables| {
         let store = StoreView::new(tables);
-        Ok((store.settings().currency, store.taxes()?))
+        Ok((store.settings(), store.taxes()?))
     })?;
-    let (rows, report) = open_rows(source, kind, currency, lane.providers().random.clone());
-    let kind = rows.kind();
+    let random = lane.providers().random.clone();
+    let (rows, mut report) = open_rows(source, kind, settings.currency, random);
     let fields = report
         .columns
         .iter()
         .map(|column| Record::field_of_column(&column.field));
-    edit.stated = fields.map(str::to_owned).collect();
+    first.stated = fields.map(str::to_owned).collect();
+    let (mut rows, mut edit, mut scheduled) = (rows.with_taxes(taxes), first.clone(), None);
+    let mut notes = Vec::new();
+    loop {
+        let before = report.imported;
+        (rows, report) = read_group(lane, rows, report, &mut edit, progress).await?;
+        let count = report.imported - before;
+        if let Some(start) = scheduled.take().filter(|_| count > 0) {
+            report.scheduled += count;
+            notes.push(format!("Rows that take effect on {start}: {count}."));
+        }
+        notes.extend(import_balances(lane, source, &rows.take_balances(), &mut report).await?);
+        commit(lane, source, edit, &mut report).await?;
+        let Some(start) = rows.next_start_time() else {
+            break;
+        };
+        let ms = validation::valid_from_ms(&start, &settings.time_zone)
+            .map_err(ImportError::StartTime)?;
+        let is_later = ms > first.starts_ms.unwrap_or(lane.providers().clock.wall_ms());
+        edit = first.clone();
+        if is_later {
+            (edit.starts_ms, scheduled) = (Some(ms), Some(start.replace('T', " ")));
+        }
+    }
+    report.summary = rows.summary();
+    report.summary.notes.extend(notes);
+    Ok(report)
+}
+
+/// Imports the opening balances of a file, and returns a note about them.
+async fn import_balances(
+    lane: &Lane,
+    source: &ImportSource,
+    balances: &[ImportedBalance],
+    report: &mut ImportReport,
+) -> Result<Option<String>, ImportError> {
+    if balances.is_empty() {
+        return Ok(None);
+    }
+    if source.starts_at.is_some() {
+        let reason = "balances cannot be scheduled: import the file without a start time";
+        return Err(ImportError::StartTime(reason.to_owned()));
+    }
+    let opened = lane
+        .import_balances(&source.author, balances, source.dry_run)
+        .await?;
+    if report.kind == ImportKind::GiftCards.name() {
+        report.imported += opened.new;
+    }
+    let (new, repeated) = (opened.new, opened.repeated);
+    for problem in opened.problems {
+        report.add_problem(problem);
+    }
+    Ok(Some(format!(
+        "Opening balances: {new} new, {repeated} imported earlier."
+    )))
+}
+
+/// Adds the records of one start time to `edit`.
+async fn read_group(
+    lane: &Lane,
+    rows: FileRows,
+    report: ImportReport,
+    edit: &mut Edit,
+    progress: &mut (dyn FnMut(u64) + Send),
+) -> Result<(FileRows, ImportReport), ImportError> {
+    let (kind, mut imported) = (rows.kind(), report.imported);
     let (sender, mut batches) = tokio::sync::mpsc::channel(1);
-    let (reader, rows) = (lane.clone(), rows.with_taxes(taxes));
+    let reader = lane.clone();
     let reading = tokio::task::spawn_blocking(move || read_batches(&reader, rows, report, &sender));
-    let mut imported = 0;
     while let Some(records) = batches.recv().await {
         let is_row = |record: &&Record| kind.is_none_or(|kind| kind.matches(record));
         imported += records.iter().filter(is_row).count() as u64;
         edit.records.extend(records);
         progress(imported);
     }
-    let read = reading.await.map_err(std::io::Error::other)??;
-    Ok(ImportReport { imported, ..read })
+    let (rows, report) = reading.await.map_err(std::io::Error::other)??;
+    Ok((rows, ImportReport { imported, ..report }))
 }
 
 fn read_batches(
     lane: &Lane,
-    mut rows: Import<Box<dyn Read + Send>>,
+    mut rows: FileRows,
     mut report: ImportReport,
     batches: &tokio::sync::mpsc::Sender<Vec<Record>>,
-) -> Result<ImportReport, LaneError> {
-    let mut characters = BTreeSet::new();
+) -> Result<(FileRows, ImportReport), LaneError> {
+    let mut characters = BTreeSet::from_iter(report.missing_characters.chars());
     loop {
         let records = lane.read_tentative(|tables| {
             let store = StoreView::new(tables);
@@ -228,8 +319,7 @@ fn read_batches(
         characters.extend(records.iter().flat_map(non_ascii_characters));
         if records.is_empty() || batches.blocking_send(records).is_err() {
             report.missing_characters = devices::missing_characters(&String::from_iter(characters));
-            report.summary = rows.summary();
-            return Ok(report);
+            return Ok((rows, report));
         }
     }
 }
@@ -248,7 +338,7 @@ fn open_rows(
     kind: Option<ImportKind>,
     currency: Currency,
     random: SharedRandom,
-) -> (Import<Box<dyn Read + Send>>, ImportReport) {
+) -> (FileRows, ImportReport) {
     let map_pin = Box::new(move |pin: &str| pins::hash(pin, random.as_ref()));
     let rows = Import::with_column_map(open(&source.bytes), kind, currency, map_pin, &source.map);
     let mut report = ImportReport::new(rows.kind().map_or("unknown", ImportKind::name));
@@ -265,16 +355,7 @@ fn next_records(
     while records.len() < RECORDS_PER_BATCH {
         match next() {
             Some(Ok(record)) => records.push(record),
-            Some(Err(problem)) => {
-                // A row's problems are reported consecutively.
-                if report.last_skipped_row.replace(problem.row) != Some(problem.row) {
-                    report.rows_skipped += 1;
-                }
-                report.problem_count += 1;
-                if report.problems.len() < PROBLEMS_MAX {
-                    report.problems.push(problem);
-                }
-            }
+            Some(Err(problem)) => report.add_problem(problem),
             None => break,
         }
     }

@@ -42,7 +42,7 @@ use futures::future::BoxFuture;
 use futures::{Stream, StreamExt};
 use i18n::{Text, missing};
 use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, LookupError};
-use ledger::{DayTotal, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
+use ledger::{DayFigures, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
 use model::{BusinessDay, MaskCodes, Pin};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
@@ -483,7 +483,7 @@ struct TotalRow {
     lane: LaneId,
     lane_number: Option<u32>,
     lane_name: Option<String>,
-    total: DayTotal,
+    total: DayFigures,
 }
 
 /// Returns the totals per lane and day. Totals by tender reveal how much cash should be in a drawer, so
@@ -499,7 +499,8 @@ async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, ApiError> {
         .map_err(unavailable)?;
     let rows: Vec<_> = totals
         .into_iter()
-        .map(|(day, lane, mut total)| {
+        .map(|(day, lane, total)| {
+            let mut total = total.figures();
             if !may_see_tenders {
                 total.tenders.clear();
             }
@@ -610,6 +611,9 @@ struct LaneChangeRequest {
 #[derive(Serialize, JsonSchema)]
 struct RetiredLane {
     lane: LaneId,
+    /// The lane's changes to items, employees, tokens and settings, newest first. They stay in effect, so review
+    /// them if the lane was stolen.
+    changes: Vec<ledger::LoggedChangeSet>,
 }
 
 async fn retire(
@@ -633,7 +637,10 @@ async fn retire(
             StatusCode::CONFLICT,
             LaneProblem::Unavailable { message },
         )),
-        _ => Ok(Json(RetiredLane { lane })),
+        _ => {
+            let changes = local.lane.change_sets_of(lane).map_err(unavailable)?;
+            Ok(Json(RetiredLane { lane, changes }))
+        }
     }
 }
 

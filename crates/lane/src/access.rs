@@ -17,7 +17,7 @@ use crate::replies::unavailable;
 use crate::{InvitationCode, Lane, MANAGER_TIMEOUT, ProposeFailure, audit_trail, validation};
 
 /// The prefix that marks the author of a change as a program.
-const PROGRAM_PREFIX: &str = "program: ";
+pub(crate) const PROGRAM_PREFIX: &str = "program: ";
 const CATCH_UP_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The credentials that a caller presents to change the store.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{Item, Record, Reference};
+use catalog::{Item, Record, Reference, WITHHELD};
 use ledger::{AuditedChange, ChangeSet, CredentialHolder, StoreView, TableError};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -25,7 +25,6 @@ const CUSTOMER_TERMS: [&str; 6] = [
     "contracts",
     "exempt_until",
 ];
-const WITHHELD: &str = "(withheld)";
 
 pub fn audited_change(what: String, before: Option<&str>, after: Option<&str>) -> AuditedChange {
     let truncate = |text: &str| {
@@ -41,12 +40,19 @@ pub fn audited_change(what: String, before: Option<&str>, after: Option<&str>) -
     }
 }
 
-/// Returns the changes that a change set would make to `store`.
+/// Returns the changes that a change set and its customers would make to `store`.
 pub fn change_set_changes(
     set: &ChangeSet,
+    customers: &[ledger::CustomerRecord],
     store: &StoreView<'_>,
 ) -> Result<Vec<AuditedChange>, TableError> {
-    let mut changes = record_changes(&store.preview_changes(&set.changes)?, store)?;
+    let mut records = store.preview_changes(&set.changes)?;
+    records.extend(
+        customers
+            .iter()
+            .filter_map(|it| it.customer().map(Record::Customer)),
+    );
+    let mut changes = record_changes(&records, store)?;
     for (holder, _, credential) in &set.credentials {
         let what = match holder {
             CredentialHolder::Employee(id) => format!("employee {id} badge"),
@@ -96,9 +102,9 @@ fn record_changes(
             Record::Recall(new) => {
                 diff.compare_record("recall", &new.item.0, store.recall(&new.item).as_ref(), new)
             }
-            Record::Stock { item, milli } => {
-                if let Some(old) = store.tracked_stock_milli(item)? {
-                    diff.compare_record("stock in thousandths of", &item.0, Some(&old), milli);
+            Record::Stock { item, milli, .. } => {
+                if let Some((old, milli)) = store.tracked_stock_milli(item)?.zip(*milli) {
+                    diff.compare_record("stock in thousandths of", &item.0, Some(&old), &milli);
                 }
             }
             Record::Row(_) | Record::SettingsPatch(_) => {}
@@ -145,15 +151,15 @@ struct Diff(Vec<AuditedChange>);
 impl Diff {
     fn compare_item(&mut self, mut old: Item, new: &Item) {
         // A price change is by far the most common change, so detect it without serializing the item.
-        if old.price != new.price {
-            let (before, after) = (old.price.to_string(), new.price.to_string());
+        if old.exact_price() != new.exact_price() {
+            let (before, after) = (old.exact_price().to_string(), new.exact_price().to_string());
             self.0.push(audited_change(
                 format!("item {} price", new.id),
                 Some(&before),
                 Some(&after),
             ));
         }
-        old.price = new.price;
+        old.set_price(new.exact_price());
         self.compare_record("item", &new.id.0, Some(&old), new);
     }
 

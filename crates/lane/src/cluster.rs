@@ -70,9 +70,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     let state = db.reader();
     let hybrid_clock = HybridClock::from_journal(identity.lane, &journal, time.machine())?;
     let incarnation = new_incarnation(providers.random.as_ref());
-    let fork_check = Box::new(fork_rescue::new_fork_check(journal.clone(), state.clone()));
-    let (incarnations, fencing_checks) =
-        IncarnationRegistry::new(clock.clone(), incarnation, fork_check);
+    let (incarnations, fencing_checks) = track_incarnations(parts, incarnation, &journal, &state);
     let (started, started_seen) = watch::channel(None);
     let introduction = Introduction {
         hello: first_hello(identity.lane, incarnation, &hybrid_clock),
@@ -87,10 +85,11 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     let config = consensus_config(&identity, &db, &address_book, &custody)?;
     let defer_elections = config.defer_elections;
     let consensus = start_consensus(parts, config, db, &router, &hybrid_clock).await?;
-    let proposer = Proposer::new(consensus.clone(), router.clone(), clock.clone());
+    let proposer = Proposer::new(consensus.clone(), router.clone(), parts, &identity);
     finish_setup(&mut identity, parts, &consensus, &proposer).await?;
-    let (lane, held, applied) = (identity.lane, journal.clone(), state.clone());
-    let tentative = TentativeReader::start(lane, held, applied, clock.clone(), disk)?;
+    let customers = crate::customers::Directory::open(disk)?;
+    let sources = (journal.clone(), state.clone(), customers.db.clone());
+    let tentative = TentativeReader::start(identity.lane, sources, clock.clone(), disk)?;
     let core = Core {
         identity: Arc::new(identity),
         incarnation,
@@ -98,8 +97,11 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         network: network.clone(),
         disk: disk.clone(),
         journal,
+        key: parts.key.clone(),
+        known_peers: Arc::default(),
         state,
         tentative,
+        customers,
         time,
         hybrid_clock,
         rpc,
@@ -112,6 +114,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         consensus,
         proposer,
         timeouts: Arc::new(parts.timeouts.clone()),
+        stock_lookups: crate::stock::StockLookups::default(),
         hq_reports: watch::Sender::default(),
         health: Arc::default(),
     };
@@ -122,6 +125,16 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         fencing_checks,
         defer_elections,
     })
+}
+
+fn track_incarnations(
+    parts: &LaneDeps,
+    own: ledger::Incarnation,
+    journal: &storage::Journal,
+    state: &storage::StateReader,
+) -> (Arc<IncarnationRegistry>, mpsc::Receiver<FencingCheck>) {
+    let fork_check = Box::new(fork_rescue::new_fork_check(journal.clone(), state.clone()));
+    IncarnationRegistry::new(parts.providers.clock.clone(), own, fork_check)
 }
 
 fn first_hello(
@@ -172,6 +185,7 @@ async fn start_consensus(
         state,
         Box::new(state_machine::StoreStateMachine {
             hybrid_clock: hybrid_clock.clone(),
+            key: parts.key.clone(),
         }),
         Arc::new(RaftTransport(router.clone())),
     );

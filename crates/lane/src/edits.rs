@@ -62,10 +62,12 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
     timeout(core.clock.as_ref(), MANAGER_TIMEOUT, admitted)
         .await
         .ok_or_else(|| failed("this lane has not received the store's data yet"))?;
-    if let Some((set, audit)) = prepare(core, edit)
+    if let Some((set, audit, customers)) = prepare(core, edit)
         .map_err(failed)?
         .map_err(EditError::Refused)?
     {
+        let has_customers = !customers.is_empty();
+        core.customers.add(customers).await.map_err(failed)?;
         let is_large = write(register, set, audit).await.map_err(failed)?;
         // Building the tentative state for a large change set is wasted if the store is about to apply it.
         if !is_large {
@@ -74,6 +76,9 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
         let seq = core.journal.head(core.identity.lane).next_seq - 1;
         register.flush_signal.flush(seq);
         wait_until_applied(core, seq).await;
+        if has_customers {
+            core.wait_until_customers_shared(APPLY_TIMEOUT).await;
+        }
         core.tentative.refresh_changes().map_err(failed)?;
     }
     let version = core
@@ -82,8 +87,9 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
     version.map_err(failed)
 }
 
-/// A change set and its audit entries, `None` if there is nothing to do, or the reason for refusing an edit.
-type Prepared = Result<Option<(ChangeSet, Vec<Fact>)>, String>;
+/// A change set with its audit entries and customers, `None` if there is nothing to do, or the reason for
+/// refusing an edit.
+type Prepared = Result<Option<(ChangeSet, Vec<Fact>, Vec<ledger::CustomerRecord>)>, String>;
 
 fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
     core.tentative.refresh_changes()?;
@@ -96,13 +102,26 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
             return Ok(Ok(None));
         }
         crate::sample_data::adopt_edited_items(&mut edit.records, &store);
-        let set = match store.prepare_change_set(edit, core.identity.number, now_ms)? {
+        let customers = match store.records_for_edit(&edit, core.identity.store, now_ms)? {
+            Ok(customers) => customers,
+            Err(reason) => return Ok(Err(reason)),
+        };
+        let mut set = match store.prepare_change_set(edit, core.identity.number, now_ms)? {
             Ok(set) => set,
             Err(reason) => return Ok(Err(reason)),
         };
-        let changes = audit_trail::change_set_changes(&set, &store)?;
+        let is_scheduled = set.is_scheduled();
+        if let Some(import) = &mut set.stock_import {
+            // The hybrid clock stays in the future after a fast clock is corrected.
+            let wall_ms = core.clock.wall_ms();
+            let is_ahead = !is_scheduled && import.at.unix_ms > wall_ms + ledger::Hlc::AHEAD_MS_MAX;
+            let unix_ms = if is_ahead { wall_ms } else { import.at.unix_ms };
+            let mut time = crate::store_time::StoreTime::default();
+            import.at = time.local_time(unix_ms, &store.settings().time_zone);
+        }
+        let changes = audit_trail::change_set_changes(&set, &customers, &store)?;
         let audit = audit_facts(&set.author, AuditAction::Changed(changes));
-        Ok::<_, ledger::TableError>(Ok(Some((set, audit))))
+        Ok::<_, ledger::TableError>(Ok(Some((set, audit, customers))))
     });
     Ok(prepared??)
 }
@@ -141,7 +160,7 @@ fn applied_next(core: &Core) -> Option<Seq> {
 
 /// Waits until the store has applied this lane's entries through `seq`. Returns `false` immediately without a
 /// quorum, or after [`APPLY_TIMEOUT`].
-async fn wait_until_applied(core: &Core, seq: Seq) -> bool {
+pub(crate) async fn wait_until_applied(core: &Core, seq: Seq) -> bool {
     let mut status = core.consensus.watch_status();
     let applied = async {
         while status.borrow_and_update().has_quorum {

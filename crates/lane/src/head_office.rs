@@ -7,6 +7,7 @@ pub mod health;
 pub mod hq_receipts;
 pub mod publications;
 pub mod status;
+pub mod stock;
 pub mod upload;
 pub mod validation;
 
@@ -97,6 +98,17 @@ fn start_tasks(
         link.clone(),
         handle.clone(),
     ));
+    let is_syncing = handle.is_syncing.clone();
+    tasks.spawn(crate::customers::chain::run(
+        core.clone(),
+        link.clone(),
+        is_syncing,
+    ));
+    tasks.spawn(stock::run(
+        register.clone(),
+        link.clone(),
+        handle.is_syncing.clone(),
+    ));
     tasks.spawn(compare_clocks(core.clone(), link.clone()));
     tasks.spawn(register.sources.chain.clone().run_probe());
     tasks.spawn(
@@ -106,6 +118,8 @@ fn start_tasks(
             .clone()
             .run_exchange(handle.is_syncing.clone()),
     );
+    let chain = register.sources.chain.clone();
+    tasks.spawn(chain.run_send_back(handle.is_syncing.clone()));
     let downloader = Downloader::new(DownloaderDeps {
         sink: Arc::new(publications::PublicationJournal(register.clone())),
         link,

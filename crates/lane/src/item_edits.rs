@@ -13,7 +13,7 @@ use catalog::{
 };
 use ledger::{Edit, StoreView};
 use model::{Reason, Refusal, truncate_text};
-use money::{Money, Unit};
+use money::{Money, Unit, UnitPrice};
 use sale::Context;
 
 use crate::Lane;
@@ -157,7 +157,21 @@ fn blank_item(ctx: &Context<'_>) -> Item {
         codes: Vec::new(),
         selling: SellingOptions::default(),
         archived: false,
+        price_excess: 0,
     }
+}
+
+/// Parses a minimum stock level into thousandths. An empty text means that there is none.
+fn parse_min_stock(text: &str, unit: money::Unit) -> Result<Option<i64>, Refusal> {
+    Ok(match text.trim() {
+        "" => None,
+        "0" => Some(0),
+        text => Some(
+            money::Quantity::parse(text, unit)
+                .map_err(Refusal::bad_quantity)?
+                .milli(),
+        ),
+    })
 }
 
 /// Returns the changed item, and an edit that writes its changed fields and any department or tax it lacks.
@@ -176,10 +190,7 @@ fn apply_changes(
         item.description = single_line(name).ok_or(Refusal::ItemNameNeeded)?;
     }
     if let Some(text) = &changes.price {
-        item.price = Money::parse(text, item.price.currency()).map_err(Refusal::bad_amount)?;
-        if item.price.is_negative() {
-            return Err(Refusal::bad_amount(Reason::Negative(item.price)));
-        }
+        change_price(&mut item, text)?;
     }
     if let Some(unit) = changes.sold_by.filter(|unit| *unit != item.sold_by) {
         let how = &item.selling;
@@ -199,6 +210,9 @@ fn apply_changes(
             records.push(Record::Tax(zero_tax(tax, ctx)?));
         }
         item.tax = tax.clone();
+    }
+    if let Some(text) = &changes.min_stock {
+        item.selling.min_stock_milli = parse_min_stock(text, item.sold_by)?;
     }
     if let Some(years) = changes.age_min {
         item.age_min = (years > 0).then_some(years);
@@ -224,6 +238,22 @@ fn apply_changes(
         ..Edit::default()
     };
     Ok((item, edit))
+}
+
+fn change_price(item: &mut Item, text: &str) -> Result<(), Refusal> {
+    let currency = item.price.currency();
+    item.set_price(UnitPrice::parse(text, currency).map_err(Refusal::bad_amount)?);
+    if !item.has_valid_price() {
+        item.set_price(
+            Money::parse(text, currency)
+                .map_err(Refusal::bad_amount)?
+                .into(),
+        );
+    }
+    if item.price.is_negative() {
+        return Err(Refusal::bad_amount(Reason::Negative(item.price)));
+    }
+    Ok(())
 }
 
 /// Collapses white space, removes control characters and limits the length. Returns `None` if nothing is left.

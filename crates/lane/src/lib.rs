@@ -4,10 +4,12 @@
 //! simulator can supply replacements.
 
 mod access;
+mod access_changes;
 mod audit_trail;
 mod clock;
 mod close;
 mod cluster;
+mod customers;
 mod edits;
 mod employees;
 mod guesses;
@@ -16,6 +18,7 @@ mod identity;
 mod idle_lock;
 mod item_edits;
 pub mod messages;
+mod opening_balances;
 mod outages;
 mod payment_types;
 mod peripherals;
@@ -29,6 +32,7 @@ mod reports;
 mod sample_data;
 mod start;
 mod status;
+mod stock;
 mod store_day;
 mod store_details;
 mod store_time;
@@ -60,6 +64,7 @@ pub use edits::EditError;
 pub use head_office::enrollment::{EnrollAttempt, EnrollError, HqConnector};
 pub use head_office::validation;
 pub use identity::{Identity, IdentityError, LANE_FILE};
+pub use opening_balances::OpenedBalances;
 pub use peripherals::cards::{CardTerminal, DeliveryState};
 pub use peripherals::mail::{Email, MailError, Mailer};
 pub use peripherals::print::{
@@ -71,6 +76,7 @@ pub use queries::LaneQueries;
 pub use register::item_index::ItemIndex;
 pub use register::needs::Scale;
 pub use register::{LaneEvent, PinCheck, PinHash, RegisterError};
+pub use replication::signed_entries::sign_before_rejoin;
 pub use replies::LookupError;
 pub use reports::XReport;
 pub use start::LaneDeps;
@@ -144,10 +150,13 @@ struct Core {
     network: SharedNetwork,
     disk: SharedDisk,
     journal: Journal,
+    key: Arc<dyn ledger::LaneSigner>,
+    known_peers: Arc<replication::signed_entries::KnownPeers>,
     /// The committed state, as far as this lane has applied it.
     state: StateReader,
     /// The committed state plus the local journal entries that are not yet committed.
     tentative: TentativeReader,
+    customers: Arc<customers::Directory>,
     hybrid_clock: Arc<HybridClock>,
     rpc: Arc<RpcClient>,
     router: Arc<cluster::relay::Router>,
@@ -162,6 +171,7 @@ struct Core {
     /// What the peers have reported about syncing with head office.
     hq_reports: watch::Sender<sync::PeerSyncReports>,
     health: Arc<head_office::health::HealthCollector>,
+    stock_lookups: stock::StockLookups,
 }
 
 impl Core {

@@ -200,6 +200,9 @@ pub fn log_refusal(refusal: &Refusal) {
         Refusal::RiskNeeded { what, .. } => (&**what, "it needs a manager while offline"),
         Refusal::RiskLimit { what, .. } => (&**what, "it exceeds the offline risk limit"),
         Refusal::NotConfirmed { what } => (&**what, "the store did not confirm it"),
+        Refusal::OtherStoreUnreachable { what } | Refusal::OtherStoreRiskNeeded { what, .. } => {
+            (&**what, "another store did not confirm it")
+        }
         Refusal::CouponUnconfirmed { .. } => ("a coupon", "head office did not confirm it"),
         Refusal::HeadOfficeUnreachable { .. } => ("a return", "head office is unreachable"),
         _ => return,

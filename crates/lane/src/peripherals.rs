@@ -79,6 +79,7 @@ pub fn start(
             .inspect_err(|error| tracing::error!(%error, "failed to open the email queue"))
             .ok()?;
         tasks.spawn(queue.clone().run(mailer));
+        tasks.spawn(queue.clone().drop_erased());
         Some(queue)
     });
     Peripherals {

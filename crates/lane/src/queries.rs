@@ -7,12 +7,13 @@ use std::sync::Arc;
 use catalog::{Customer, CustomerId, ItemId, Reference};
 use ledger::{LaneId, LaneRecord, StoreView, TableError};
 use model::{
-    BusinessDay, Cart, CartId, LaneAtClose, LimitedResource, OpenSale, PromotionUses,
-    PurchaseHistory, SoldReceipt,
+    BusinessDay, Cart, LaneAtClose, LimitedResource, OpenSale, PromotionUses, PurchaseHistory,
+    SoldReceipt,
 };
 use providers::PeerId;
 use sale::StoreQueries;
 
+use crate::head_office::chain_reservations::is_single_use;
 use crate::register::needs::NeedSources;
 use crate::tentative::LaneTables;
 
@@ -44,14 +45,6 @@ impl<'a> LaneQueries<'a> {
     }
 }
 
-/// Adds the amounts from other stores to `totals`. Both maps are keyed by line number or tender number.
-fn add_amounts(totals: &mut BTreeMap<u32, i64>, more: &BTreeMap<u32, i64>) {
-    for (number, amount) in more {
-        let sum = totals.entry(*number).or_default();
-        *sum = sum.saturating_add(*amount);
-    }
-}
-
 impl StoreQueries for LaneQueries<'_> {
     fn unspent_units(&self, resource: &LimitedResource) -> i64 {
         StoreQueries::unspent_units(&self.store, resource)
@@ -62,21 +55,23 @@ impl StoreQueries for LaneQueries<'_> {
     }
 
     fn is_chain_wide(&self, resource: &LimitedResource) -> bool {
-        self.sources.chain.has_head_office()
-            && (matches!(resource, LimitedResource::Coupon(_))
-                || self
-                    .store
-                    .defer_error(self.store.chain_wide_name(resource))
-                    .flatten()
-                    .is_some())
+        let name = || self.store.defer_error(self.store.chain_wide_name(resource));
+        self.sources.chain.has_head_office() && name().flatten().is_some()
     }
 
     fn is_held_by_other_store(&self, resource: &LimitedResource) -> bool {
-        self.sources.chain.is_held_by_other_store(resource)
+        // The store grants no coupon or voucher that it has handed over, so there is no risk to take.
+        let is_gone = is_single_use(resource)
+            && self.store.defer_error(self.store.is_handed_over(resource)) == Some(true);
+        is_gone || self.sources.chain.is_held_by_other_store(resource)
     }
 
     fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
+        if !is_single_use(resource) {
+            return self.store.is_unconfirmed(resource);
+        }
         self.sources.chain.is_unconfirmed(resource)
+            && self.store.defer_error(self.store.has_custody(resource)) != Some(true)
     }
 
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
@@ -136,8 +131,8 @@ impl StoreQueries for LaneQueries<'_> {
         let sold = self.store.sold_receipt(name, remote_receipt);
         let mut sold = self.store.defer_error(sold).flatten()?;
         if let Some(remote) = remote {
-            add_amounts(&mut sold.returned_milli, &remote.returned_milli);
-            add_amounts(&mut sold.refunded_minor, &remote.refunded_minor);
+            let added = self.store.add_reported_returns(&mut sold, &remote.returns);
+            self.store.defer_error(added);
         }
         Some(sold)
     }
@@ -146,12 +141,12 @@ impl StoreQueries for LaneQueries<'_> {
         self.sources.hq_receipts.is_unanswered(receipt)
     }
 
-    fn reserved_return_milli(&self, cart: CartId, receipt: &str, line: u32) -> Option<i64> {
-        self.sources.hq_receipts.held_milli(cart, receipt, line)
-    }
-
     fn suspended_sale(&self, ticket: &str) -> Option<Cart> {
         StoreQueries::suspended_sale(&self.store, ticket)
+    }
+
+    fn books_at_close(&self, day: &BusinessDay) -> Option<model::ClosedBooks> {
+        self.store.books_at_close(day)
     }
 
     fn is_store_closed(&self, day: &BusinessDay) -> bool {
@@ -195,8 +190,16 @@ impl StoreQueries for LaneQueries<'_> {
         StoreQueries::stock_milli(&self.store, item)
     }
 
+    fn stock(&self) -> &dyn sale::StockQueries {
+        &self.store
+    }
+
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
         StoreQueries::lot_milli(&self.store, item, lot)
+    }
+
+    fn is_customer_erased(&self, id: &CustomerId) -> bool {
+        self.store.is_customer_erased(id)
     }
 
     fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {

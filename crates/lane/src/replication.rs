@@ -7,6 +7,7 @@ pub mod fork_rescue;
 pub mod hybrid_clock;
 pub mod ingestor;
 pub mod journal_mirror;
+pub mod signed_entries;
 
 use ledger::Seq;
 use tokio::sync::watch;

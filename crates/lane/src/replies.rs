@@ -61,7 +61,15 @@ impl Lane {
                 QueryReply::Customer(Box::new(self.customer_profile(&customer).await?))
             }
             Query::Purchases { customer } => {
-                QueryReply::Purchases(self.customer_purchases(&customer, None, None).await?)
+                let mut all = self.customer_purchases(&customer, None, None).await?;
+                // While head office is unreachable, the list has only this store's purchases.
+                all.extend(
+                    self.purchases_elsewhere(&customer)
+                        .await
+                        .unwrap_or_default(),
+                );
+                all.sort_by_key(|purchase| std::cmp::Reverse(purchase.at.unix_ms));
+                QueryReply::Purchases(all)
             }
             Query::Receipt { receipt } => self.receipt_reply(&receipt).await?,
             Query::Receipts(search) => self.search_receipts(&search).await?,
@@ -73,7 +81,9 @@ impl Lane {
                 let balance = self.gift_card_balance(&number).await?;
                 QueryReply::GiftCard { number, balance }
             }
-            Query::Price { code } => QueryReply::Price(Box::new(self.check_price(&code)?)),
+            Query::Price { code } => {
+                QueryReply::Price(self.check_price_in_chain(&code).await?.into())
+            }
             Query::RefundOptions => self.refund_options()?,
             Query::SetPaymentTypes { types } => self.set_payment_types(types).await?,
             Query::ExplainPrice => QueryReply::ExplainPrice(self.explain_promotions()?),
@@ -138,7 +148,9 @@ impl Lane {
             } => self.recover_pin(&code, employee, &pin).await?,
             Query::AddItem(new) => self.add_item(new).await?,
             Query::EditItem { item, changes } => self.edit_item(&item, &changes).await?,
+            Query::AccessChanges { read } => self.review_access_changes(read).await?,
             Query::UnknownCodes => self.unknown_codes()?,
+            Query::StockList { list } => QueryReply::StockList(self.stock_list(list).await?),
             Query::Invite => self.invitation().await?,
             Query::Enroll { code } => {
                 let manager = self.require_role(Role::Manager)?.employee;
@@ -208,13 +220,21 @@ impl Lane {
     ) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
         let page = self.query(|queries| queries.store.suspended_sales_after(after, limit))?;
         let rows = page.into_iter().map(|(ticket, cart)| {
-            let mut summary = SuspendedSaleSummary::from_cart(ticket, &cart);
+            let mut summary = self.summarize_cart(ticket, &cart);
             if summary.due.is_none() {
                 summary.due = self.cart_total(&cart)?;
             }
             Ok(summary)
         });
         rows.collect()
+    }
+
+    fn summarize_cart(&self, ticket: String, cart: &model::Cart) -> SuspendedSaleSummary {
+        let (customer, tentative) = (cart.customer.as_ref(), &self.shared.core.tentative);
+        SuspendedSaleSummary {
+            customer_name: customer.and_then(|(id, _)| tentative.customer_name(id)),
+            ..SuspendedSaleSummary::from_cart(ticket, cart)
+        }
     }
 
     /// Returns the sales that are open on unreachable lanes, followed by the suspended sales.
@@ -256,7 +276,7 @@ impl Lane {
             sales.push(SuspendedSaleSummary {
                 open_at: Some(at),
                 due: self.cart_total(&open.cart)?,
-                ..SuspendedSaleSummary::from_cart(String::new(), &open.cart)
+                ..self.summarize_cart(String::new(), &open.cart)
             });
         }
         sales.sort_by_key(|sale| sale.open_at.as_ref().map(|at| at.is_reachable));
@@ -278,6 +298,17 @@ impl Lane {
         let page =
             page.ok_or_else(|| LookupError::NotFound(self.localized_problem(missing::CUSTOMER)))?;
         Ok(page.into_iter().map(PurchaseSummary::from).collect())
+    }
+
+    /// Fetches a customer's latest purchases in other stores from head office, newest first, on behalf of the
+    /// signed-in employee.
+    pub async fn purchases_elsewhere(
+        &self,
+        number: &CustomerId,
+    ) -> Result<Vec<PurchaseSummary>, LookupError> {
+        let customer = self.customer_profile(number).await?.found.customer;
+        let fetched = self.shared.core.purchases_elsewhere(&customer).await;
+        Ok(fetched.map_err(unavailable)?)
     }
 
     fn exceptions(&self) -> Result<QueryReply, LaneProblem> {
@@ -398,7 +429,7 @@ impl Lane {
             let Some(customer) = store.resolve_customer(number)? else {
                 return Ok(None);
             };
-            let history = store.history(&customer.id)?;
+            let history = store.chain_history(&customer.id)?;
             let points = store.credit_minor(&points_key(&customer.id))?;
             let owed = store.credit_minor(&account_balance_key(&customer.id))?;
             Ok(Some(CustomerProfile {

@@ -182,13 +182,18 @@ impl Lane {
             unfinished,
             counts: (was_counted && !has_money).then(|| period.counts.clone()),
             unreplicated_receipts,
-            z_report: z_report.map(|(z, _)| (register.reports_z, self.report_figures(&z))),
+            z_report: z_report.map(|(z, ..)| (register.reports_z, self.report_figures(&z))),
         })
     }
 
-    fn load_z_report(&self, number: u64) -> Result<Option<(Box<Tally>, LocalTime)>, LaneError> {
+    fn load_z_report(
+        &self,
+        number: u64,
+    ) -> Result<Option<(Box<Tally>, LocalTime, ledger::JournalMark)>, LaneError> {
         Ok(match self.find_z_report(number)? {
-            Some(Event::Drawer(DrawerEvent::ReportedZ { report, at, .. })) => Some((report, at)),
+            Some((Event::Drawer(DrawerEvent::ReportedZ { report, at, .. }), head)) => {
+                Some((report, at, head))
+            }
             _ => None,
         })
     }
@@ -200,6 +205,7 @@ impl Lane {
     ) -> Result<QueryReply, LaneProblem> {
         let locale = self.locale();
         let (title, document) = match report {
+            PrintableReport::DeliveryNote(number) => self.delivery_note(&number)?,
             PrintableReport::X => {
                 let report = self.x_report()?;
                 (report.title(), report.lay_out_for_print())
@@ -207,10 +213,11 @@ impl Lane {
             PrintableReport::Z(number) => {
                 let settings = self.require_permission(Permission::ReportZ)?;
                 let found = self.load_z_report(number).map_err(unavailable)?;
-                let (report, at) =
+                let (report, at, head) =
                     found.ok_or_else(|| self.localized_problem(missing::REPORT_Z))?;
                 let reprint = self.record_z_print(number);
-                let document = self.z_report_document(number, &report, at, &settings, reprint);
+                let document =
+                    self.z_report_document(number, &report, at, &settings, reprint, head);
                 (DocumentTitle::ReportZ(number).localize(locale), document)
             }
             PrintableReport::Store(day) => {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use api::LaneProblem;
 use catalog::{Permission, Settings};
 use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
-use ledger::StoreView;
+use ledger::{JournalMark, StoreView};
 use model::{LocalTime, Tally};
 
 use crate::Lane;
@@ -69,9 +69,13 @@ impl Lane {
         at: LocalTime,
         settings: &Settings,
         reprint: bool,
+        head: JournalMark,
     ) -> Document {
         let (lane_name, names) = (&self.identity().lane_name, self.report_names(report));
-        z_report_document(number, report, at, lane_name, settings, reprint, names)
+        let mut document =
+            z_report_document(number, report, at, lane_name, settings, reprint, names);
+        devices::append_journal_head(&mut document, &head.lines(), settings.locale());
+        document
     }
 
     /// Looks up the names used in a report. Falls back to ids if the store's data cannot be read.

@@ -129,16 +129,23 @@ impl Lane {
         });
         let (records, customers) = found.map_err(unavailable)?;
         let at = self.shared.view.borrow().now;
-        let erasures = customers.into_iter().map(|customer| Fact::Register {
-            event: Event::Customer(CustomerEvent::CustomerErased {
+        let erasures = customers.into_iter().map(|customer| {
+            Event::Customer(CustomerEvent::CustomerErased {
                 customer,
                 reason: ERASE_REASON.to_owned(),
                 by: manager.clone(),
                 at,
-            }),
-            request: None,
+            })
         });
-        let erasures = Vec::from_iter(erasures);
+        let (mut erasures, core) = (Vec::from_iter(erasures), &self.shared.core);
+        let recorded = (core.tentative)
+            .read(|tables| core.record_customer_events(&StoreView::new(tables), &mut erasures));
+        recorded.map_err(unavailable)?.map_err(unavailable)?;
+        let fact = |event| Fact::Register {
+            event,
+            request: None,
+        };
+        let erasures = Vec::from_iter(erasures.into_iter().map(fact));
         if !erasures.is_empty() {
             let written = self.shared.register.append_facts(erasures).await;
             written.map_err(unavailable)?;

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use api::LaneView;
 use consensus::LogLimits;
 use futures::future::BoxFuture;
-use ledger::{Head, StoreView};
+use ledger::StoreView;
 use providers::{AbortHandle, Discovery, Providers};
 use storage::{Journal, QuarantinedFile, StateDb, StateReader};
 use tokio::sync::watch;
@@ -47,6 +47,8 @@ pub struct LaneDeps {
     pub providers: Providers,
     pub discovery: Arc<dyn Discovery>,
     pub hq: Arc<dyn crate::HqConnector>,
+    /// The key that signs this lane's entries and proposals. It must belong to the network's local peer id.
+    pub key: Arc<dyn ledger::LaneSigner>,
     pub pin_check: PinCheck,
     pub pin_hash: crate::PinHash,
     /// The software version, which is recorded in the journal.
@@ -168,10 +170,10 @@ impl Lane {
             print: peripherals.print.clone(),
             fault: fault.clone(),
         };
-        let head = started.head.clone();
-        start_cluster(participant, &parts, head, cluster_deps, &mut tasks);
+        start_cluster(participant, &parts, &started, cluster_deps, &mut tasks);
         let committed_seq = replication::start(&core, &flush_signal, &register, &mut tasks);
         let hq_sync = head_office::start(&core, &parts, &register, fault.subscribe(), &mut tasks);
+        let damage = damage.or_else(|| core.customers.damage.clone());
         let was_damaged = damage.is_some();
         let warnings = warnings::start(&core, &parts, damage, &peripherals, &mut tasks);
         crate::clock::wait_for_witnesses(&core).await;
@@ -219,6 +221,7 @@ fn start_register_tasks(
     tasks.spawn(reservations.clone().void_duplicates(register.clone()));
     tasks.spawn(crate::clock::report(core.clone(), register.clone()));
     tasks.spawn(crate::edits::start_scheduled(register.clone()));
+    crate::customers::start(core, register, tasks);
     approvals
 }
 
@@ -227,10 +230,11 @@ fn start_register_tasks(
 fn start_cluster(
     participant: Participant,
     parts: &LaneDeps,
-    mut started: watch::Receiver<Option<Head>>,
+    register: &register::StartedRegister,
     deps: ClusterDeps,
     tasks: &mut Tasks,
 ) {
+    let mut started = register.head.clone();
     let head = *started.borrow();
     if let Some(head) = head {
         return cluster::start(participant, parts, head, deps, tasks);
@@ -330,13 +334,13 @@ fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneEr
 }
 
 fn sources(core: &Core, parts: &LaneDeps) -> Arc<NeedSources> {
-    let Identity { store, lane, .. } = *core.identity;
+    let store = core.identity.store;
     let reservations = ReservationClient::new(core.clone());
     Arc::new(NeedSources {
         core: core.clone(),
         chain: ChainReservations::new(core.clone(), reservations.clone()),
         reservations,
-        hq_receipts: HqReceiptCache::new(store, lane, core.hq.clone(), core.clock.clone()),
+        hq_receipts: HqReceiptCache::new(store, core.hq.clone(), core.clock.clone()),
         devices: AttachedDevices::new(parts),
     })
 }

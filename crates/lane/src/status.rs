@@ -63,6 +63,7 @@ struct AppliedState {
     book_version: u64,
     items: u64,
     exceptions: u64,
+    access_changes: Vec<ledger::AccessChange>,
     published: u64,
     taxes: std::collections::BTreeMap<catalog::TaxId, String>,
     settings: Arc<Settings>,
@@ -194,7 +195,10 @@ impl ViewBuilder {
         let terminal = self.parts.terminal.borrow_and_update().clone();
         let approvals = self.parts.approvals.borrow_and_update().clone();
         let identity = &self.parts.identity;
+        let cart = register.register.active_register().cart.as_ref();
+        let customer = cart.and_then(|cart| cart.customer.as_ref());
         LaneView {
+            customer_name: customer.and_then(|(id, _)| self.parts.tentative.customer_name(id)),
             store: identity.store,
             store_name: settings.store_name.clone(),
             address: settings.receipt_header(),
@@ -260,6 +264,7 @@ impl ViewBuilder {
                 book_version: 0,
                 items: 0,
                 exceptions: 0,
+                access_changes: Vec::new(),
                 published: 0,
                 taxes: Default::default(),
                 settings: Arc::new(settings()),
@@ -289,6 +294,7 @@ impl ViewBuilder {
                 book_version,
                 items: book.item_count()?,
                 exceptions: store.open_exception_count()?,
+                access_changes: store.access_changes()?,
                 published: book.applied_publications()?.last,
                 taxes: match known {
                     Some(known) => known.taxes.clone(),
@@ -347,6 +353,11 @@ impl ViewBuilder {
             book_version: applied.book_version,
             items: applied.items,
             exceptions: applied.exceptions,
+            access_changes: crate::access_changes::count_unread(
+                &applied.access_changes,
+                &register.register,
+                me,
+            ),
             lanes,
             hq,
             printer,

@@ -32,7 +32,10 @@ pub struct LaneDayData {
     pub state: LaneDayRecord,
     /// The current status, or `None` if the lane has been retired.
     pub status: Option<LaneDayStatus>,
+    /// The lane's totals. Once the day is closed, they never change.
     pub report: Option<Tally>,
+    /// The receipts that were unknown when the day was closed. They are not part of `report`.
+    pub late: Option<Sum>,
 }
 
 fn find_status(lanes: &[LaneAtClose], number: u32) -> Option<LaneDayStatus> {
@@ -48,29 +51,32 @@ impl StoreDay {
         unreplicated_receipts: u64,
     ) -> Result<StoreDay, TableError> {
         let mut tallies = BTreeMap::from_iter(store.tallies(&day)?);
-        let mut sum = Tally::default();
-        tallies.values().for_each(|tally| sum.merge(tally));
-        let mut lanes = Vec::new();
+        let closed = store.store_day(&day)?;
+        let (mut sum, mut lanes) = (Tally::default(), Vec::new());
         for record in store.lanes()? {
+            let (report, late) = match (&closed, tallies.remove(&record.lane)) {
+                (Some(closed), current) => (
+                    closed.totals_of(record.number).cloned(),
+                    current.and_then(|current| closed.late_receipts(record.number, &current)),
+                ),
+                (None, current) => (current, None),
+            };
+            report.iter().for_each(|report| sum.merge(report));
             lanes.push(LaneDayData {
                 state: store.lane_day(record.lane)?,
-                status: find_status(statuses, record.number),
-                report: tallies.remove(&record.lane),
+                status: find_status(statuses, record.number).filter(|_| record.is_member()),
+                report,
+                late,
                 record,
             });
         }
         Ok(StoreDay {
             day,
-            closed: store.store_day(&day)?,
+            closed,
             lanes,
             sum: Arc::new(sum),
             unreplicated_receipts,
         })
-    }
-
-    /// Returns the lane's receipts that arrived after the day was closed.
-    pub fn late(&self, lane: &LaneDayData) -> Option<Sum> {
-        self.closed.as_ref()?.late.get(&lane.record.lane).copied()
     }
 
     pub fn title(&self, locale: Locale) -> String {
@@ -90,13 +96,15 @@ impl StoreDay {
         reprint_log: &ReprintLog,
     ) -> Document {
         let lanes = self.lanes.iter().filter(|lane| {
-            lane.report.is_some() || lane.status.is_some_and(|s| s != LaneDayStatus::Closed)
+            lane.report.is_some()
+                || lane.late.is_some()
+                || lane.status.is_some_and(|s| s != LaneDayStatus::Closed)
         });
         let lanes = Vec::from_iter(lanes.map(|lane| StoreReportLane {
             name: &lane.record.name,
             status: self.status_at_close(lane),
             receipts: lane.report.as_ref().map_or(Sum::default(), |r| r.receipts),
-            late: self.late(lane).unwrap_or_default(),
+            late: lane.late.unwrap_or_default(),
         }));
         let closed = self.closed.as_ref();
         let head = StoreReportHeader {
@@ -157,7 +165,10 @@ impl Lane {
 
     pub(crate) fn current_business_day(&self, settings: &Settings) -> BusinessDay {
         let now = self.shared.view.borrow().now;
-        let open = self.working_register().day;
-        open.unwrap_or_else(|| now.business_day_starting_at(settings.day_starts_at_hour))
+        let by_clock = now.business_day_starting_at(settings.day_starts_at_hour);
+        // Reports default to the latest day that has sales, so they stay on a closed day until the next sale.
+        let register = self.working_register();
+        let last_sale = register.last_receipt.as_ref().map(|receipt| receipt.day);
+        by_clock.or_started_early(register.day.max(last_sale))
     }
 }

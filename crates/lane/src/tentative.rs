@@ -25,7 +25,7 @@ use ledger::{
 };
 use model::BusinessDay;
 use providers::{SharedClock, SharedDisk, timeout};
-use storage::{Journal, StateReader, StorageError};
+use storage::{CustomerDb, Journal, StateReader, StorageError};
 use tokio::sync::watch;
 
 use crate::LaneError;
@@ -53,6 +53,8 @@ struct Shared {
     lane: LaneId,
     journal: Journal,
     state: StateReader,
+    /// The customer directory, which readers see as [`Table::Customer`].
+    customers: CustomerDb,
     /// The current overlay. It is copied on write, so a reader keeps its snapshot even if another reader
     /// applies more entries.
     overlay: Mutex<Arc<Overlay>>,
@@ -77,8 +79,7 @@ impl TentativeReader {
     /// Applies all pending entries, however long that takes, and starts the worker.
     pub fn start(
         lane: LaneId,
-        journal: Journal,
-        state: StateReader,
+        (journal, state, customers): (Journal, StateReader, CustomerDb),
         clock: SharedClock,
         disk: &SharedDisk,
     ) -> Result<TentativeReader, LaneError> {
@@ -88,6 +89,7 @@ impl TentativeReader {
             lane,
             journal,
             state,
+            customers,
             overlay: Mutex::new(Arc::new(overlay)),
             changes: PendingChangesCell::default(),
             refreshing: Mutex::default(),
@@ -97,6 +99,11 @@ impl TentativeReader {
         let worker = run_worker(Arc::downgrade(&reader.0), closed, clock);
         disk.spawn_worker("tentative", Box::pin(worker));
         Ok(reader)
+    }
+
+    /// Returns a customer's name without applying any pending entries, or `None` if it is unknown or erased.
+    pub fn customer_name(&self, id: &catalog::CustomerId) -> Option<String> {
+        Some(self.0.customers.get(&id.0).ok()??.customer()?.name)
     }
 
     /// Reads a consistent snapshot of the tentative state.
@@ -350,7 +357,10 @@ impl LaneTables<'_> {
 
 impl Tables for LaneTables<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        if table.is_committed_only() {
+        if table == Table::Customer {
+            let first = self.scan(table, key, 1)?.pop();
+            Ok(first.and_then(|(id, record)| (id == key).then_some(record)))
+        } else if table.is_committed_only() {
             self.applied.get(table, key)
         } else if table.is_reference() {
             self.book()?.get(self.applied, table, key)
@@ -367,7 +377,10 @@ impl Tables for LaneTables<'_> {
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        if table.is_committed_only() {
+        if table == Table::Customer {
+            let rows = self.reader.customers.scan(from, limit);
+            rows.map_err(|error| unreadable(&error))
+        } else if table.is_committed_only() {
             self.applied.scan(table, from, limit)
         } else if table.is_reference() {
             self.book()?.scan(self.applied, table, from, limit)
@@ -449,9 +462,12 @@ mod tests {
             let (journal, _) = Journal::open(disk.clone(), STORE).unwrap();
             let (state, _) = StateDb::open(disk.clone()).unwrap();
             let clock = Arc::new(FrozenClock);
-            let applied = state.reader();
-            let reader =
-                TentativeReader::start(OWN, journal.clone(), applied, clock, &disk).unwrap();
+            let sources = (
+                journal.clone(),
+                state.reader(),
+                CustomerDb::open(&disk).unwrap().0,
+            );
+            let reader = TentativeReader::start(OWN, sources, clock, &disk).unwrap();
             let mut fixture = Fixture {
                 reader,
                 journal,
@@ -513,6 +529,7 @@ mod tests {
                     operation: StockOperation::Receive { reference: None },
                     milli: 1000,
                     before_milli: None,
+                    cost: None,
                     lot: None,
                     by: "103".into(),
                     at,

@@ -30,6 +30,7 @@ impl WarningSources {
         let met = [
             self.core.journal.first_damage(),
             self.core.state.first_damage(),
+            self.core.customers.db.first_damage(),
             self.core.consensus.first_corruption(),
         ];
         met.into_iter().flatten().map(|damage| damage.to_string())

@@ -62,6 +62,9 @@ struct ReceiptsQuery {
     after: Option<String>,
     /// The page size. The default and maximum is 100.
     limit: Option<usize>,
+    /// Whether to fetch the latest 100 purchases in other stores from head office instead.
+    #[serde(default)]
+    other_stores: bool,
 }
 
 async fn receipts(
@@ -69,6 +72,9 @@ async fn receipts(
     Path(number): Path<CustomerId>,
     Query(query): Query<ReceiptsQuery>,
 ) -> Result<Json<Vec<PurchaseSummary>>, ApiError> {
+    if query.other_stores {
+        return Ok(Json(local.lane.purchases_elsewhere(&number).await?));
+    }
     let page = local
         .lane
         .customer_purchases(&number, query.after.as_deref(), query.limit);

@@ -75,6 +75,8 @@ struct ReportZ {
     report: Report,
     by: EmployeeId,
     at: LocalTime,
+    /// The head of the lane's journal as of this report, for `lanemesh verify --head`.
+    journal_head: String,
 }
 
 async fn report_x(
@@ -111,6 +113,7 @@ async fn report_z(
             report: Report::from_totals(stored.report.clone()),
             by: stored.by.clone(),
             at: stored.at,
+            journal_head: stored.head.to_string(),
         },
         || stored.document(&local, number),
     )
@@ -135,14 +138,20 @@ struct StoredZReport {
     by: EmployeeId,
     at: LocalTime,
     settings: Arc<Settings>,
+    head: ledger::JournalMark,
 }
 
 impl StoredZReport {
     fn document(&self, local: &ServerState, number: u64) -> Document {
         let reprint = local.lane.record_z_print(number);
-        local
-            .lane
-            .z_report_document(number, &self.report, self.at, &self.settings, reprint)
+        local.lane.z_report_document(
+            number,
+            &self.report,
+            self.at,
+            &self.settings,
+            reprint,
+            self.head,
+        )
     }
 }
 
@@ -153,12 +162,15 @@ fn load_z_report(local: &ServerState, number: u64) -> Result<StoredZReport, ApiE
         .map_err(to_api_error)?;
     let found = local.lane.find_z_report(number);
     match found.map_err(unavailable)? {
-        Some(Event::Drawer(DrawerEvent::ReportedZ { report, by, at, .. })) => Ok(StoredZReport {
-            report,
-            by,
-            at,
-            settings,
-        }),
+        Some((Event::Drawer(DrawerEvent::ReportedZ { report, by, at, .. }), head)) => {
+            Ok(StoredZReport {
+                head,
+                report,
+                by,
+                at,
+                settings,
+            })
+        }
         _ => Err(not_found(local, missing::REPORT_Z)),
     }
 }

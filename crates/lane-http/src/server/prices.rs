@@ -38,7 +38,8 @@ async fn price(
 ) -> Result<Json<PriceCheck>, ApiError> {
     local
         .lane
-        .check_price(&code)
+        .check_price_in_chain(&code)
+        .await
         .map(Json)
         .map_err(to_api_error)
 }

@@ -61,6 +61,8 @@ enum Printable {
     StoreCredit(String),
     /// The ticket for a suspended sale.
     Ticket(String),
+    /// The delivery note of a stock transfer, by number.
+    DeliveryNote(String),
     /// This lane's X report.
     ReportX,
     /// One of this lane's Z reports, by number.
@@ -114,6 +116,10 @@ async fn print(
 ) -> Result<Json<JobNumber>, ApiError> {
     let lane = &local.lane;
     let titled = match request {
+        Printable::DeliveryNote(number) => {
+            let (title, note) = lane.delivery_note(&number).map_err(super::to_api_error)?;
+            return job_response(&local, lane.print_queue().print(title, note).await);
+        }
         Printable::Receipt(id) => return job_response(&local, lane.print_receipt(&id).await),
         Printable::GiftReceipt(id) => {
             return job_response(

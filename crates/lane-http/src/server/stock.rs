@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use api::{StockList, StockListKind};
 use axum::Json;
 use axum::extract::{Path, Query, State};
-use catalog::{Item, ItemId, Reference};
+use catalog::{ItemId, Permission, Reference};
 use i18n::missing;
-use money::Unit;
+use ledger::{StockLevel, StoreView};
+use model::{BusinessDay, StockDayTotals};
+use money::{Unit, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiError, Route, Shared, find_item, not_found, unavailable};
+use super::{ApiError, Route, Shared, find_item, not_found, to_api_error, unavailable};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
@@ -25,35 +28,72 @@ pub(super) fn routes() -> Vec<Route> {
         ),
         Route::get(
             "/v1/stock/{code}",
-            "Returns an item's stock level by GTIN, PLU, store code or item number.",
+            "Returns an item's stock level and latest count by GTIN, PLU, store code or item number.",
             stock_of,
+        ),
+        Route::get(
+            "/v1/stock-lists/{list}",
+            "Returns up to 500 rows of a list. `transfers` has the chain's other stores and the open \
+             transfers, `recounts` the items to count again, and `low` the items that are running low.",
+            stock_list,
+        ),
+        Route::get(
+            "/v1/stock-days/{day}",
+            "Returns a business day's cost of sales, shrinkage and other changes in the value of \
+             stock. Needs an employee who may receive stock.",
+            stock_day,
         ),
     ]
 }
 
-/// An item's stock level, as far as this lane knows.
+/// An item's stock level, as far as this lane knows. Quantities are in thousandths of the unit.
 #[derive(Serialize, JsonSchema)]
 struct StockRow {
     item: ItemId,
     /// Empty if the item is no longer in the catalog.
     description: String,
     unit: Option<Unit>,
-    /// The stock in thousandths of the unit. It is negative if more was sold than received, and null if the
-    /// item has had no stock movements.
+    /// It is negative if more was sold than received, and null if the item has had no stock movements.
     stock_milli: Option<i64>,
-    /// For items tracked by lot, the stock of each lot in thousandths.
+    /// The level at which the item is running low.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    min_stock_milli: Option<i64>,
+    /// The moving average cost. It is omitted if it is unknown, or if the employee may not receive stock.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cost: Option<UnitCost>,
+    /// For items tracked by lot, the stock of each lot.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     lots: BTreeMap<String, i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    latest_count: Option<LatestCount>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LatestCount {
+    day: BusinessDay,
+    counted_milli: i64,
+    /// The counted quantity less the expected one. It is null for the count that opened the stock.
+    variance_milli: Option<i64>,
+    needs_recount: bool,
 }
 
 impl StockRow {
-    fn new(item: Option<Item>, id: ItemId, stock_milli: Option<i64>) -> StockRow {
+    fn new(
+        store: &StoreView<'_>,
+        id: ItemId,
+        level: Option<StockLevel>,
+        with_cost: bool,
+    ) -> StockRow {
+        let item = store.item(&id);
         StockRow {
             item: id,
             unit: item.as_ref().map(|item| item.sold_by),
+            min_stock_milli: item.as_ref().and_then(|item| item.selling.min_stock_milli),
             description: item.map_or(String::new(), |item| item.description),
-            stock_milli,
+            stock_milli: level.as_ref().and_then(|level| level.milli),
+            cost: level.and_then(|level| level.cost).filter(|_| with_cost),
             lots: BTreeMap::new(),
+            latest_count: None,
         }
     }
 }
@@ -63,20 +103,22 @@ async fn stock_of(
     Path(code): Path<String>,
 ) -> Result<Json<StockRow>, ApiError> {
     let item = find_item(&local, &code)?;
-    let item = item.ok_or_else(|| not_found(&local, missing::ITEM))?;
-    let known = local.lane.query(|queries| {
+    let item = item.ok_or_else(|| not_found(&local, missing::ITEM))?.id;
+    let with_cost = local.lane.may_see_costs();
+    let row = local.lane.query(|queries| {
         let store = &queries.store;
-        Ok((
-            store.tracked_stock_milli(&item.id)?,
-            store.lots(&item.id, ROWS_MAX)?,
-        ))
+        Ok(StockRow {
+            lots: store.lots(&item, ROWS_MAX)?,
+            latest_count: store.latest_count(&item, None)?.map(|count| LatestCount {
+                day: count.day,
+                counted_milli: count.counted_milli,
+                variance_milli: count.variance_milli,
+                needs_recount: count.needs_recount,
+            }),
+            ..StockRow::new(store, item.clone(), store.stock_level(&item)?, with_cost)
+        })
     });
-    let (stock, lots) = known.map_err(unavailable)?;
-    let id = item.id.clone();
-    Ok(Json(StockRow {
-        lots,
-        ..StockRow::new(Some(item), id, stock)
-    }))
+    Ok(Json(row.map_err(unavailable)?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -92,14 +134,43 @@ async fn stock(
     Query(query): Query<StockQuery>,
 ) -> Result<Json<Vec<StockRow>>, ApiError> {
     let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
+    let with_cost = local.lane.may_see_costs();
     let rows = local.lane.query(|queries| {
         let store = &queries.store;
-        let page = store.stock_after(query.after.as_ref(), limit)?;
-        let rows = page.into_iter().map(|(id, milli)| {
-            let item = store.item(&id);
-            StockRow::new(item, id, Some(milli))
-        });
+        let page = store.stock_after(query.after.as_ref(), limit)?.into_iter();
+        let rows = page.map(|(id, level)| StockRow::new(store, id, Some(level), with_cost));
         Ok(rows.collect::<Vec<StockRow>>())
     });
     Ok(Json(rows.map_err(unavailable)?))
+}
+
+async fn stock_list(
+    State(local): Shared,
+    Path(list): Path<StockListKind>,
+) -> Result<Json<StockList>, ApiError> {
+    let list = local.lane.stock_list(list).await;
+    list.map(Json).map_err(to_api_error)
+}
+
+#[derive(Serialize, JsonSchema)]
+struct StockDayReport {
+    #[serde(flatten)]
+    changes: StockDayTotals,
+    /// The value of all stock at the end of the day, at cost and in minor units.
+    inventory_value: i64,
+}
+
+async fn stock_day(
+    State(local): Shared,
+    Path(day): Path<BusinessDay>,
+) -> Result<Json<StockDayReport>, ApiError> {
+    let allowed = local.lane.require_permission(Permission::ReceiveStock);
+    allowed.map_err(to_api_error)?;
+    let report = local.lane.query(|queries| {
+        Ok(StockDayReport {
+            changes: queries.store.stock_day(&day)?,
+            inventory_value: queries.store.inventory_value_minor(&day)?,
+        })
+    });
+    Ok(Json(report.map_err(unavailable)?))
 }

@@ -64,7 +64,7 @@ impl DayReport {
             closed: lane.state.closed.is_some_and(|closed| closed >= found.day),
             status: lane.status,
             report: lane.report.clone().map(Report::from_totals),
-            late: found.late(lane),
+            late: lane.late,
         });
         let closed = found.closed.as_ref().map(|closed| ClosedDay {
             on: closed.closed_on,

@@ -4,12 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use consensus::{Consensus, ProposeError};
-use ledger::{Outcome, Proposal};
+use ledger::{LaneId, LaneSigner, Outcome, Proposal, StoreId};
 use providers::{PeerId, SharedClock, StreamClass};
 use serde_bytes::ByteBuf;
 use wire::{LaneRequest, LaneResponse};
 
+use crate::Identity;
 use crate::cluster::relay::Router;
+use crate::start::LaneDeps;
 
 /// How long one attempt may take before the leader is looked up again.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -34,15 +36,31 @@ pub struct Proposer {
     consensus: Consensus,
     router: Arc<Router>,
     clock: SharedClock,
+    store: StoreId,
+    lane: LaneId,
+    key: Arc<dyn LaneSigner>,
 }
 
 impl Proposer {
-    pub fn new(consensus: Consensus, router: Arc<Router>, clock: SharedClock) -> Proposer {
+    pub fn new(
+        consensus: Consensus,
+        router: Arc<Router>,
+        parts: &LaneDeps,
+        identity: &Identity,
+    ) -> Proposer {
         Proposer {
             consensus,
             router,
-            clock,
+            clock: parts.providers.clock.clone(),
+            store: identity.store,
+            lane: identity.lane,
+            key: parts.key.clone(),
         }
+    }
+
+    /// Signs `command` in this lane's name, and returns the payload for the log.
+    pub fn sign(&self, command: &Proposal) -> Vec<u8> {
+        command.encode_signed(self.store, self.lane, self.key.as_ref())
     }
 
     /// Retries `command` until it is committed or `limit` has elapsed. A lost response can cause the command
@@ -53,7 +71,7 @@ impl Proposer {
         limit: Duration,
     ) -> Result<Outcome, ProposeFailure> {
         let deadline = self.clock.monotonic_time() + limit;
-        let payload = command.encode();
+        let payload = self.sign(command);
         let mut status = self.consensus.watch_status();
         loop {
             let tried = status.borrow().leader.clone();

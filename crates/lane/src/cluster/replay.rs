@@ -21,6 +21,8 @@ use crate::{Core, Lane, LaneError, MANAGER_TIMEOUT};
 
 const BATCH_ENTRIES_MAX: usize = 500;
 const BATCH_BYTES_MAX: usize = 256 * 1024;
+/// A batch ends once the proof of its signatures is this large.
+const PROOF_BYTES_MAX: usize = 1024 * 1024;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// The minimum interval between checks for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -36,7 +38,7 @@ pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result
             tracing::warn!("starting epoch {epoch} as decided by {by}")
         }
     }
-    let proposal = Proposal::BeginEpoch(cause).encode();
+    let proposal = core.proposer.sign(&Proposal::BeginEpoch(cause));
     Ok(core.consensus.begin_epoch(epoch, proposal).await?)
 }
 
@@ -70,8 +72,7 @@ async fn fetch_journal(core: &Core, lane: LaneId, end: Seq) -> Result<(), LaneEr
             };
             entries.retain(|entry| entry.lane == lane);
             if !entries.is_empty() {
-                core.hybrid_clock.observe_entries(&entries);
-                core.journal.store_replicas(entries).await?;
+                core.store_replicas(entries).await?;
             }
             if core.journal.head(lane).next_seq == from {
                 break;
@@ -119,7 +120,17 @@ async fn fetch_journals(core: &Core, lanes: impl IntoIterator<Item = LaneId>) {
 struct Backlog {
     next: Seq,
     end: Seq,
+    /// The next entries. The last one is signed.
     read: VecDeque<(Hlc, Entry)>,
+}
+
+impl Backlog {
+    /// Returns the next entries, up to the first one that is signed.
+    fn rest_of_span(&self) -> impl Iterator<Item = &Entry> {
+        let entries = self.read.iter().map(|(_, entry)| entry);
+        let signed = entries.clone().position(|entry| entry.signature.is_some());
+        entries.take(signed.map_or(0, |at| at + 1))
+    }
 }
 
 /// Merges the unapplied entries of all journals by timestamp. An entry then follows everything that its lane
@@ -142,12 +153,11 @@ impl CausalOrder {
     fn next(&mut self, core: &Core) -> Result<Option<Entry>, LaneError> {
         for (lane, backlog) in &mut self.0 {
             if backlog.read.is_empty() && backlog.next < backlog.end {
-                let page =
-                    core.journal
-                        .read(*lane, backlog.next, BATCH_ENTRIES_MAX, BATCH_BYTES_MAX)?;
+                let count = (backlog.end - backlog.next).min(BATCH_ENTRIES_MAX as u64) as usize;
+                let page = core.read_signed(*lane, backlog.next, count, BATCH_BYTES_MAX)?;
                 backlog.next = page.last().map_or(backlog.end, |last| last.seq + 1);
-                let durable = page.into_iter().filter(|entry| entry.seq < backlog.end);
-                backlog.read = durable
+                backlog.read = page
+                    .into_iter()
                     .map(|entry| (entry.timestamp().unwrap_or_default(), entry))
                     .collect();
             }
@@ -164,6 +174,46 @@ impl CausalOrder {
         Ok(earliest
             .and_then(|backlog| backlog.read.pop_front())
             .map(|(_, entry)| entry))
+    }
+
+    /// Returns the next command of the replay. `ends` holds the head of each local journal.
+    fn next_proposal(
+        &mut self,
+        core: &Core,
+        ends: &BTreeMap<LaneId, Head>,
+    ) -> Result<Proposal, LaneError> {
+        let (mut entries, mut bytes) = (Vec::new(), 0);
+        // The lanes whose last entry in the batch is unsigned, with the size of the proof that each needs.
+        let mut unproven: BTreeMap<LaneId, usize> = BTreeMap::new();
+        while entries.len() < BATCH_ENTRIES_MAX
+            && bytes < BATCH_BYTES_MAX
+            && unproven.values().sum::<usize>() < PROOF_BYTES_MAX
+            && let Some(entry) = self.next(core)?
+        {
+            if entry.signature.is_some() {
+                unproven.remove(&entry.lane);
+            } else {
+                let rest = self.0[&entry.lane].rest_of_span();
+                unproven.insert(entry.lane, rest.map(|entry| entry.bytes.len()).sum());
+            }
+            let has_unknown_lanes = ends.keys().any(|lane| !self.0.contains_key(lane));
+            let admitted = has_unknown_lanes.then(|| self.admits_new_lane(&entry));
+            bytes += entry.bytes.len();
+            entries.push(entry);
+            if let Some(lane) = admitted.flatten() {
+                let end = ends.get(&lane).map_or(1, |head| head.next_seq);
+                let read = VecDeque::new();
+                self.0.insert(lane, Backlog { next: 1, end, read });
+                // The store must learn the new lane's key before it can verify that lane's entries.
+                break;
+            }
+        }
+        if entries.is_empty() {
+            return Ok(Proposal::EndReplay);
+        }
+        let proof = unproven.keys().flat_map(|lane| self.0[lane].rest_of_span());
+        let proof = proof.cloned().collect();
+        Ok(Proposal::Replay { entries, proof })
     }
 
     /// Returns the lane that `entry` admits, if the state did not know it when the merge began.
@@ -185,37 +235,13 @@ async fn replay(core: &Core, epoch: Epoch, cause: &EpochCause) -> Result<bool, L
     let ends = core.journal.heads();
     let mut order = CausalOrder::new(core, &ends)?;
     loop {
-        let (mut entries, mut bytes) = (Vec::new(), 0);
-        while entries.len() < BATCH_ENTRIES_MAX
-            && bytes < BATCH_BYTES_MAX
-            && let Some(entry) = order.next(core)?
-        {
-            let has_unknown_lanes = ends.keys().any(|lane| !order.0.contains_key(lane));
-            if has_unknown_lanes && let Some(lane) = order.admits_new_lane(&entry) {
-                let end = ends.get(&lane).map_or(1, |head| head.next_seq);
-                order.0.insert(
-                    lane,
-                    Backlog {
-                        next: 1,
-                        end,
-                        read: VecDeque::new(),
-                    },
-                );
-            }
-            bytes += entry.bytes.len();
-            entries.push(entry);
-        }
-        let is_last = entries.is_empty();
-        let proposal = if is_last {
-            Proposal::EndReplay
-        } else {
-            Proposal::Replay { entries }
-        };
+        let proposal = order.next_proposal(core, &ends)?;
+        let is_last = matches!(proposal, Proposal::EndReplay);
         // Never forward these proposals, because another leader may be replaying a newer epoch.
         if core.consensus.newest_epoch() != epoch {
             return Ok(false);
         }
-        let outcome = core.consensus.propose(proposal.encode()).await;
+        let outcome = core.consensus.propose(core.proposer.sign(&proposal)).await;
         let is_done = outcome.is_ok_and(|outcome| Outcome::decode(&outcome) == Ok(Outcome::Done));
         if is_last || !is_done {
             return Ok(is_done);

@@ -258,6 +258,10 @@ impl RpcHandlers {
                 Ok(()) => LaneResponse::PrintJobQueued,
                 Err(reason) => refused(reason),
             },
+            LaneRequest::Customers(offer) => {
+                let received = Box::pin(crate::customers::gossip::receive(&self.core, offer));
+                received.await.map_or_else(refused, LaneResponse::Customers)
+            }
             LaneRequest::ReleaseVote => Box::pin(self.release_vote(lane)).await,
             LaneRequest::ReclaimVote { index } => {
                 let newest = self.core.consensus.newest_epoch();
@@ -363,19 +367,8 @@ impl RpcHandlers {
     fn entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
         const ENTRIES_MAX: usize = 500;
         const BYTES_MAX: usize = 256 * 1024;
-        // Entries at or after the head are not durable yet.
-        let end = self.core.journal.head(lane).next_seq;
-        match self
-            .core
-            .journal
-            .read(lane, from.clamp(1, end), ENTRIES_MAX, BYTES_MAX)
-        {
-            Ok(entries) => LaneResponse::Entries(
-                entries
-                    .into_iter()
-                    .filter(|entry| entry.seq < end)
-                    .collect(),
-            ),
+        match (self.core).read_signed(lane, from.max(1), ENTRIES_MAX, BYTES_MAX) {
+            Ok(entries) => LaneResponse::Entries(entries),
             Err(error) => refused(error),
         }
     }
@@ -391,8 +384,7 @@ impl RpcHandlers {
                 next: next.collect(),
             };
         }
-        self.core.hybrid_clock.observe_entries(&entries);
-        match self.core.journal.store_replicas(entries).await {
+        match self.core.store_replicas(entries).await {
             Ok(next) => LaneResponse::Replicated { next },
             Err(error) => {
                 tracing::warn!(%error, "failed to store replicas");
@@ -402,7 +394,7 @@ impl RpcHandlers {
     }
 
     async fn propose(&self, payload: Vec<u8>) -> LaneResponse {
-        if let Err(error) = Proposal::decode(&payload) {
+        if let Err(error) = ledger::SignedProposal::decode(&payload) {
             return refused(error);
         }
         match self.core.consensus.propose(payload).await {

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use consensus::Applier;
-use ledger::{Outcome, Proposal, TableError, Tables, apply};
+use ledger::{LaneSigner, Outcome, Proposal, SignedProposal, TableError, Tables, apply_signed};
 
 use crate::replication::hybrid_clock::HybridClock;
 
 pub struct StoreStateMachine {
     pub hybrid_clock: Arc<HybridClock>,
+    pub key: Arc<dyn LaneSigner>,
 }
 
 impl Applier for StoreStateMachine {
@@ -18,15 +19,15 @@ impl Applier for StoreStateMachine {
         index: u64,
         payload: &[u8],
     ) -> Result<Vec<u8>, TableError> {
-        let outcome = match Proposal::decode(payload) {
-            Ok(command) => {
+        let outcome = match SignedProposal::decode(payload) {
+            Ok(signed) => {
                 if let Proposal::Ingest { entries }
-                | Proposal::Replay { entries }
-                | Proposal::Claim { entries, .. } = &command
+                | Proposal::Replay { entries, .. }
+                | Proposal::Claim { entries, .. } = &signed.command
                 {
                     self.hybrid_clock.observe_entries(entries);
                 }
-                apply(tables, index, &command)?
+                apply_signed(tables, index, signed, self.key.as_ref())?
             }
             // Refusing is deterministic: all lanes on the same release refuse the same payloads.
             Err(error) => Outcome::Refused {

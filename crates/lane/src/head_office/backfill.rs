@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::{Entry, LaneId, LaneRecord, Seq, StoreView};
+use ledger::{Entry, LaneId, LaneRecord, Seq, StoreView, take_unsigned_tails};
 use sync::{HqLink, UploaderHandle};
 
 use crate::head_office::upload::lane_records;
@@ -81,10 +81,16 @@ pub async fn copy_applied(
         }
         core.clock.sleep(PAGE_PAUSE).await;
     }
+    // Entries wait here until a page brings the signature that covers them.
+    let mut unsigned = Vec::new();
     while after < end {
-        let is_wanted = |entry: &Entry| lanes.iter().any(|lane| lane.lane == entry.lane);
-        let entries = read(after, PAGE_ENTRIES)?.filter(is_wanted).collect();
-        core.journal.store_replicas(entries).await?;
+        let is_wanted = |entry: &Entry| {
+            lanes.iter().any(|lane| lane.lane == entry.lane) && entry.seq >= held(entry.lane)
+        };
+        let mut entries = unsigned;
+        entries.extend(read(after, PAGE_ENTRIES)?.filter(is_wanted));
+        unsigned = take_unsigned_tails(&mut entries);
+        core.store_replicas(entries).await?;
         after += PAGE_ENTRIES;
         core.clock.sleep(PAGE_PAUSE).await;
     }
@@ -118,8 +124,7 @@ pub async fn run_download(core: Core, link: Arc<dyn HqLink>, mut uploader: Uploa
             let entries = link.fetch_entries(core.identity.store, lane, from).await;
             let mut entries = entries.unwrap_or_default();
             entries.retain(|entry| entry.lane == lane);
-            core.hybrid_clock.observe_entries(&entries);
-            let stored = core.journal.store_replicas(entries).await;
+            let stored = core.store_replicas(entries).await;
             if stored.is_ok_and(|next| next.get(&lane) > Some(&from)) {
                 tracing::info!(lane = %lane.short(), from, "restored an absent lane's entries from head office");
                 pause = PAGE_PAUSE;

@@ -1,21 +1,24 @@
-//! Shares gift cards, points and coupons between the stores of a chain. Any lane can request these resources
-//! from head office. The lane that syncs transfers balances to and from head office (see `ledger::Transfer`).
+//! Shares gift cards, points, coupons, vouchers and receipts between the stores of a chain. Any lane can request
+//! these resources from head office. The lane that syncs carries out the transfers (see `ledger::Transfer`), and
+//! sends borrowed receipts back.
 //!
-//! A command never waits for head office if the previous request to head office failed, or if the chain has
-//! only one store.
+//! A sale never waits for head office if the previous request to head office failed, or if the chain has only
+//! one store. A return waits only if its receipt is in another store.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ledger::{Outcome, Proposal, StoreView};
-use model::LimitedResource;
+use catalog::Reference as _;
+use ledger::{Outcome, Proposal, StoreView, TableError};
+use model::{BusinessDay, LimitedResource};
 use providers::timeout;
 use tokio::sync::watch;
-use wire::{HqReservationRequest, HqReservationResponse};
+use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::Core;
 use crate::register::reservations::ReservationClient;
+use crate::store_time::StoreTime;
 
 /// How long to wait for head office when the command can proceed without a response.
 const OPTIONAL_FETCH_TIMEOUT: Duration = Duration::from_millis(30);
@@ -28,15 +31,28 @@ const PROBE_INTERVAL: Duration = Duration::from_secs(30);
 const EXCHANGE_INTERVAL: Duration = Duration::from_secs(5);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 const CACHED_MAX: usize = 100;
+/// How long a borrowed receipt must be unused before it is sent back. A receipt arrives just before the return
+/// that needs it is journaled.
+const SEND_BACK_DELAY: Duration = Duration::from_secs(1);
+/// The interval between attempts to send a receipt back while the other store is unreachable.
+const SEND_BACK_RETRY: Duration = Duration::from_secs(10);
+const BORROWED_MAX: usize = 1_000;
+
+/// Whether a resource is a coupon or a voucher.
+pub fn is_single_use(resource: &LimitedResource) -> bool {
+    matches!(
+        resource,
+        LimitedResource::Coupon(_) | LimitedResource::Voucher(_)
+    )
+}
 
 #[derive(Default)]
 struct Cache {
     /// Whether the chain has other stores. This is `None` until head office has responded.
     has_other_stores: Option<bool>,
     is_reachable: bool,
-    /// The requested resources, oldest first. The flag is true if another store holds or might hold the
-    /// resource.
-    known: VecDeque<(LimitedResource, bool)>,
+    /// The requested resources, oldest first. A balance is in use if another store might hold part of it.
+    known: VecDeque<(LimitedResource, HqCustody)>,
 }
 
 pub struct ChainReservations {
@@ -64,20 +80,22 @@ impl ChainReservations {
     }
 
     pub fn is_held_by_other_store(&self, resource: &LimitedResource) -> bool {
-        self.cache().known.contains(&(resource.clone(), true))
+        self.cache()
+            .known
+            .contains(&(resource.clone(), HqCustody::InUse))
     }
 
     pub fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
         let cache = self.cache();
         self.has_head_office()
             && cache.has_other_stores != Some(false)
-            && !cache.known.contains(&(resource.clone(), false))
+            && !cache.known.contains(&(resource.clone(), HqCustody::Here))
     }
 
-    fn record(&self, resource: &LimitedResource, is_elsewhere: bool) {
+    fn record(&self, resource: &LimitedResource, custody: HqCustody) {
         let known = &mut self.cache().known;
         known.retain(|(other, _)| other != resource);
-        known.push_back((resource.clone(), is_elsewhere));
+        known.push_back((resource.clone(), custody));
         known.drain(..known.len().saturating_sub(CACHED_MAX));
     }
 
@@ -106,16 +124,15 @@ impl ChainReservations {
             let cache = self.cache();
             (cache.has_other_stores == Some(true), cache.is_reachable)
         };
-        let request = match &resource {
-            LimitedResource::Coupon(code) => {
-                providers::spawn(self.clone().claim_coupon(code.clone()))
-            }
-            _ => {
-                self.record(&resource, has_other_stores);
-                providers::spawn(self.clone().recall_balance(resource))
-            }
-        };
-        if has_other_stores && is_reachable {
+        // A receipt is requested only if it is known to be in another store.
+        let is_receipt = matches!(resource, LimitedResource::Refund(_));
+        if is_receipt {
+            self.record(&resource, HqCustody::Unknown);
+        } else if !is_single_use(&resource) {
+            self.record(&resource, balance_custody(has_other_stores));
+        }
+        let request = providers::spawn(self.clone().recall_balance(resource));
+        if is_receipt || (has_other_stores && is_reachable) {
             let limit = if is_required {
                 REQUIRED_FETCH_TIMEOUT
             } else {
@@ -125,26 +142,39 @@ impl ChainReservations {
         }
     }
 
-    async fn claim_coupon(self: Arc<Self>, code: String) -> Option<()> {
-        let answer = self
-            .call(HqReservationRequest::Coupon(code.clone()))
-            .await?;
-        self.record(&LimitedResource::Coupon(code), answer.is_elsewhere);
-        Some(())
+    /// Reads the committed state. An error is logged.
+    fn read<T>(&self, read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>) -> Option<T> {
+        let read = self.core.state.read(|tables| read(&StoreView::new(tables)));
+        let warn =
+            |error: &dyn std::fmt::Display| tracing::warn!(%error, "failed to read the state");
+        let read = read.inspect_err(|error| warn(error)).ok()?;
+        read.inspect_err(|error| warn(error)).ok()
     }
 
     async fn recall_balance(self: Arc<Self>, resource: LimitedResource) -> Option<()> {
-        let named = self
-            .core
-            .state
-            .read(|tables| StoreView::new(tables).chain_wide_name(&resource));
-        let balance = named.ok()?.ok()??;
+        let balance = self.read(|store| store.chain_wide_name(&resource))??;
+        let is_receipt = matches!(resource, LimitedResource::Refund(_));
         let until = self.core.clock.monotonic_time() + REQUIRED_FETCH_TIMEOUT;
         let mut answer = self
             .call(HqReservationRequest::RequestBalance(balance.clone()))
             .await?;
-        let was_elsewhere = answer.is_elsewhere;
-        while answer.is_elsewhere && self.core.clock.monotonic_time() < until {
+        // Another lane may have received the receipt before this one has applied the transfer.
+        let was_elsewhere = answer.is_elsewhere || is_receipt;
+        loop {
+            if is_receipt || is_single_use(&resource) {
+                self.record(&resource, answer.custody);
+            }
+            // A coupon can be accepted while its transfer is in progress. The store cannot pass it on once a
+            // sale has reserved it, and grants no reservation after passing it on.
+            if is_single_use(&resource)
+                && answer.custody == HqCustody::Here
+                && !self.read(|store| store.is_handed_over(&resource))?
+            {
+                return Some(());
+            }
+            if !answer.is_elsewhere || self.core.clock.monotonic_time() >= until {
+                break;
+            }
             self.core.clock.sleep(POLL_INTERVAL).await;
             answer = self
                 .call(HqReservationRequest::PollBalance(balance.clone()))
@@ -153,8 +183,61 @@ impl ChainReservations {
         if was_elsewhere {
             self.reservations.catch_up(RETRY_DELAY).await;
         }
-        self.record(&resource, answer.is_elsewhere);
+        if !is_receipt && !is_single_use(&resource) {
+            self.record(&resource, balance_custody(answer.is_elsewhere));
+        }
         Some(())
+    }
+
+    /// Returns the business day that a transfer counts toward. A closed day takes no more transfers.
+    fn today(&self) -> Option<BusinessDay> {
+        let now_ms = self.core.clock.wall_ms();
+        self.read(|store| {
+            let settings = store.settings();
+            let now = StoreTime::default().local_time(now_ms, &settings.time_zone);
+            let day = now.business_day_starting_at(settings.day_starts_at_hour);
+            Ok(store.store_day(&day)?.map_or(day, |_| day.next()))
+        })
+    }
+
+    /// Sends borrowed receipts back to the stores that issued them, while this lane is syncing.
+    pub async fn run_send_back(self: Arc<Self>, mut is_syncing: watch::Receiver<bool>) {
+        let (mut applied, clock) = (self.core.consensus.watch_applied_index(), &self.core.clock);
+        // The time of the next attempt, by balance and by whether this store holds it.
+        let mut due: BTreeMap<(String, bool), Duration> = BTreeMap::new();
+        while is_syncing.wait_for(|is_syncing| *is_syncing).await.is_ok() {
+            applied.mark_unchanged();
+            let idle = self.read(|store| {
+                let mut idle = Vec::new();
+                for receipt in store.receipts_to_send_back(BORROWED_MAX)? {
+                    let resource = LimitedResource::Refund(receipt);
+                    let is_here = store.has_custody(&resource)?;
+                    idle.extend(
+                        store
+                            .chain_wide_name(&resource)?
+                            .map(|name| (name, is_here)),
+                    );
+                }
+                Ok(idle)
+            });
+            let now = clock.monotonic_time();
+            let next = |key| {
+                let at = due.get(&key).copied().unwrap_or(now + SEND_BACK_DELAY);
+                (key, at)
+            };
+            due = idle.into_iter().flatten().map(next).collect();
+            for ((balance, _), at) in due.iter_mut().filter(|(_, at)| **at <= now) {
+                *at = now + SEND_BACK_RETRY;
+                let request = HqReservationRequest::SendBack(balance.clone());
+                if self.call(request).await.is_none() {
+                    break;
+                }
+            }
+            clock.sleep(SEND_BACK_DELAY).await;
+            if due.is_empty() && applied.changed().await.is_err() {
+                return;
+            }
+        }
     }
 
     /// Periodically checks whether head office is reachable, so that commands know whether to wait for it.
@@ -190,7 +273,12 @@ impl ChainReservations {
                 Some(HqReservationResponse {
                     outgoing, incoming, ..
                 }) if !outgoing.is_empty() || !incoming.is_empty() => {
+                    let Some(day) = self.today() else {
+                        clock.sleep(RETRY_DELAY).await;
+                        continue;
+                    };
                     let transfer = Proposal::Transfer {
+                        day,
                         incoming: incoming.clone(),
                         outgoing,
                     };
@@ -207,5 +295,13 @@ impl ChainReservations {
             };
             clock.sleep(pause).await;
         }
+    }
+}
+
+fn balance_custody(is_elsewhere: bool) -> HqCustody {
+    if is_elsewhere {
+        HqCustody::InUse
+    } else {
+        HqCustody::Here
     }
 }

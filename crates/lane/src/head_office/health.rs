@@ -67,6 +67,7 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
         || sources.was_damaged
         || core.journal.first_damage().is_some()
         || core.state.first_damage().is_some()
+        || core.customers.db.first_damage().is_some()
         || core.consensus.first_corruption().is_some();
     let printer = view.status.printer.as_ref();
     let faults = [

@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
-    ItemCode, ItemId, Merger, Recall, Record, Reference, Settings, TaxCategory, TaxId,
+    BookVersion, ConflictRule, Customer, CustomerId, Department, DepartmentId, Employee,
+    EmployeeId, ImportKind, Item, ItemCode, ItemId, Merger, Recall, Record, RecordKind, Reference,
+    RowPatch, Settings, TaxCategory, TaxId,
 };
 use futures::channel::oneshot;
 use ledger::{ChangeSource, Edit, StoreId, StoreView, TableError};
@@ -25,7 +26,33 @@ fn sink_error(error: impl ToString) -> CommittedStateError {
     CommittedStateError(error.to_string())
 }
 
+/// The rows of a publication that have a `valid_from`, by that time.
+type AnnouncedRows = BTreeMap<String, Vec<RowPatch>>;
+
 impl PublicationJournal {
+    /// Schedules announced rows, so that they take effect on time without a connection to head office.
+    async fn schedule(
+        &self,
+        author: String,
+        start: String,
+        rows: Vec<RowPatch>,
+    ) -> Result<(), CommittedStateError> {
+        let ((reply, built), journal) = (oneshot::channel(), PublicationJournal(self.0.clone()));
+        let work = async move {
+            drop(reply.send(journal.read(|store| scheduled_edit(author, &start, rows, store))));
+        };
+        self.0
+            .sources
+            .core
+            .disk
+            .spawn_worker("edit", Box::pin(work));
+        let edit = built.await.map_err(sink_error)??;
+        if !edit.records.is_empty() {
+            edits::submit(&self.0, edit).await.map_err(sink_error)?;
+        }
+        Ok(())
+    }
+
     fn read<T>(
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
@@ -60,8 +87,15 @@ impl PublicationSink for PublicationJournal {
         };
         let disk = &self.0.sources.core.disk;
         disk.spawn_worker("edit", Box::pin(work));
-        let edit = built.await.map_err(sink_error)??;
+        let (edit, announced) = built.await.map_err(sink_error)??;
+        let author = edit.author.clone();
         edits::submit(&self.0, edit).await.map_err(sink_error)?;
+        for (start, rows) in announced {
+            // Head office repeats these rows at their start time, so a failure only delays them.
+            if let Err(error) = self.schedule(author.clone(), start, rows).await {
+                tracing::warn!(%error, number, "cannot schedule the dated rows of a publication");
+            }
+        }
         // An error makes the downloader back off instead of journaling the publication again at once.
         match self.last_applied()? {
             Some((_, last)) if last >= number => Ok(()),
@@ -72,12 +106,59 @@ impl PublicationSink for PublicationJournal {
     }
 }
 
+/// Builds the edit for rows that start at one time. It omits the rows that the store cannot use or may want to
+/// override. Those are handled like any other row when head office repeats them.
+fn scheduled_edit(
+    author: String,
+    start: &str,
+    rows: Vec<RowPatch>,
+    store: &StoreView<'_>,
+) -> Result<Edit, TableError> {
+    let mut staged = StagedRecords::new(store)?;
+    let mut edit = Edit {
+        source: ChangeSource::Accepted,
+        starts_ms: validation::valid_from_ms(start, &staged.settings.time_zone).ok(),
+        ..Edit::new(author, Vec::new())
+    };
+    let (mut kind, mut merger) = (None, Merger::default());
+    if edit.starts_ms.is_none() {
+        return Ok(edit);
+    }
+    for row in rows {
+        let rule = staged.settings.conflict_rule(match row.kind {
+            ImportKind::Taxes => RecordKind::Taxes,
+            _ => RecordKind::Prices,
+        });
+        if matches!(rule, ConflictRule::Store | ConflictRule::Ask) {
+            continue;
+        }
+        if kind.replace(row.kind) != Some(row.kind) {
+            staged.catch_up(&edit.records);
+            merger = Merger::new(staged.taxes.values().cloned().collect());
+        }
+        let stated = Arc::new(
+            row.columns()
+                .map(Record::field_of_column)
+                .map(str::to_owned)
+                .collect(),
+        );
+        let merged = merger.merge_row(row, Some(&staged)).unwrap_or_default();
+        for record in staged.accept(merged).unwrap_or_default() {
+            edit.push_with_stated(record, &stated);
+        }
+    }
+    store.remove_unusable(&mut edit.records)?;
+    store.check_read_errors()?;
+    Ok(edit)
+}
+
 /// Builds the edit that applies a publication. `store` must have applied all publications up to `after`.
 fn publication_edit(
     publication: &HqPublication,
     after: u64,
     store: &StoreView<'_>,
-) -> Result<Edit, TableError> {
+) -> Result<(Edit, AnnouncedRows), TableError> {
+    let mut announced = AnnouncedRows::new();
     let mut edit = Edit {
         source: ChangeSource::Publication {
             number: publication.number,
@@ -90,6 +171,11 @@ fn publication_edit(
     let (mut kind, mut stated) = (None, Arc::new(BTreeSet::new()));
     for (record, place) in publication.records().into_iter().zip(1..) {
         let (merged, named) = match record {
+            Ok(Record::Row(row)) if !row.get(RowPatch::VALID_FROM).is_empty() => {
+                let start = row.get(RowPatch::VALID_FROM).to_owned();
+                announced.entry(start).or_default().push(*row);
+                continue;
+            }
             Ok(Record::Row(row)) => {
                 // Each kind of row is merged like a file of its own, which may refer to the earlier ones.
                 if kind.replace(row.kind) != Some(row.kind) {
@@ -130,7 +216,7 @@ fn publication_edit(
         }
     }
     store.check_read_errors()?;
-    Ok(edit)
+    Ok((edit, announced))
 }
 
 /// The store's records, together with those that earlier parts of a publication add.

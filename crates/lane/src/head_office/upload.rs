@@ -97,6 +97,10 @@ impl UploadSource for LocalJournals {
         entries.map_err(|error| CommittedStateError(error.to_string()))
     }
 
+    fn sign(&self, entries: &mut [Entry]) {
+        self.core.sign_own_entries(entries);
+    }
+
     fn committed_head(&self, lane: LaneId) -> Option<Head> {
         let record = self
             .core
@@ -110,6 +114,7 @@ impl UploadSource for LocalJournals {
             lane: record.lane,
             number: record.number,
             name: record.name,
+            peer: record.peer,
         });
         HqRoster {
             store_name: self.core.identity.store_name.clone(),

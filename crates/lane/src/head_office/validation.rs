@@ -239,6 +239,13 @@ pub fn parse_start_time(text: &str, time_zone: &str, now_ms: u64) -> Result<u64,
     ms.ok_or_else(|| format!("the start time {text} has passed: omit it to make the change now"))
 }
 
+/// Converts a row's `valid_from` to Unix milliseconds. The time may have passed.
+pub fn valid_from_ms(local: &str, time_zone: &str) -> Result<u64, String> {
+    let time = || local.parse::<jiff::civil::DateTime>()?.in_tz(time_zone);
+    let time = time().map_err(|error| format!("valid_from cannot be used: {error}"))?;
+    Ok(u64::try_from(time.timestamp().as_millisecond()).unwrap_or(0))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

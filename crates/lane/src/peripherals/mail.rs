@@ -1,6 +1,6 @@
 //! Sends receipts by email. Each message is stored in the lane's data directory until the mail server accepts
 //! it, so it survives outages and restarts. A crash right after sending causes a duplicate with the same
-//! message id. Addresses are never journaled or logged.
+//! message id. Addresses are never journaled or logged, and erasing a customer removes their queued messages.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -37,6 +37,8 @@ pub struct Email {
     pub text: String,
     pub html: String,
     pub made_at_ms: u64,
+    /// The customer on the receipt.
+    pub customer: Option<catalog::CustomerId>,
 }
 
 /// The reason an email was not sent. Only `Rejected` concerns one email; the others stop all of them.
@@ -167,6 +169,28 @@ impl MailQueue {
         }
     }
 
+    /// Removes the queued emails of erased customers, whenever the customer directory has changed.
+    pub async fn drop_erased(self: Arc<Self>) {
+        let customers = &self.core.customers.db;
+        let mut changes = customers.watch_buckets();
+        loop {
+            let ids: Vec<String> = self.waiting().keys().cloned().collect();
+            for id in ids {
+                let bytes = self.core.disk.read(&file_name(&id)).ok().flatten();
+                let email = bytes.and_then(|bytes| serde_json::from_slice::<Email>(&bytes).ok());
+                let record = email.and_then(|email| customers.get(&email.customer?.0).ok()?);
+                if record.is_some_and(|record| record.is_erased()) {
+                    drop(self.remove(&id).map_err(temporary_error));
+                }
+                tokio::task::yield_now().await;
+            }
+            self.core.clock.sleep(RETRY_DELAY_MIN).await;
+            if changes.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
     fn record_failure(&self, id: &str, why: MailError) {
         if let Some(failure) = self.waiting().get_mut(id) {
             *failure = Some(why);
@@ -245,6 +269,7 @@ impl Lane {
             return Err(self.localized_problem(i18n::mail::FULL));
         }
         let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
+        let customer = sold.receipt.customer.clone();
         let sender_name = settings.store_name.clone();
         let document = receipt_document(
             &self.for_customer(sold.receipt),
@@ -267,6 +292,7 @@ impl Lane {
             text,
             html,
             made_at_ms,
+            customer,
         };
         let queued = queue.add(email).map_err(temporary_error);
         queued.map_err(|error| LaneProblem::unavailable(error.localize(self.locale())))?;

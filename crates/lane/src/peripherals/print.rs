@@ -271,6 +271,7 @@ impl PrintSpooler {
                 state,
                 reprint_log: parts.reprint_log,
                 lane_name: identity.lane_name.clone(),
+                lane_number: identity.number,
                 signatures: parts.signatures,
             },
             lane: identity.lane,
@@ -419,7 +420,15 @@ impl PrintSpooler {
             return;
         }
         self.queue.mark_processed(seq);
-        let documents = self.layout.documents_for(event);
+        let mut documents = self.layout.documents_for(event);
+        if let (Event::Drawer(model::DrawerEvent::ReportedZ { .. }), [(_, report)]) =
+            (event, documents.as_mut_slice())
+        {
+            match self.journal.read(self.lane, seq, 1, 1).as_deref() {
+                Ok([entry]) => self.layout.append_journal_head(report, entry),
+                failed => tracing::warn!(?failed, "printing a Z report without the journal's head"),
+            }
+        }
         if !documents.is_empty() {
             if let Err(QueueFull) = self.enqueue(documents) {
                 tracing::warn!("the print queue is full: a document was dropped");

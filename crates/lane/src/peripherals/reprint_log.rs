@@ -4,7 +4,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use ledger::Entry;
+use ledger::{Entry, JournalMark};
 use model::{BusinessDay, DrawerEvent, Event, Tally};
 
 use crate::{Lane, LaneError};
@@ -80,8 +80,9 @@ impl ReprintLog {
 }
 
 impl Lane {
-    /// Finds one of this lane's Z reports by searching the journal backward.
-    pub fn find_z_report(&self, number: u64) -> Result<Option<Event>, LaneError> {
+    /// Finds one of this lane's Z reports by searching the journal backward. Also returns the journal's head
+    /// as of that report.
+    pub fn find_z_report(&self, number: u64) -> Result<Option<(Event, JournalMark)>, LaneError> {
         let core = &self.shared.core;
         let (journal, lane) = (&core.journal, core.identity.lane);
         let mut before = journal.head(lane).next_seq;
@@ -90,9 +91,17 @@ impl Lane {
             let from = before.saturating_sub(PAGE_ENTRIES).max(oldest);
             let count = usize::try_from(before - from).expect("a page at most");
             let page = journal.read(lane, from, count, usize::MAX)?;
-            let mut events = page.iter().rev().filter_map(Entry::event);
-            let found = events
-                .find(|event| matches!(event, Event::Drawer(DrawerEvent::ReportedZ { number: n, .. }) if *n == number));
+            let found = page
+                .iter()
+                .rev()
+                .find_map(|entry: &Entry| match entry.event()? {
+                    event @ Event::Drawer(DrawerEvent::ReportedZ { number: n, .. })
+                        if n == number =>
+                    {
+                        Some((event, JournalMark::new(core.identity.number, entry)))
+                    }
+                    _ => None,
+                });
             if found.is_some() {
                 return Ok(found);
             }

@@ -126,6 +126,7 @@ impl RegisterTask {
             .map_err(|e| unreadable_problem(&e))?;
         Ok(match decision {
             Ok(mut events) => {
+                record_customers(&parts.core, store, &mut events)?;
                 set_signing_start(&mut events, self.current.head);
                 set_terminal_route(&mut events, terminal.as_deref());
                 parts.sources.reservations.spend_shares(&events);
@@ -219,6 +220,20 @@ fn missing_resource(refusal: &Refusal) -> Option<LimitedResource> {
         }
         _ => None,
     }
+}
+
+/// Writes the customers' details in `events` to the directory, because the journal omits them.
+fn record_customers(
+    core: &crate::Core,
+    store: &StoreView<'_>,
+    events: &mut [Event],
+) -> Result<(), LaneProblem> {
+    let recorded = core.record_customer_events(store, events);
+    recorded.map_err(|error| {
+        let message =
+            i18n::register::CannotSave { reason: &error }.localize(store.settings().locale());
+        LaneProblem::Unavailable { message }
+    })
 }
 
 fn keyed_hash(key: &[u8; 32], text: &str) -> u64 {

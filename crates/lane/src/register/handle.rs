@@ -131,10 +131,9 @@ impl RegisterHandle {
                 Reply::Needs(again, needs) => (again, needs),
             };
             request = *again;
-            let after = self.state.borrow().seq;
             let fetched = self
                 .sources
-                .fetch(needs, after, &mut request.lookups, &mut wait_budget);
+                .fetch(needs, &mut request.lookups, &mut wait_budget);
             fetched.await;
         }
     }

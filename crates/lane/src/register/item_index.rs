@@ -447,6 +447,7 @@ mod tests {
             codes: catalog::ItemCode::parse_plu(id).into_iter().collect(),
             selling: catalog::SellingOptions::default(),
             archived: false,
+            price_excess: 0,
         }
     }
 

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all, join4};
-use ledger::Seq;
 use money::Quantity;
 use sale::{Lookups, Need};
 
@@ -40,17 +39,11 @@ pub struct NeedSources {
 }
 
 impl NeedSources {
-    /// Fetches all `needs` concurrently, each with its own timeout. `after` is the sequence number of this
-    /// lane's last journal entry.
-    pub async fn fetch(
-        &self,
-        needs: Vec<Need>,
-        after: Seq,
-        lookups: &mut Lookups,
-        wait_budget: &mut Duration,
-    ) {
+    /// Fetches all `needs` concurrently, each with its own timeout.
+    pub async fn fetch(&self, needs: Vec<Need>, lookups: &mut Lookups, wait_budget: &mut Duration) {
         let began = self.core.clock.monotonic_time();
         let (mut reservations, mut chain_fetches) = (Vec::new(), Vec::new());
+        let mut receipts = Vec::new();
         for need in &needs {
             match need {
                 Need::Reservation(reservation) => reservations.push(reservation.clone()),
@@ -63,7 +56,8 @@ impl NeedSources {
                         tracing::warn!(%error, "failed to collect a lane's last entries");
                     }
                 }
-                Need::Weight | Need::Receipt(_) | Need::ReserveReturn { .. } => {}
+                Need::Receipt(code) => receipts.push(code.clone()),
+                Need::Weight => {}
             }
         }
         let charged_max = if reservations.is_empty() {
@@ -75,7 +69,7 @@ impl NeedSources {
         let (weight, ..) = join4(
             weight,
             join_all(chain_fetches),
-            self.hq_receipts.fetch(&needs, after),
+            self.hq_receipts.fetch(receipts),
             self.reservations.fetch(reservations, *wait_budget, lookups),
         )
         .await;

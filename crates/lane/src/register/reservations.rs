@@ -216,16 +216,8 @@ impl ReservationClient {
             .core
             .state
             .read(|tables| StoreView::new(tables).lane(lane))??;
-        let (from, end) = (
-            record.map_or(1, |record| record.head.next_seq),
-            self.core.journal.head(lane).next_seq,
-        );
-        let mut entries = self
-            .core
-            .journal
-            .read(lane, from, ENTRIES_MAX, ENTRIES_BYTES_MAX)?;
-        entries.retain(|entry| entry.seq < end);
-        Ok(entries)
+        let from = record.map_or(1, |record| record.head.next_seq);
+        Ok((self.core).read_signed(lane, from, ENTRIES_MAX, ENTRIES_BYTES_MAX)?)
     }
 
     /// Waits up to `limit` for this lane to apply everything the store has committed so far.

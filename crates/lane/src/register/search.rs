@@ -109,17 +109,23 @@ pub async fn find_customers(
     let mut found: BTreeMap<CustomerId, Customer> = by_number.into_iter().collect();
     let mut after: Option<CustomerId> = None;
     while found.len() < RESULTS_MAX {
-        let page = tentative
-            .read(|tables| StoreView::new(tables).customers_after(after.as_ref(), PAGE_SIZE))??;
-        let Some(last) = page.last() else {
+        after = tentative.read(|tables| {
+            let store = StoreView::new(tables);
+            let mut page = store.customer_records_after(after.as_ref(), PAGE_SIZE)?;
+            let customers = page.iter().filter_map(ledger::CustomerRecord::customer);
+            for matching in customers.filter(|customer| customer.matches_search(words)) {
+                // An alias keeps its details, and leads to the customer that it was merged into.
+                if found.len() < RESULTS_MAX
+                    && let Some(customer) = store.resolve_customer(&matching.id)?
+                {
+                    found.insert(customer.id.clone(), customer);
+                }
+            }
+            Ok::<_, ledger::TableError>(page.pop().map(|last| last.id))
+        })??;
+        if after.is_none() {
             break;
-        };
-        after = Some(last.id.clone());
-        let matching = page
-            .into_iter()
-            .filter(|customer| customer.matches_search(words));
-        let matching = matching.take(RESULTS_MAX - found.len());
-        found.extend(matching.map(|customer| (customer.id.clone(), customer)));
+        }
         tokio::task::yield_now().await;
     }
     Ok(found.into_values().collect())
@@ -136,7 +142,7 @@ pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
         code: plu.unwrap_or_else(|| item.id.0.clone()),
         description: item.description.clone(),
         department: department.map_or_else(|| item.department.0.clone(), |named| named.name),
-        price: format_unit_price(item.price, item.sold_by),
+        price: format_unit_price(item.exact_price(), item.sold_by),
         archived: item.archived,
     }
 }

@@ -67,8 +67,7 @@ pub async fn collect_entries(core: &Core, number: u32) -> Result<(), LaneError> 
             _ => None,
         });
     if let Some(entries) = answers.max_by_key(Vec::len) {
-        core.hybrid_clock.observe_entries(&entries);
-        core.journal.store_replicas(entries).await?;
+        core.store_replicas(entries).await?;
     }
     Ok(())
 }

@@ -37,7 +37,7 @@ enum BranchError {
     #[error(transparent)]
     Table(#[from] TableError),
     #[error("entry {0:?} is too large to salvage; it is left in place")]
-    TooLarge(Entry),
+    TooLarge(Box<Entry>),
     #[error("this lane is closing")]
     Closing,
 }
@@ -165,11 +165,12 @@ impl ForkRescue {
             .core
             .state
             .read(|tables| StoreView::new(tables).lane(lane))??;
-        let Some(applied) = applied.map(|record| record.head) else {
+        let Some((applied, peer)) = applied.map(|record| (record.head, record.peer)) else {
             return Ok(ReplicaStatus::Undecided);
         };
         let may_differ = if end.next_seq >= applied.next_seq {
             has_diverged(&self.core.journal, lane, applied)?
+                || (end != applied && self.is_forged(lane, end, &peer)?)
         } else {
             self.core.journal.unverified_lanes().contains(&lane)
         };
@@ -197,6 +198,15 @@ impl ForkRescue {
             );
         }
         Ok(ReplicaStatus::Undecided)
+    }
+
+    /// Returns whether a replica ends with an invalid signature. This is possible only if it arrived before
+    /// its lane's key was known. It is then salvaged like a fork, which keeps it as evidence.
+    fn is_forged(&self, lane: LaneId, end: Head, peer: &str) -> Result<bool, BranchError> {
+        let (store, key) = (self.core.identity.store, self.core.key.as_ref());
+        let last = last_before(&self.core.journal, lane, end)?;
+        let signed = last.filter(|entry| entry.signature.is_some());
+        Ok(signed.is_some_and(|entry| !entry.is_signed_by(store, peer, key)))
     }
 
     /// Returns the position up to which the replica matches the store. The result is never past `end`.
@@ -238,7 +248,7 @@ impl ForkRescue {
             next = last.seq + 1;
             let is_too_large = |e: &&Entry| e.bytes.len() + WRAPPER_BYTES_MAX > ENTRY_BYTES_MAX;
             if let Some(entry) = page.iter().find(is_too_large) {
-                return Err(BranchError::TooLarge(entry.clone()));
+                return Err(BranchError::TooLarge(Box::new(entry.clone())));
             }
             let salvaged: Vec<bool> = self.core.state.read(|tables| {
                 let store = StoreView::new(tables);

@@ -243,8 +243,7 @@ impl Ingestor {
         batch: &BatchSizer,
     ) -> Result<Vec<Entry>, StorageError> {
         self.core
-            .journal
-            .read(lane, from, OFFER_ENTRIES_MAX, batch.bytes_max())
+            .read_signed(lane, from, OFFER_ENTRIES_MAX, batch.bytes_max())
     }
 
     async fn offer(&self, entries: Vec<Entry>) -> Result<BTreeMap<LaneId, Seq>, ProposeFailure> {

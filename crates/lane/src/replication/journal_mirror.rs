@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use ledger::{LaneId, LaneRecord, Seq};
+use ledger::{LaneId, LaneRecord, LaneSigner, Seq, StoreId, sign_entries};
 use providers::{AbortHandle, PeerId, SharedClock, StreamClass, timeout};
 use storage::Journal;
 use tokio::sync::watch;
@@ -61,7 +61,9 @@ impl ReplicaWatch {
 
 /// Runs one sender task per peer.
 pub struct JournalMirror {
+    store: StoreId,
     lane: LaneId,
+    key: Arc<dyn LaneSigner>,
     journal: Journal,
     rpc: Arc<RpcClient>,
     clock: SharedClock,
@@ -73,7 +75,9 @@ pub struct JournalMirror {
 impl JournalMirror {
     pub fn new(core: &Core, flush_signal: FlushSignal) -> Arc<JournalMirror> {
         Arc::new(JournalMirror {
+            store: core.identity.store,
             lane: core.identity.lane,
+            key: core.key.clone(),
             journal: core.journal.clone(),
             rpc: core.rpc.clone(),
             clock: core.clock.clone(),
@@ -166,10 +170,11 @@ impl JournalMirror {
                 continue;
             }
             self.flush_signal.wait_to_replicate(next, end).await;
-            let entries = self
+            let mut entries = self
                 .journal
                 .read(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())
                 .map_err(|e| text(&e))?;
+            sign_entries(self.store, self.lane, self.key.as_ref(), &mut entries);
             let request = LaneRequest::Replicate { entries };
             let response = self
                 .rpc

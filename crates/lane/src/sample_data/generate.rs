@@ -118,6 +118,7 @@ fn item(
             ..SellingOptions::default()
         },
         archived: false,
+        price_excess: 0,
     })
 }
 
@@ -196,7 +197,7 @@ mod tests {
             let beer = items.iter().find(|item| item.age_min.is_some());
             let described = items.first().into_iter().chain(beer).map(|item| {
                 let rate = taxes.iter().find(|tax| tax.id == item.tax).unwrap().rate;
-                let price = api::format_unit_price(item.price, item.sold_by);
+                let price = api::format_unit_price(item.exact_price(), item.sold_by);
                 format!("{} {price} {rate} {:?}", item.description, item.age_min)
             });
             assert_eq!(described.collect::<Vec<_>>().join("; "), expected);

@@ -21,6 +21,7 @@ pub struct Layout {
     pub state: TentativeReader,
     pub reprint_log: Arc<ReprintLog>,
     pub lane_name: String,
+    pub lane_number: u32,
     pub signatures: Signatures,
 }
 
@@ -141,6 +142,12 @@ impl Layout {
             tracing::warn!(%error, "failed to read the store's data; a document was not printed");
             Vec::new()
         })
+    }
+
+    /// Ends a Z report with the head of the journal, which is the report's own `entry`.
+    pub fn append_journal_head(&self, report: &mut Document, entry: &ledger::Entry) {
+        let lines = ledger::JournalMark::new(self.lane_number, entry).lines();
+        devices::append_journal_head(report, &lines, self.settings().locale());
     }
 
     fn read_report_names(&self, report: &Tally) -> ReportNames {

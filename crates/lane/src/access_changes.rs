@@ -1,0 +1,80 @@
+//! Shows managers the new managers, tokens and lanes of the store.
+
+use api::{AccessNotice, LaneProblem, QueryReply};
+use catalog::{Locale, Reference as _, Role};
+use i18n::register;
+use ledger::{AccessChange, AccessGrant, AuditAction, LaneId, LoggedChangeSet, StoreView};
+use model::Register;
+
+use crate::replies::unavailable;
+use crate::{Lane, LaneError};
+
+/// Counts the changes that the manager at this register has not read.
+pub(crate) fn count_unread(changes: &[AccessChange], register: &Register, here: LaneId) -> u64 {
+    let present = register.cashier.iter().chain(register.manager.as_deref());
+    let manager = present.rev().find(|person| person.role == Role::Manager);
+    let unread =
+        |change: &&AccessChange| manager.is_some_and(|one| change.is_new_to(&one.employee, here));
+    changes.iter().filter(unread).count() as u64
+}
+
+fn describe(grant: &AccessGrant, locale: Locale) -> String {
+    match grant {
+        AccessGrant::Manager { name } => register::AccessManager { name }.localize(locale),
+        AccessGrant::SignIn { name } => register::AccessSignIn { name }.localize(locale),
+        AccessGrant::Token { name } => register::AccessToken { name }.localize(locale),
+        AccessGrant::RecoveryCode => register::ACCESS_RECOVERY_CODE.localize(locale).to_owned(),
+        AccessGrant::Lane { name } => register::AccessLane { name }.localize(locale),
+    }
+}
+
+impl Lane {
+    /// Marks the changes in `read` as read by the signed-in manager, and returns the rest, newest first.
+    pub(crate) async fn review_access_changes(
+        &self,
+        mut read: Vec<u64>,
+    ) -> Result<QueryReply, LaneProblem> {
+        let manager = self.require_role(Role::Manager)?.employee;
+        let notices = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            let settings = store.settings();
+            let mut changes = store.access_changes()?;
+            changes.retain(|change| change.is_new_to(&manager, self.identity().lane));
+            let notices = changes.iter().rev().map(|change| {
+                let at = crate::store_time::StoreTime::default()
+                    .local_time(change.at_ms, &settings.time_zone);
+                let time = settings.locale().format_date_time(at);
+                let lane = store.lane(change.lane)?;
+                let lane = lane.map_or_else(|| change.lane.short(), |lane| lane.name);
+                let employee = store.employee(&change.author.as_str().into());
+                let author = employee.map_or_else(|| change.author.clone(), |one| one.name);
+                Ok(AccessNotice {
+                    id: change.at_ms,
+                    summary: describe(&change.grant, settings.locale()),
+                    origin: if author.is_empty() {
+                        time
+                    } else {
+                        register::AccessOrigin { time, lane, author }.localize(settings.locale())
+                    },
+                })
+            });
+            notices.collect()
+        });
+        let mut notices: Vec<AccessNotice> = notices.map_err(unavailable)?;
+        read.sort_unstable();
+        read.dedup();
+        read.retain(|id| notices.iter().any(|notice| notice.id == *id));
+        if !read.is_empty() {
+            notices.retain(|notice| !read.contains(&notice.id));
+            let action = AuditAction::ReviewedAccess(read);
+            let journaled = self.shared.register.append_audit(&manager.0, action).await;
+            journaled.map_err(unavailable)?;
+        }
+        Ok(QueryReply::AccessChanges(notices))
+    }
+
+    /// Returns the change sets that a lane has made, newest first.
+    pub fn change_sets_of(&self, lane: LaneId) -> Result<Vec<LoggedChangeSet>, LaneError> {
+        self.read_tentative(|tables| StoreView::new(tables).change_sets_of(lane))
+    }
+}

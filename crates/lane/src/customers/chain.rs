@@ -1,0 +1,204 @@
+//! Exchanges customers with head office, on the lane that syncs for the store.
+//!
+//! The lane sends the records that head office lacks and the totals of the store's committed receipts. It
+//! receives the chain's changes, each with the customer's purchases in all other stores.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::PurchaseSummary;
+use catalog::{CustomerId, Reference};
+use ledger::{CustomerCursor, CustomerRecord, StoreView};
+use providers::timeout;
+use serde::{Deserialize, Serialize};
+use sync::{HqLink, HqLinkError};
+use tokio::sync::watch;
+use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync};
+
+use super::HistoryPosition;
+use crate::{Core, LaneError};
+
+/// How often a store without changes of its own asks for the chain's.
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
+/// The minimum pause after a complete exchange, so that quick changes share a request.
+const PAUSE_MIN: Duration = Duration::from_millis(200);
+/// Enough for a full page in each direction on a slow line.
+const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a cashier waits for the purchases in other stores.
+const PURCHASES_TIMEOUT: Duration = Duration::from_secs(2);
+/// The maximum number of a customer's numbers whose purchases are fetched.
+const NUMBERS_MAX: usize = 16;
+const POSITION_NOTE: &str = "head-office";
+
+/// How far this lane has exchanged with head office.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Position {
+    received: CustomerCursor,
+    reported: HistoryPosition,
+}
+
+struct Exchange {
+    core: Core,
+    link: Arc<dyn HqLink>,
+    position: Position,
+    /// The last record of the previous request, if more were waiting. Head office may defer a record, which
+    /// must not hold up the others.
+    resume_after: Option<CustomerRecord>,
+}
+
+pub async fn run(core: Core, link: Arc<dyn HqLink>, mut is_syncing: watch::Receiver<bool>) {
+    let (clock, mut changes) = (core.clock.clone(), core.customers.db.watch_buckets());
+    let mut exchange = Exchange {
+        position: core.customers.load_position(POSITION_NOTE),
+        resume_after: None,
+        core,
+        link,
+    };
+    while is_syncing.wait_for(|is| *is).await.is_ok() {
+        changes.mark_unchanged();
+        match exchange.step().await {
+            Ok(true) => {}
+            Ok(false) => {
+                clock.sleep(PAUSE_MIN).await;
+                timeout(clock.as_ref(), POLL_INTERVAL, changes.changed()).await;
+            }
+            Err(error) => {
+                tracing::debug!(error, "failed to exchange customers with head office");
+                clock.sleep(POLL_INTERVAL).await;
+            }
+        }
+    }
+}
+
+/// Shortens a list to one page, and returns whether more may follow.
+fn fit_page<T: Serialize>(items: &mut Vec<T>) -> bool {
+    let (found, mut bytes) = (items.len(), 0);
+    items.retain(|item| {
+        let has_room = bytes < CUSTOMER_PAGE_BYTES;
+        bytes += wire::encode(item).map_or(0, |encoded| encoded.len());
+        has_room
+    });
+    items.len() < found || found == CUSTOMERS_PER_MESSAGE_MAX
+}
+
+impl Exchange {
+    /// Sends one request and stores the response. Returns whether more is waiting in either direction.
+    async fn step(&mut self) -> Result<bool, String> {
+        let (request, reported, has_more_totals) = self.request().map_err(|it| it.to_string())?;
+        let mut request = request;
+        let has_more_records = fit_page(&mut request.records);
+        let last = request.records.last().filter(|_| has_more_records).cloned();
+        let sent = self.link.sync_customers(self.core.identity.store, request);
+        let page = timeout(self.core.clock.as_ref(), EXCHANGE_TIMEOUT, sent).await;
+        let page = page.unwrap_or(Err(HqLinkError::timed_out(EXCHANGE_TIMEOUT)));
+        let page = page.map_err(|error| error.to_string())?;
+        let is_new = page.cursor.generation != self.position.received.generation;
+        let has_more = page.has_more || is_new || has_more_records || has_more_totals;
+        let position = Position {
+            received: page.cursor,
+            reported: if is_new {
+                HistoryPosition::default()
+            } else {
+                reported
+            },
+        };
+        self.store(page, position)
+            .await
+            .map_err(|it| it.to_string())?;
+        self.resume_after = last;
+        Ok(has_more)
+    }
+
+    /// Returns the next request, the position after its totals, and whether more totals may follow.
+    fn request(&self) -> Result<(HqCustomerSync, HistoryPosition, bool), LaneError> {
+        let (db, after) = (&self.core.customers.db, self.position.received);
+        let resume = self.resume_after.as_ref();
+        let records = db.unsent(after.generation, resume, CUSTOMERS_PER_MESSAGE_MAX)?;
+        self.core.state.read_with_index(|applied_index, tables| {
+            let store = StoreView::new(tables);
+            let mut reported = self.position.reported.at_index(applied_index);
+            let mut changed = Vec::new();
+            for (position, id) in
+                store.history_changes_after(reported.position, CUSTOMERS_PER_MESSAGE_MAX)?
+            {
+                changed.push((position, store.history(&id)?, id));
+            }
+            let has_more = fit_page(&mut changed);
+            let mut totals = Vec::new();
+            for (position, history, id) in changed {
+                reported.position = position;
+                if db.get(&id.0)?.is_none_or(|record| !record.is_number_taken) {
+                    totals.push((id, history));
+                }
+            }
+            let request = HqCustomerSync {
+                after,
+                records,
+                totals,
+                applied_index,
+                currency: store.settings().currency,
+            };
+            Ok((request, reported, has_more))
+        })?
+    }
+
+    async fn store(&mut self, page: HqCustomerPage, position: Position) -> Result<(), LaneError> {
+        let (directory, now_ms) = (&self.core.customers, self.core.clock.wall_ms());
+        let mut records = Vec::new();
+        for id in page.taken {
+            records.extend(directory.db.get(&id.0)?.map(|mut own| {
+                own.is_number_taken = true;
+                own
+            }));
+        }
+        for shared in page.records.into_iter().filter(|it| it.is_valid(now_ms)) {
+            let own = directory.db.get(&shared.id.0)?;
+            if !own.is_some_and(|own| own.is_separate_from(&shared)) {
+                records.push(shared);
+            }
+        }
+        directory.add(records).await?;
+        if position != self.position {
+            directory.save_position(POSITION_NOTE, &position).await?;
+            self.position = position;
+        }
+        Ok(())
+    }
+}
+
+impl Core {
+    /// Fetches a customer's latest purchases in other stores, newest first. There are none if the store is
+    /// not enrolled.
+    pub(crate) async fn purchases_elsewhere(
+        &self,
+        id: &CustomerId,
+    ) -> Result<Vec<PurchaseSummary>, HqLinkError> {
+        let db = &self.customers.db;
+        let is_local = db
+            .get(&id.0)
+            .is_ok_and(|it| it.is_some_and(|it| it.is_number_taken));
+        let Some(link) = self.hq.link().filter(|_| !is_local) else {
+            return Ok(Vec::new());
+        };
+        let (mut numbers, mut next) = (vec![id.clone()], 0);
+        while next < numbers.len() && numbers.len() < NUMBERS_MAX {
+            let aliases = db.aliases_of(&numbers[next].0).unwrap_or_default();
+            numbers.extend(aliases.into_iter().map(CustomerId));
+            next += 1;
+        }
+        let fetched = link.customer_purchases(self.identity.store, numbers);
+        let found = timeout(self.clock.as_ref(), PURCHASES_TIMEOUT, fetched).await;
+        let mut found = found.unwrap_or(Err(HqLinkError::timed_out(PURCHASES_TIMEOUT)))?;
+        found.sort_by_key(|purchase| Reverse(purchase.at.unix_ms));
+        let summaries = found.into_iter().map(|purchase| PurchaseSummary {
+            receipt: purchase.receipt,
+            day: purchase.day,
+            at: purchase.at,
+            lane_name: String::new(),
+            other_store: Some(purchase.store_name),
+            total: purchase.total,
+        });
+        Ok(summaries.collect())
+    }
+}

@@ -1,0 +1,187 @@
+//! Offers this lane's customer records to its peers (anti-entropy).
+//!
+//! Two lanes compare a digest of all records, then of each bucket, then of each record in the buckets that
+//! differ. Neither remembers anything about the other on disk, so the same steps serve a new lane, one that
+//! was switched off, and one whose disk was restored. Every lane offers to every peer, so records also pass
+//! around a broken link.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use providers::{PeerId, StreamClass};
+use storage::{CUSTOMER_BUCKETS, StorageError};
+use wire::{
+    CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, CustomerOffer, CustomerOfferReply, LaneRequest,
+    LaneResponse,
+};
+
+use crate::Core;
+
+/// How often a lane looks for new peers, and passes on records that it received from a peer.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How often an unchanged directory is offered again, in case a peer has lost its own.
+const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub async fn run(core: Core) {
+    let directory = &core.customers;
+    // The summary that each peer was last offered, and when.
+    let mut offered: BTreeMap<PeerId, (u64, Duration)> = BTreeMap::new();
+    // The peers with an offer in flight, or with one that has failed since the last poll.
+    let (mut busy, mut failed) = (BTreeSet::new(), BTreeSet::new());
+    let mut offers = FuturesUnordered::new();
+    let mut poll = core.clock.sleep(POLL_INTERVAL);
+    loop {
+        let (summary, now) = (directory.db.summary(), core.clock.monotonic_time());
+        let peers = &core.network.connected_peers() & &core.address_book.members();
+        offered.retain(|peer, (_, at)| peers.contains(peer) && now < *at + REPEAT_INTERVAL);
+        let mut is_shared = true;
+        for peer in peers {
+            let is_empty = summary == 0;
+            if is_empty
+                || offered
+                    .get(&peer)
+                    .is_some_and(|(known, _)| *known == summary)
+            {
+                continue;
+            }
+            is_shared = false;
+            if !failed.contains(&peer) && busy.insert(peer.clone()) {
+                let core = &core;
+                offers.push(async move { (offer(core, &peer, summary).await, peer, summary) });
+            }
+        }
+        if is_shared {
+            directory.shared.send_replace(Some(summary));
+        }
+        tokio::select! {
+            biased;
+            Some((result, peer, summary)) = offers.next() => {
+                busy.remove(&peer);
+                match result {
+                    Ok(()) => _ = offered.insert(peer, (summary, core.clock.monotonic_time())),
+                    Err(error) => {
+                        tracing::debug!(error, %peer, "failed to offer the customers");
+                        failed.insert(peer);
+                    }
+                }
+            }
+            () = directory.news.notified() => {}
+            () = &mut poll => {
+                failed.clear();
+                poll = core.clock.sleep(POLL_INTERVAL);
+            }
+        }
+    }
+}
+
+async fn call(
+    core: &Core,
+    peer: &PeerId,
+    offer: CustomerOffer,
+) -> Result<CustomerOfferReply, String> {
+    let request = LaneRequest::Customers(offer);
+    let response = core
+        .rpc
+        .call(peer, StreamClass::Replication, request, REQUEST_TIMEOUT);
+    match response.await.map_err(|error| error.to_string())? {
+        LaneResponse::Customers(reply) => Ok(reply),
+        LaneResponse::Refused { reason } => Err(reason),
+        _ => Err("the response is of another kind".to_owned()),
+    }
+}
+
+/// Sends a peer every record that it does not have in the same version.
+async fn offer(core: &Core, peer: &PeerId, summary: u64) -> Result<(), String> {
+    let CustomerOfferReply::Buckets(theirs) =
+        call(core, peer, CustomerOffer::Summary(summary)).await?
+    else {
+        return Ok(());
+    };
+    let db = &core.customers.db;
+    let own = db.watch_buckets().borrow().clone();
+    // Lanes start at different buckets, so that they share the work of filling a new lane.
+    let first = core.identity.number as usize * (CUSTOMER_BUCKETS * 5 / 13);
+    let buckets = (0..CUSTOMER_BUCKETS).map(|step| (first + step) % CUSTOMER_BUCKETS);
+    let mut digests = Vec::new();
+    for bucket in buckets.filter(|bucket| theirs.get(*bucket) != Some(&own[*bucket])) {
+        digests.extend(db.digests_in(bucket).map_err(|error| error.to_string())?);
+        while digests.len() >= CUSTOMERS_PER_MESSAGE_MAX {
+            let page = digests.split_off(digests.len() - CUSTOMERS_PER_MESSAGE_MAX);
+            send_wanted(core, peer, page).await?;
+        }
+    }
+    if digests.is_empty() {
+        return Ok(());
+    }
+    send_wanted(core, peer, digests).await
+}
+
+async fn send_wanted(
+    core: &Core,
+    peer: &PeerId,
+    digests: Vec<(String, u64)>,
+) -> Result<(), String> {
+    let CustomerOfferReply::Wanted(mut wanted) =
+        call(core, peer, CustomerOffer::Digests(digests)).await?
+    else {
+        return Ok(());
+    };
+    wanted.truncate(CUSTOMERS_PER_MESSAGE_MAX);
+    let (mut records, mut bytes) = (Vec::new(), 0);
+    while let Some(id) = wanted.pop() {
+        if let Some(record) = core
+            .customers
+            .db
+            .get(&id)
+            .map_err(|error| error.to_string())?
+        {
+            bytes += record.to_bytes().len();
+            records.push(record);
+        }
+        if bytes >= CUSTOMER_PAGE_BYTES || wanted.is_empty() {
+            call(
+                core,
+                peer,
+                CustomerOffer::Records(std::mem::take(&mut records)),
+            )
+            .await?;
+            bytes = 0;
+        }
+    }
+    Ok(())
+}
+
+/// Handles one step of a peer's offer.
+pub async fn receive(
+    core: &Core,
+    offer: CustomerOffer,
+) -> Result<CustomerOfferReply, StorageError> {
+    let db = &core.customers.db;
+    Ok(match offer {
+        CustomerOffer::Summary(summary) if summary == db.summary() => CustomerOfferReply::Done,
+        CustomerOffer::Summary(_) => {
+            CustomerOfferReply::Buckets(db.watch_buckets().borrow().clone())
+        }
+        CustomerOffer::Digests(digests) => {
+            let mut wanted = Vec::new();
+            for (id, digest) in digests.into_iter().take(CUSTOMERS_PER_MESSAGE_MAX) {
+                if !db.has_digest(&id, digest)? {
+                    wanted.push(id);
+                }
+            }
+            CustomerOfferReply::Wanted(wanted)
+        }
+        CustomerOffer::Records(mut records) => {
+            let now_ms = core.clock.wall_ms();
+            records.truncate(CUSTOMERS_PER_MESSAGE_MAX);
+            records.retain(|record| record.is_valid(now_ms));
+            core.customers
+                .on_worker(move |db| db.merge(records))
+                .await?;
+            CustomerOfferReply::Done
+        }
+    })
+}

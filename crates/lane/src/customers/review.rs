@@ -1,0 +1,215 @@
+//! Makes the journals and the directory agree, and flags customers for a manager. Only the leader does this,
+//! so that the store journals each finding once. A repeated finding is harmless.
+//!
+//! Merges and erasures move purchases and balances, so the ledger must see those that were made in another
+//! store or at head office.
+
+use std::time::Duration;
+
+use catalog::{CustomerField, EmployeeId, Reference};
+use ledger::{CustomerRecord, Fact, StoreView};
+use model::{CustomerConcern, CustomerEvent, Event, LocalTime};
+use serde::{Deserialize, Serialize};
+
+use super::HistoryPosition;
+use crate::register::RegisterHandle;
+use crate::store_time::StoreTime;
+use crate::{Core, LaneError};
+
+/// A change is reviewed one to two intervals after it arrives, when its own journal entry has arrived too.
+const REVIEW_INTERVAL: Duration = Duration::from_secs(2);
+const PAGE_RECORDS: usize = 100;
+/// The number of customers with the same phone number or email address that one customer is compared with.
+const CANDIDATES_MAX: usize = 10;
+/// The maximum number of exceptions per review, so that one import cannot bury all other exceptions.
+const FLAGS_MAX: usize = 100;
+const POSITION_NOTE: &str = "review";
+/// The author and the reason of a merge or an erasure that was made elsewhere.
+const AUTHOR: &str = "chain";
+const REASON: &str = "made elsewhere in the chain";
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Position {
+    directory: u64,
+    journals: HistoryPosition,
+}
+
+pub async fn run(core: Core, register: RegisterHandle) {
+    let raft = core.consensus.watch_status();
+    let mut position: Position = core.customers.load_position(POSITION_NOTE);
+    let mut settled = 0;
+    loop {
+        core.clock.sleep(REVIEW_INTERVAL).await;
+        let is_leader = {
+            let status = raft.borrow();
+            status.is_leader && status.has_quorum
+        };
+        if !is_leader {
+            continue;
+        }
+        let before = position;
+        let through = std::mem::replace(&mut settled, core.customers.db.last_change().unwrap_or(0));
+        let reviewed = async {
+            review_records(&core, &register, &mut position.directory, through).await?;
+            let caught_up = follow_journals(&core, &mut position.journals).await;
+            caught_up.map_err(|error| error.to_string())?;
+            // Saving only after a change to the directory keeps ordinary sales from causing a write.
+            if position.directory != before.directory {
+                let saved = core.customers.save_position(POSITION_NOTE, &position).await;
+                saved.map_err(|error| error.to_string())?;
+            }
+            Ok::<_, String>(())
+        };
+        if let Err(error) = reviewed.await {
+            tracing::debug!(error, "failed to review the customers");
+        }
+    }
+}
+
+/// Journals the findings about the records that changed after `position`, up to the change `through`.
+async fn review_records(
+    core: &Core,
+    register: &RegisterHandle,
+    position: &mut u64,
+    through: u64,
+) -> Result<(), String> {
+    let mut flags = 0;
+    while *position < through {
+        let page = core.customers.db.changed_after(*position, PAGE_RECORDS);
+        let mut page = page.map_err(|error| error.to_string())?;
+        page.retain(|(change, _)| *change <= through);
+        let found = core.tentative.read(|tables| {
+            let store = StoreView::new(tables);
+            let zone = &store.settings().time_zone;
+            let at = StoreTime::default().local_time(core.clock.wall_ms(), zone);
+            let each = page
+                .iter()
+                .map(|(_, record)| findings(core, &store, record, at));
+            each.collect::<Result<Vec<_>, LaneError>>()
+        });
+        let found = found
+            .map_err(|it| it.to_string())?
+            .map_err(|it| it.to_string())?;
+        let mut facts = Vec::new();
+        for event in found.into_iter().flatten() {
+            let is_duplicate = matches!(
+                event,
+                CustomerEvent::CustomerFlagged {
+                    concern: CustomerConcern::DuplicateOf(_),
+                    ..
+                }
+            );
+            flags += usize::from(is_duplicate);
+            if !is_duplicate || flags <= FLAGS_MAX {
+                let (event, request) = (Event::Customer(event), None);
+                facts.push(Fact::Register { event, request });
+            }
+        }
+        if !facts.is_empty() {
+            register
+                .flush_signal
+                .flush(register.append_facts(facts).await?);
+        }
+        *position = page.last().map_or(through, |(change, _)| *change);
+        tokio::task::yield_now().await;
+    }
+    Ok(())
+}
+
+/// Returns the events that the journals lack about a record.
+fn findings(
+    core: &Core,
+    store: &StoreView<'_>,
+    record: &CustomerRecord,
+    at: LocalTime,
+) -> Result<Vec<CustomerEvent>, LaneError> {
+    let Some(current) = store.attributed_customer(&record.id)? else {
+        return Ok(Vec::new());
+    };
+    let (customer, by, reason) = (|| record.id.clone(), || EmployeeId::from(AUTHOR), REASON);
+    if record.is_erased() {
+        return Ok(vec![CustomerEvent::CustomerErased {
+            customer: customer(),
+            reason: reason.to_owned(),
+            by: by(),
+            at,
+        }]);
+    }
+    let mut events = Vec::new();
+    for into in record.merged_into() {
+        if store
+            .attributed_customer(into)?
+            .is_some_and(|it| it != current)
+        {
+            events.push(CustomerEvent::CustomersMerged {
+                from: customer(),
+                into: into.clone(),
+                reason: reason.to_owned(),
+                by: by(),
+                at,
+            });
+        }
+    }
+    if current == record.id && record.merged_into().is_empty() {
+        for concern in concerns(core, record)? {
+            if !store.is_flagged(&record.id, &concern)? {
+                let customer = customer();
+                events.push(CustomerEvent::CustomerFlagged { customer, concern });
+            }
+        }
+    }
+    Ok(events)
+}
+
+fn concerns(core: &Core, record: &CustomerRecord) -> Result<Vec<CustomerConcern>, LaneError> {
+    let mut concerns = Vec::from_iter(
+        record
+            .is_number_taken
+            .then_some(CustomerConcern::NumberTaken),
+    );
+    let Some(customer) = record.customer() else {
+        return Ok(concerns);
+    };
+    // Only the store that added the later customer reviews a pair. Two stores might merge it in opposite
+    // directions.
+    let age = |it: &CustomerRecord| (it.written_ms(CustomerField::Name), it.id.clone());
+    let others = core
+        .customers
+        .db
+        .with_same_contact(record, CANDIDATES_MAX)?;
+    let duplicate = others.into_iter().find(|other| {
+        let later = std::cmp::max_by_key(record, other, |it| age(it));
+        other.id != record.id
+            && later.origin == Some(core.identity.store)
+            && other
+                .customer()
+                .is_some_and(|it| it.is_likely_duplicate(&customer))
+    });
+    concerns.extend(duplicate.map(|other| CustomerConcern::DuplicateOf(other.id)));
+    Ok(concerns)
+}
+
+/// Carries the committed merges and erasures after `position` into the directory.
+async fn follow_journals(core: &Core, position: &mut HistoryPosition) -> Result<(), LaneError> {
+    loop {
+        let (mut next, changed) = core.state.read_with_index(|index, tables| {
+            let from = position.at_index(index);
+            let changed = StoreView::new(tables).history_changes_after(from.position, PAGE_RECORDS);
+            changed.map(|changed| (from, changed))
+        })??;
+        let Some((last, _)) = changed.last() else {
+            return Ok(());
+        };
+        next.position = *last;
+        let records = core.tentative.read(|tables| {
+            let store = StoreView::new(tables);
+            let behind = |(_, id): &(u64, _)| store.record_behind_journals(id, core.identity.store);
+            changed.iter().map(behind).collect::<Result<Vec<_>, _>>()
+        })??;
+        core.customers
+            .add(records.into_iter().flatten().collect())
+            .await?;
+        *position = next;
+        tokio::task::yield_now().await;
+    }
+}

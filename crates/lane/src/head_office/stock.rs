@@ -1,0 +1,283 @@
+//! Reports the store's stock to head office, and journals head office's news about transfers and other stores.
+//!
+//! The syncing lane compares the tentative state with what it has already reported, and sends the rows that
+//! differ. It keeps that record only in memory, so a lane that starts syncing reports everything once.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::{ItemId, Reference};
+use ledger::{Fact, Head, LaneId, StockNews, StoreView, TableError};
+use model::{BusinessDay, StockDayTotals};
+use providers::timeout;
+use sync::HqLink;
+use tokio::sync::watch;
+use wire::{
+    HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockLevel, HqStockReport, HqStockRequest,
+    HqStockResponse,
+};
+
+use crate::Core;
+use crate::register::RegisterHandle;
+
+/// The pause between two comparisons, and the additional pause for each page of items that the last one read.
+const PAUSE: Duration = Duration::from_secs(2);
+const PAUSE_PER_PAGE: Duration = Duration::from_secs(1);
+/// The additional pause after a report with changes, which limits the load of busy stores on head office.
+const PAUSE_AFTER_CHANGES: Duration = Duration::from_secs(3);
+/// How often a store without changes asks for news.
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// How often the list of stores is fetched without anyone asking for it.
+const STORES_INTERVAL: Duration = Duration::from_secs(600);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+const TRANSFER_PAGE_ROWS: usize = 1000;
+const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+
+fn read<T>(core: &Core, read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>) -> Option<T> {
+    core.tentative
+        .read(|tables| read(&StoreView::new(tables)))
+        .ok()?
+        .ok()
+}
+
+/// Returns `None` if head office does not respond in time.
+pub(crate) async fn request(
+    core: &Core,
+    link: &dyn HqLink,
+    request: HqStockRequest,
+) -> Option<HqStockResponse> {
+    let response = link.request_stock(core.identity.store, request);
+    timeout(core.clock.as_ref(), REQUEST_TIMEOUT, response)
+        .await?
+        .ok()
+}
+
+async fn journal(register: &RegisterHandle, news: StockNews) -> Option<()> {
+    if news != StockNews::default() {
+        let seq = register
+            .append_facts(vec![Fact::StockNews(news)])
+            .await
+            .ok()?;
+        register.flush_signal.flush(seq);
+    }
+    Some(())
+}
+
+/// Fetches the chain's other stores, and journals how they differ from the known ones.
+pub(crate) async fn refresh_stores(register: &RegisterHandle, link: &dyn HqLink) -> Option<()> {
+    let core = &register.sources.core;
+    let listed = request(core, link, HqStockRequest::Stores).await?.stores;
+    let known = read(core, |store| store.other_stores())?;
+    let known = BTreeMap::from_iter(known.into_iter().map(|one| (one.store, one.name)));
+    let mut stores = BTreeMap::from_iter(known.keys().map(|store| (*store, None)));
+    for one in listed {
+        stores.insert(one.store, Some(model::truncate_text(&one.name)));
+    }
+    stores.retain(|store, name| known.get(store) != name.as_ref());
+    let transfers = Vec::new();
+    journal(register, StockNews { stores, transfers }).await
+}
+
+/// The rows that head office has acknowledged.
+#[derive(Default)]
+struct Reported {
+    levels: BTreeMap<ItemId, (i64, i64)>,
+    days: BTreeMap<BusinessDay, StockDayTotals>,
+    /// The times of each transfer's steps.
+    transfers: BTreeMap<String, [Option<u64>; 3]>,
+    /// The journal heads and the day at the last complete comparison.
+    state: Option<(BTreeMap<LaneId, Head>, u64)>,
+}
+
+struct Reporter {
+    register: RegisterHandle,
+    link: Arc<dyn HqLink>,
+    reported: Reported,
+    /// The tokens of the last acknowledged report and of the last one that was sent.
+    tokens: [u64; 2],
+    polled_at: Option<Duration>,
+}
+
+impl Reporter {
+    /// Sends a report and journals the news in the response. Returns `None` if the round has to start over.
+    async fn send(&mut self, mut report: HqStockReport) -> Option<()> {
+        let core = &self.register.sources.core;
+        let has_rows = report.levels.len() + report.days.len() + report.transfers.len() > 0;
+        let (accepted, is_first) = (self.tokens, self.tokens[0] == 0);
+        if has_rows {
+            let [.., a, b] = core.identity.lane.0;
+            let fresh = (core.clock.wall_ms() << 16) | u64::from(u16::from_be_bytes([a, b]));
+            self.tokens[1] = fresh.max(self.tokens[1] + (1 << 16)) & (u64::MAX >> 1);
+        }
+        report.token = self.tokens[usize::from(has_rows)];
+        let sent = HqStockRequest::Report(report.clone());
+        let response = request(core, self.link.as_ref(), sent).await?;
+        self.polled_at = Some(core.clock.monotonic_time());
+        let transfers = response.transfers.into_iter().take(HQ_STOCK_TRANSFERS_MAX);
+        let mut transfers = Vec::from_iter(transfers.filter(|copy| copy.validate().is_ok()));
+        // Reporting a transfer again tells head office that its news has arrived.
+        let announced = Vec::from_iter(transfers.iter().map(|copy| copy.number.clone()));
+        transfers.retain(|copy| {
+            let known = read(core, |store| store.stock_transfer(&copy.number)).flatten();
+            let partner = copy.partner_of(core.identity.store);
+            partner.is_some_and(|it| known.is_none_or(|mut known| known.merge(copy, it.store)))
+        });
+        let stores = BTreeMap::new();
+        journal(&self.register, StockNews { stores, transfers }).await?;
+        if !is_first && !accepted.contains(&response.previous_token) {
+            (self.reported, self.tokens[0]) = (Reported::default(), 0);
+            return None;
+        }
+        self.tokens[0] = report.token;
+        let reported = &mut self.reported;
+        let levels = report.levels.into_iter();
+        reported
+            .levels
+            .extend(levels.map(|it| (it.item, (it.milli, it.daily_milli))));
+        reported.days.extend(report.days);
+        let transfers = report.transfers.iter();
+        reported
+            .transfers
+            .extend(transfers.map(|it| (it.number.clone(), it.step_times())));
+        for number in announced {
+            reported.transfers.remove(&number);
+            reported.state = None;
+        }
+        Some(())
+    }
+
+    /// Reports the changed levels, and returns the number of full pages that it read.
+    async fn report_levels(&mut self, core: &Core) -> Option<u32> {
+        let (mut after, mut pages, mut levels) = (None, 0, Vec::new());
+        let now_ms = core.clock.wall_ms();
+        loop {
+            after = read(core, |store| {
+                let page = store.stock_after(after.as_ref(), HQ_STOCK_ROWS_MAX / 2)?;
+                for (item, level) in page.iter().filter(|(_, level)| level.is_stocked) {
+                    let (milli, daily_milli) =
+                        (level.milli.unwrap_or(0), level.daily_sales_milli(now_ms));
+                    if self.reported.levels.get(item) != Some(&(milli, daily_milli)) {
+                        levels.extend(store.item(item).map(|item| HqStockLevel {
+                            item: item.id,
+                            unit: item.sold_by,
+                            milli,
+                            daily_milli,
+                        }));
+                    }
+                }
+                Ok(page
+                    .get(HQ_STOCK_ROWS_MAX / 2 - 1)
+                    .map(|(item, _)| item.clone()))
+            })?;
+            if levels.len() >= HQ_STOCK_ROWS_MAX / 2 || (after.is_none() && !levels.is_empty()) {
+                self.send(HqStockReport {
+                    levels: std::mem::take(&mut levels),
+                    ..HqStockReport::default()
+                })
+                .await?;
+            }
+            if after.is_none() {
+                return Some(pages / 2);
+            }
+            pages += 1;
+            // Let the lane's other tasks run between pages.
+            core.clock.sleep(Duration::from_millis(10)).await;
+        }
+    }
+
+    async fn report_documents(&mut self, core: &Core) -> Option<()> {
+        let mut after = String::new();
+        loop {
+            let mut page = read(core, |store| {
+                store.stock_transfer_times(&after, TRANSFER_PAGE_ROWS)
+            })?;
+            let next = page.keys().nth(TRANSFER_PAGE_ROWS - 1).cloned();
+            page.retain(|number, times| self.reported.transfers.get(number) != Some(times));
+            for numbers in Vec::from_iter(page.into_keys()).chunks(HQ_STOCK_TRANSFERS_MAX) {
+                let transfers = read(core, |store| {
+                    let found = numbers.iter().map(|number| store.stock_transfer(number));
+                    found.filter_map(Result::transpose).collect()
+                })?;
+                self.send(HqStockReport {
+                    transfers,
+                    ..HqStockReport::default()
+                })
+                .await?;
+            }
+            let Some(next) = next else { break };
+            after = next;
+        }
+        let mut days = read(core, |store| store.stock_days())?;
+        days.retain(|(day, totals)| self.reported.days.get(day) != Some(totals));
+        for days in days.chunks(HQ_STOCK_ROWS_MAX) {
+            self.send(HqStockReport {
+                days: days.to_vec(),
+                ..HqStockReport::default()
+            })
+            .await?;
+        }
+        Some(())
+    }
+
+    /// Reports all changes and polls for news. Returns the number of pages of items that it read.
+    async fn round(&mut self, core: &Core) -> Option<u32> {
+        let state = Some((core.journal.heads(), core.clock.wall_ms() / DAY_MS));
+        let polled_at = self.polled_at;
+        let mut pages = 0;
+        if self.reported.state != state {
+            self.reported.state = state;
+            // Levels go first. An allocation in between then counts a shipment twice as gone, not as there.
+            pages = self.report_levels(core).await?;
+            self.report_documents(core).await?;
+        }
+        let now = core.clock.monotonic_time();
+        if self.polled_at != polled_at || polled_at.is_none_or(|at| now >= at + POLL_INTERVAL) {
+            self.send(HqStockReport {
+                is_complete: true,
+                ..HqStockReport::default()
+            })
+            .await?;
+        }
+        Some(pages)
+    }
+}
+
+/// Exchanges stock with head office whenever this lane is the one that syncs.
+pub async fn run(
+    register: RegisterHandle,
+    link: Arc<dyn HqLink>,
+    is_syncing: watch::Receiver<bool>,
+) {
+    let core = register.sources.core.clone();
+    let mut reporter = Reporter {
+        register,
+        link,
+        reported: Reported::default(),
+        tokens: [0; 2],
+        polled_at: None,
+    };
+    let mut stores_due = Duration::ZERO;
+    loop {
+        let mut pause = PAUSE;
+        if *is_syncing.borrow() {
+            let now = core.clock.monotonic_time();
+            if now >= stores_due
+                && refresh_stores(&reporter.register, reporter.link.as_ref())
+                    .await
+                    .is_some()
+            {
+                stores_due = now + STORES_INTERVAL;
+            }
+            let tokens = reporter.tokens;
+            match reporter.round(&core).await {
+                Some(pages) if reporter.tokens != tokens => {
+                    pause += PAUSE_AFTER_CHANGES + PAUSE_PER_PAGE * pages
+                }
+                Some(pages) => pause += PAUSE_PER_PAGE * pages,
+                None => (reporter.reported.state, pause) = (None, POLL_INTERVAL),
+            }
+        }
+        core.clock.sleep(pause).await;
+    }
+}

@@ -1,0 +1,214 @@
+//! Answers the queries about stock: its lists, its levels in other stores, and delivery notes.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use api::{LaneProblem, ListedStock, StockList, StockListKind};
+use catalog::{ItemId, Permission, Reference};
+use devices::Document;
+use ledger::{StoreView, TableError};
+use model::{PriceCheck, Refusal, StockInStore};
+use providers::timeout;
+use tokio::sync::Semaphore;
+use wire::HqStockRequest;
+
+use crate::Lane;
+use crate::head_office::stock::{refresh_stores, request};
+use crate::replies::unavailable;
+
+/// The maximum number of rows in a list.
+const ROWS_MAX: usize = 500;
+const PAGE_ROWS: usize = 1000;
+/// How long a price check waits for head office. A later response is kept for the next check.
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(300);
+/// How long the list of transfers waits for head office's list of stores.
+const STORES_TIMEOUT: Duration = Duration::from_secs(1);
+/// The number of items whose stock in other stores is remembered.
+const LOOKUPS_KEPT: usize = 2000;
+/// While this many lookups are unanswered, a price check neither asks head office nor waits for it.
+const LOOKUPS_IN_FLIGHT_MAX: usize = 4;
+
+/// Head office's last answer about an item, and the monotonic time at which it arrived.
+type Lookup = (ItemId, Duration, Vec<StockInStore>);
+
+/// The latest answers about stock in other stores, oldest first.
+#[derive(Clone)]
+pub(crate) struct StockLookups {
+    answers: Arc<Mutex<VecDeque<Lookup>>>,
+    in_flight: Arc<Semaphore>,
+}
+
+impl Default for StockLookups {
+    fn default() -> StockLookups {
+        StockLookups {
+            answers: Arc::default(),
+            in_flight: Arc::new(Semaphore::new(LOOKUPS_IN_FLIGHT_MAX)),
+        }
+    }
+}
+
+impl StockLookups {
+    fn lock(&self) -> MutexGuard<'_, VecDeque<Lookup>> {
+        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn record(&self, item: ItemId, now: Duration, stores: Vec<StockInStore>) {
+        let mut lookups = self.lock();
+        lookups.retain(|(known, ..)| *known != item);
+        if lookups.len() == LOOKUPS_KEPT {
+            lookups.pop_front();
+        }
+        lookups.push_back((item, now, stores));
+    }
+
+    fn get(&self, item: &ItemId, now: Duration) -> Vec<StockInStore> {
+        let known = self
+            .lock()
+            .iter()
+            .find(|(known, ..)| known == item)
+            .cloned();
+        let (_, at, mut stores) = known.unwrap_or((item.clone(), now, Vec::new()));
+        for store in &mut stores {
+            store.age_s = store.age_s.saturating_add(now.saturating_sub(at).as_secs());
+        }
+        stores
+    }
+}
+
+fn listed(
+    store: &StoreView<'_>,
+    id: ItemId,
+    lot: Option<String>,
+) -> Result<ListedStock, TableError> {
+    let item = store.item(&id);
+    let milli = match &lot {
+        Some(lot) => store.lot_milli(&id, lot)?.unwrap_or(0),
+        None => store.stock_milli(&id)?,
+    };
+    Ok(ListedStock {
+        min_milli: item.as_ref().and_then(|item| item.selling.min_stock_milli),
+        description: item.map_or_else(|| id.to_string(), |item| item.description),
+        item: id,
+        lot,
+        milli,
+    })
+}
+
+impl Lane {
+    /// Like [`Lane::check_price`], and adds the item's stock in other stores. If head office does not respond
+    /// quickly, its last answer is used.
+    pub async fn check_price_in_chain(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
+        let mut check = self.check_price(code)?;
+        let (core, lookups) = (&self.shared.core, &self.shared.core.stock_lookups);
+        if let Some(link) = core.hq.link()
+            && let Ok(permit) = lookups.in_flight.clone().try_acquire_owned()
+        {
+            let (own, item) = (core.clone(), check.item.clone());
+            let lookup = providers::spawn(async move {
+                let _permit = permit;
+                let asked = HqStockRequest::LookUp(item.clone());
+                if let Some(response) = request(&own, link.as_ref(), asked).await {
+                    (own.stock_lookups).record(item, own.clock.monotonic_time(), response.levels);
+                }
+            });
+            timeout(core.clock.as_ref(), LOOKUP_TIMEOUT, lookup).await;
+        }
+        check.other_stores = lookups.get(&check.item, core.clock.monotonic_time());
+        Ok(check)
+    }
+
+    /// Returns the first 500 rows of a list. Transfers have no costs unless the employee may see them.
+    pub async fn stock_list(&self, kind: StockListKind) -> Result<StockList, LaneProblem> {
+        let (core, mut list) = (&self.shared.core, StockList::default());
+        match kind {
+            StockListKind::Transfers => {
+                if let Some(link) = core.hq.link() {
+                    let refresh = refresh_stores(&self.shared.register, link.as_ref());
+                    timeout(core.clock.as_ref(), STORES_TIMEOUT, refresh).await;
+                }
+                let (stores, mut open) = self.read_stock(|store| {
+                    Ok((store.other_stores()?, store.open_stock_transfers(ROWS_MAX)?))
+                })?;
+                if !self.may_see_costs() {
+                    let steps = open.iter_mut().filter_map(|one| one.shipped.as_mut());
+                    steps
+                        .flat_map(|step| &mut step.lines)
+                        .for_each(|line| line.cost = None);
+                }
+                list.stores = stores;
+                (list.outgoing, list.incoming) =
+                    (open.into_iter()).partition(|one| one.from.store == core.identity.store);
+            }
+            StockListKind::Recounts => {
+                list.items = self.read_stock(|store| {
+                    let recounts = store.recounts(ROWS_MAX)?.into_iter();
+                    recounts
+                        .map(|(item, lot)| listed(store, item, lot))
+                        .collect()
+                })?;
+            }
+            StockListKind::Low => list.items = self.low_stock().await?,
+        }
+        Ok(list)
+    }
+
+    /// Returns whether the employee at this register may see what items cost the store.
+    pub fn may_see_costs(&self) -> bool {
+        self.require_permission(Permission::ReceiveStock).is_ok()
+    }
+
+    fn read_stock<T>(
+        &self,
+        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
+    ) -> Result<T, LaneProblem> {
+        self.query(|queries| read(&queries.store))
+            .map_err(unavailable)
+    }
+
+    async fn low_stock(&self) -> Result<Vec<ListedStock>, LaneProblem> {
+        let (mut low, mut after) = (Vec::new(), None);
+        loop {
+            after = self.read_stock(|store| {
+                let page = store.items_after(after.as_ref(), PAGE_ROWS)?;
+                for item in page.iter().filter(|item| !item.archived) {
+                    if let Some(min) = item.selling.min_stock_milli
+                        && store.stock_milli(&item.id)? <= min
+                    {
+                        low.push(listed(store, item.id.clone(), None)?);
+                    }
+                }
+                Ok(page.get(PAGE_ROWS - 1).map(|last| last.id.clone()))
+            })?;
+            if after.is_none() || low.len() >= ROWS_MAX {
+                low.truncate(ROWS_MAX);
+                return Ok(low);
+            }
+            // Let scans run between the pages of a large catalog.
+            self.shared.core.clock.sleep(Duration::from_millis(1)).await;
+        }
+    }
+
+    /// Lays out the delivery note of a transfer that has been shipped, and returns it with its title.
+    pub fn delivery_note(&self, number: &str) -> Result<(String, Document), LaneProblem> {
+        // The QR codes contain costs.
+        let locale = self.require_permission(Permission::TransferStock)?.locale();
+        let note = self.read_stock(|store| {
+            let describe = |id: &ItemId| {
+                store
+                    .item(id)
+                    .map_or_else(|| id.to_string(), |it| it.description)
+            };
+            let shipped = store
+                .stock_transfer(number)?
+                .filter(|it| !it.shipped_lines().is_empty());
+            Ok(shipped.map(|it| devices::delivery_note_document(&it, &describe, locale)))
+        })?;
+        let unknown = || {
+            let number = model::truncate_text(number);
+            self.refusal_problem(Refusal::UnknownTransfer { number })
+        };
+        let title = i18n::printout::DeliveryNote { number }.localize(locale);
+        Ok((title, note.ok_or_else(unknown)?))
+    }
+}
