@@ -1,6 +1,7 @@
 //! `lanemesh export`: exports the journal entries that one lane holds, including its replicas of other lanes'
 //! entries. The JSON lines format contains every entry. The CSV and ARTS POSLog formats contain receipts,
-//! suspended and voided sales, and drawer operations.
+//! suspended and voided sales, and drawer operations. The accounting formats contain sums of postings, and can
+//! also be exported from head office.
 //!
 //! Only the output file is written. The journal is read from a consistent snapshot, even while the lane is
 //! running. An entry that this release cannot decode is exported as raw bytes in JSON lines, and omitted from
@@ -26,6 +27,9 @@ use sale::evolve;
 use serde_json::{Value, json};
 use storage::{OfflineJournal, OfflineState};
 
+mod accounting;
+mod books;
+mod liabilities;
 mod poslog;
 mod table;
 
@@ -42,41 +46,86 @@ type LaneNumbers = BTreeMap<LaneId, u32>;
 #[derive(Debug, Args)]
 pub struct ExportArgs {
     /// The lane's data directory. The lane may be running.
-    pub dir: PathBuf,
+    #[arg(required_unless_present = "hq", conflicts_with_all = ["hq", "store"])]
+    pub dir: Option<PathBuf>,
+    /// Export the books of every store from head office instead: its data directory, or its URL.
+    #[arg(long)]
+    pub hq: Option<String>,
+    /// The file containing an operator's token with the scope read, if --hq is a URL.
+    #[arg(long, requires = "hq")]
+    pub hq_token_file: Option<PathBuf>,
+    /// Export only this store from head office, given by id or name.
+    #[arg(long)]
+    pub store: Option<String>,
     /// The file to write. Defaults to standard output.
     #[arg(long)]
     pub out: Option<PathBuf>,
     /// Export only this lane's journal, given by id or number. Defaults to all journals.
     #[arg(long)]
     pub lane: Option<String>,
-    /// The output format. JSON lines contains every entry. CSV contains receipts, suspended and voided sales,
-    /// and drawer counts, with one row per line and tender. ARTS POSLog 6 (XML) contains the same plus cash
-    /// movements.
+    /// The output format.
     #[arg(long, value_enum, default_value = "json-lines")]
     pub format: ExportFormat,
-    /// Export only this business day, such as 2026-11-27. Applies to CSV and POSLog.
+    /// Export only this business day, such as 2026-11-27. Applies to every format except JSON lines.
+    #[arg(long, conflicts_with_all = ["from", "to"])]
+    pub day: Option<BusinessDay>,
+    /// The first business day of the accounting entries.
+    #[arg(long, value_name = "DAY")]
+    pub from: Option<BusinessDay>,
+    /// The last business day of the accounting entries.
+    #[arg(long, value_name = "DAY")]
+    pub to: Option<BusinessDay>,
+    /// Also export accounting entries for days that the store has not closed. --day implies this.
     #[arg(long)]
-    pub day: Option<String>,
+    pub include_open: bool,
+    /// Take the account numbers from this settings file instead of the store's settings.
+    #[arg(long, value_name = "FILE")]
+    pub settings: Option<PathBuf>,
+}
+
+impl ExportArgs {
+    /// Returns the lane's data directory and identity.
+    fn lane_dir(&self) -> anyhow::Result<(&Path, Identity)> {
+        let dir = self.dir.as_deref();
+        let dir = dir.context("--hq requires --format journal, quickbooks, xero or liabilities")?;
+        let bytes = std::fs::read(dir.join(LANE_FILE)).with_context(|| {
+            let dir = dir.display();
+            format!("{dir} is not a lane's data directory (for head office, use --hq)")
+        })?;
+        Ok((dir, Identity::parse(bytes)?))
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ExportFormat {
+    /// Every journal entry.
     JsonLines,
+    /// Receipts, suspended and voided sales, and drawer counts, with one row per line and tender.
     Csv,
+    /// The same plus cash movements, as ARTS POSLog 6 (XML).
     Poslog,
+    /// One balanced accounting entry for each store and business day, as CSV.
+    Journal,
+    /// The accounting entries, for import into QuickBooks Online.
+    Quickbooks,
+    /// The accounting entries, for import into Xero as manual journals.
+    Xero,
+    /// The gift cards, store credit, deposits and points that each store owes, as CSV.
+    Liabilities,
 }
 
 /// Runs the export and returns a JSON summary, or null if the export itself went to standard output.
 pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
-    let path = args.dir.join(LANE_FILE);
-    let bytes = std::fs::read(&path)
-        .with_context(|| format!("{} is not a lane's data directory", args.dir.display()))?;
-    let identity = Identity::parse(bytes)?;
+    use ExportFormat::{Csv, JsonLines, Poslog};
+    if !matches!(args.format, JsonLines | Csv | Poslog) {
+        return books::export_books(args);
+    }
+    let (dir, identity) = args.lane_dir()?;
     let day = day(args)?;
-    let numbers = numbers(&args.dir, &identity);
-    let journal = OfflineJournal::open(&args.dir)
+    let numbers = numbers(dir, &identity);
+    let journal = OfflineJournal::open(dir)
         .context("there is no journal to export; the lane may never have been started")?;
-    let state = OfflineState::open(&args.dir)
+    let state = OfflineState::open(dir)
         .inspect_err(|error| eprintln!("Receipts of other lanes may be missing: {error}"))
         .ok();
     let mut lanes: Vec<LaneId> = journal
@@ -98,32 +147,36 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
         lanes: &lanes,
         numbers: &numbers,
     };
-    let export = |out: &mut dyn Write| match args.format {
-        ExportFormat::JsonLines => write_lines(out, &entries),
-        ExportFormat::Csv => write_table(out, &entries, day.as_ref()),
-        ExportFormat::Poslog => {
-            let store = Store::load(&args.dir, &identity);
-            write_poslog(out, &entries, &store, day.as_ref())
-        }
-    };
-    match &args.out {
-        None => {
-            let count = ignore_broken_pipe(export(&mut BufWriter::new(io::stdout().lock())))?;
-            print_summary(&count, args.format, None);
-            Ok(Value::Null)
-        }
-        Some(file) => {
-            let count = write_atomically(file, export)?;
-            print_summary(&count, args.format, Some(file));
-            Ok(json!({
-                "ok": true,
-                "file": file.display().to_string(),
-                "lanes": lanes.len(),
-                "entries": count.entries,
-                "unreadable": count.unreadable,
-            }))
-        }
+    let mut summary = write_output(args, |out| match args.format {
+        Csv => write_table(out, &entries, day.as_ref()),
+        Poslog => write_poslog(out, &entries, &Store::load(dir, &identity), day.as_ref()),
+        _ => write_lines(out, &entries),
+    })?;
+    if !summary.is_null() {
+        summary["lanes"] = lanes.len().into();
     }
+    Ok(summary)
+}
+
+/// Writes an export to the output file and returns a JSON summary, or writes it to standard output and returns
+/// null.
+fn write_output(
+    args: &ExportArgs,
+    export: impl FnOnce(&mut dyn Write) -> anyhow::Result<ExportCounts>,
+) -> anyhow::Result<Value> {
+    let Some(file) = &args.out else {
+        let count = ignore_broken_pipe(export(&mut BufWriter::new(io::stdout().lock())))?;
+        print_summary(&count, args.format, None);
+        return Ok(Value::Null);
+    };
+    let count = write_atomically(file, export)?;
+    print_summary(&count, args.format, Some(file));
+    Ok(json!({
+        "ok": true,
+        "file": file.display().to_string(),
+        "entries": count.entries,
+        "unreadable": count.unreadable,
+    }))
 }
 
 /// Returns the numbers of the store's lanes, or only this lane's if its state cannot be read.
@@ -168,6 +221,10 @@ fn print_summary(count: &ExportCounts, format: ExportFormat, file: Option<&PathB
         ),
         ExportFormat::Csv => ("receipts, unpaid sales and drawer counts", UNREADABLE_NOTE),
         ExportFormat::Poslog => ("transactions", UNREADABLE_NOTE),
+        ExportFormat::Journal | ExportFormat::Quickbooks | ExportFormat::Xero => {
+            ("accounting entries", UNREADABLE_NOTE)
+        }
+        ExportFormat::Liabilities => ("stores", UNREADABLE_NOTE),
     };
     eprintln!("{} {noun} exported{to}.", count.entries);
     if count.unreadable > 0 {
@@ -178,15 +235,17 @@ fn print_summary(count: &ExportCounts, format: ExportFormat, file: Option<&PathB
 const UNREADABLE_NOTE: &str =
     "entries cannot be read by this release or are invalid, and were omitted";
 
-/// Parses the `--day` argument.
+/// Returns the business day of a journal export, and refuses the options of the accounting formats.
 fn day(args: &ExportArgs) -> anyhow::Result<Option<BusinessDay>> {
-    let Some(text) = &args.day else {
-        return Ok(None);
-    };
-    if args.format == ExportFormat::JsonLines {
-        bail!("--day requires --format csv or --format poslog");
+    if args.from.or(args.to).is_some() || args.include_open || args.settings.is_some() {
+        bail!(
+            "--from, --to, --include-open and --settings require --format journal, quickbooks or xero"
+        );
     }
-    Ok(Some(text.parse()?))
+    if args.day.is_some() && args.format == ExportFormat::JsonLines {
+        bail!("--day requires --format csv, --format poslog or an accounting format");
+    }
+    Ok(args.day)
 }
 
 /// The store's identification in a POSLog.

@@ -14,6 +14,7 @@ pub fn events() -> impl Iterator<Item = (Seq, Event)> {
             lane: LaneId([0; 16]),
             seq: 1,
             bytes: hex::decode(bytes).expect("hexadecimal bytes"),
+            signature: None,
         };
         let body = entry.body().expect("an entry");
         match body.fact {

@@ -13,9 +13,11 @@
 mod agreement;
 mod applied;
 mod audit;
+mod authorship;
+mod books;
 mod chain;
 mod findings;
-mod head_office;
+pub(crate) mod head_office;
 mod journals;
 mod lane_dirs;
 mod rows;
@@ -49,6 +51,10 @@ pub struct VerifyArgs {
     /// The file containing an operator's token with the scopes read and journals, if --hq is a URL.
     #[arg(long)]
     pub hq_token_file: Option<PathBuf>,
+    /// The journal head printed on a Z report, with its three lines joined by hyphens. Verification fails if
+    /// the journal was changed up to that report. Can be repeated.
+    #[arg(long = "head", value_name = "HEAD")]
+    pub heads: Vec<ledger::JournalMark>,
 }
 
 pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
@@ -65,6 +71,7 @@ pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
     let mut lanes = Vec::new();
     for (path, identity) in identities {
         audit.set_lane_number(identity.lane, identity.number);
+        audit.authorship.has_unchecked_hq |= identity.hq.is_some() && hq.is_none();
         lanes.extend(lane_dirs::check_files(path, identity, &mut audit.findings));
     }
 
@@ -85,6 +92,10 @@ pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
         });
     }
     audit.check_replicas_match();
+    audit.check_authorship();
+    for head in &args.heads {
+        audit.check_printed_head(head);
+    }
     Ok(audit.findings)
 }
 
@@ -109,11 +120,11 @@ fn try_head_office(
 /// other. All copies are opened first, so that the lanes of a running store are seen at nearly the same
 /// moment.
 fn check_states(audit: &mut Audit, lanes: &[LaneDataDir]) {
-    let mut opened: Vec<(String, OfflineState)> = Vec::new();
+    let mut opened: Vec<(String, ledger::LaneId, OfflineState)> = Vec::new();
     for lane in lanes.iter().filter(|lane| lane.state_is_intact) {
         let place = lane.state_location();
         match OfflineState::open(&lane.path) {
-            Ok(state) => opened.push((place, state)),
+            Ok(state) => opened.push((place, lane.identity.lane, state)),
             Err(error) => {
                 audit
                     .findings
@@ -122,8 +133,8 @@ fn check_states(audit: &mut Audit, lanes: &[LaneDataDir]) {
         }
     }
     let mut states: Vec<(StateSummary, &dyn Tables)> = Vec::new();
-    for (place, state) in &opened {
-        match applied::check_state(audit, place, state.tables()) {
+    for (place, holder, state) in &opened {
+        match applied::check_state(audit, place, *holder, state.tables()) {
             Ok(applied) => states.push((applied, state.tables())),
             Err(error) => audit.findings.report_problem(
                 AuditCheck::AppliedEntries,

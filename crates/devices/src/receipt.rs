@@ -176,10 +176,10 @@ impl ReceiptWriter {
             .push_columns(Emphasis::Plain, &line.description, &extended);
         let (quantity, price) = (
             localizer.format_quantity(line.quantity),
-            localizer.format_money(line.unit_price),
+            localizer.0.format_amount(line.exact_price()),
         );
         match line.quantity.unit() {
-            Unit::Each if line.quantity.pieces() == Some(1) => {}
+            Unit::Each if line.quantity.pieces() == Some(1) && line.detail.price_excess == 0 => {}
             Unit::Each => self.write_detail(&format!("{quantity} × {price}")),
             unit => self.write_detail(&format!("{quantity} × {price} /{}", unit.symbol())),
         }
@@ -338,7 +338,7 @@ impl ReceiptWriter {
         }
     }
 
-    /// Writes the approval of a card payment, and any tip or surcharge.
+    /// Writes the approval of a card payment, and any tip, surcharge or cash back.
     fn write_card_details(
         &mut self,
         card: &CardPayment,
@@ -349,13 +349,18 @@ impl ReceiptWriter {
         if let Some(text) = approval_text(approval, localizer) {
             self.write_detail(&text);
         }
-        let tip = card.tip().map(|tip| if is_refund { -tip } else { tip });
-        for (phrase, extra) in [(printout::TIP, tip), (printout::SURCHARGE, surcharge)] {
+        let [tip, cash_back] = [card.tip(), approval.cash_back]
+            .map(|extra| extra.map(|extra| if is_refund { -extra } else { extra }));
+        for (phrase, extra) in [
+            (printout::TIP, tip),
+            (printout::SURCHARGE, surcharge),
+            (printout::CASH_BACK, cash_back),
+        ] {
             if let Some(extra) = extra {
                 self.write_amount(Emphasis::Plain, localizer.text(phrase), extra);
             }
         }
-        if tip.or(surcharge).is_some() {
+        if tip.or(surcharge).or(cash_back).is_some() {
             let phrase = if is_refund {
                 printout::CARD_REFUNDED
             } else {

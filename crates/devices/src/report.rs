@@ -79,6 +79,16 @@ pub fn report_document(header: &ReportHeader, tally: &Tally, currency: Currency)
     doc
 }
 
+/// Adds the lines of a journal's head to the end of a Z report.
+pub fn append_journal_head(doc: &mut Document, lines: &[String], locale: Locale) {
+    doc.push(Block::Rule);
+    let label = Localizer(locale).text(printout::JOURNAL_HEAD);
+    doc.push_text(Align::Center, Emphasis::Bold, label);
+    for line in lines {
+        doc.push_text(Align::Center, Emphasis::Plain, line);
+    }
+}
+
 /// Lays out the sections of a report.
 pub(crate) struct ReportWriter<'a> {
     pub doc: &'a mut Document,
@@ -94,11 +104,15 @@ impl ReportWriter<'_> {
         let localizer = self.localizer;
         let kind = |kind: &str| localizer.tender_type_name(kind);
         self.write_breakdown(printout::TENDERS, &tally.tenders, &kind);
-        if tally.tips.count != 0 {
-            self.write_sum(printout::TIPS, &tally.tips);
-        }
-        if tally.surcharges.count != 0 {
-            self.write_sum(printout::SURCHARGES, &tally.surcharges);
+        for (label, sum) in [
+            (printout::TIPS, &tally.tips),
+            (printout::SURCHARGES, &tally.surcharges),
+            (printout::CASH_BACK, &tally.cash_back),
+            (printout::UNPAID_CARDS, &tally.unpaid_cards),
+        ] {
+            if sum.count != 0 {
+                self.write_sum(label, sum);
+            }
         }
         let mut refunded = tally.refunded_prepayments.clone();
         for sum in refunded.values_mut() {
@@ -107,8 +121,7 @@ impl ReportWriter<'_> {
         self.write_breakdown(printout::REFUNDED_PREPAYMENTS, &refunded, &kind);
         self.write_drawer(tally);
         let names = self.names;
-        let departments = tally.sales_by_department();
-        self.write_breakdown(printout::DEPARTMENTS, &departments, &|id| {
+        self.write_breakdown(printout::DEPARTMENTS, &tally.departments, &|id| {
             display_name(&names.departments, id)
         });
         for (title, sums) in [
@@ -150,9 +163,6 @@ impl ReportWriter<'_> {
         self.write_sum(printout::PAID_OUT, &tally.paid_out);
         self.write_sum(printout::DROPS, &tally.drops);
         self.write_sum(printout::OVER_SHORT, &tally.over_short);
-        if tally.suspended_cash != 0 {
-            self.write_amount(printout::PAID_ON_SUSPENDED, tally.suspended_cash);
-        }
         self.write_row(
             &self.localizer.tender_type_name("cash"),
             tally.expected_cash_minor(),
@@ -210,6 +220,9 @@ impl ReportWriter<'_> {
             }
         }
         self.write_sum(printout::RECEIPTS, &tally.receipts);
+        if tally.prepaid != 0 {
+            self.write_amount(printout::PAID_ON_SUSPENDED, tally.prepaid);
+        }
         self.write_amount(printout::TAX_INCLUDED, tally.tax_included);
         if tally.bottle_returns.count != 0 {
             self.write_sum(printout::BOTTLE_RETURNS, &less(tally.bottle_returns));

@@ -30,7 +30,7 @@ pub struct StoreReportLane<'a> {
     pub name: &'a str,
     pub status: LaneDayStatus,
     pub receipts: Sum,
-    /// The receipts that arrived after the day was closed.
+    /// The receipts that arrived after the day was closed. They are not part of any total.
     pub late: Sum,
 }
 

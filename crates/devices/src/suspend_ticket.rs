@@ -41,12 +41,10 @@ pub fn suspend_ticket_document(
     doc.push(Block::Blank);
     let label = printout::Ticket { number }.localize(localizer.0);
     doc.push_columns(Emphasis::Plain, &label, &localizer.format_date_time(at));
-    if let Some((id, name, _)) = &cart.customer {
-        doc.push_columns(
-            Emphasis::Plain,
-            &printout::Customer { customer: name }.localize(localizer.0),
-            &id.to_string(),
-        );
+    // Print jobs are queued on disk, possibly at another lane, so a ticket has no personal details.
+    if let Some((customer, _)) = &cart.customer {
+        let text = printout::Customer { customer }.localize(localizer.0);
+        doc.push_text(Align::Left, Emphasis::Plain, &text);
     }
     let mut doc = match saved {
         None => unpriced_items(doc, cart),

@@ -289,7 +289,7 @@ impl<W: Write> PosLog<W> {
         if let Some(kept) = &cart.document {
             self.totals(&kept.totals)?;
         }
-        if let Some((customer, _, _)) = &cart.customer {
+        if let Some((customer, _)) = &cart.customer {
             self.customer(customer)?;
         }
         if let Some(reason) = unpaid.reason {
@@ -502,8 +502,8 @@ impl<W: Write> PosLog<W> {
         }
         self.text("Description", &[("TypeCode", "Short")], &line.description)?;
         let unit = unit(line);
-        self.unit_price("RegularSalesUnitPrice", line.unit_price, unit)?;
-        self.unit_price("ActualSalesUnitPrice", line.unit_price, unit)?;
+        self.unit_price("RegularSalesUnitPrice", line.exact_price(), unit)?;
+        self.unit_price("ActualSalesUnitPrice", line.exact_price(), unit)?;
         if let Some(total) = total {
             self.amount("ExtendedAmount", total.net())?;
             if !total.discount.is_zero() {
@@ -543,8 +543,15 @@ impl<W: Write> PosLog<W> {
         self.close(name)
     }
 
-    fn unit_price(&mut self, name: &str, price: Money, unit: &str) -> std::io::Result<()> {
-        self.amount_with(name, price, &[("UnitOfMeasureCode", unit)])
+    fn unit_price(
+        &mut self,
+        name: &str,
+        price: money::UnitPrice,
+        unit: &str,
+    ) -> std::io::Result<()> {
+        let currency = price.ceiling.currency();
+        let attributes = [("Currency", currency.code()), ("UnitOfMeasureCode", unit)];
+        self.text(name, &attributes, price.to_string().trim_start_matches('-'))
     }
 
     /// Writes a line's price override and promotion discounts.
@@ -557,7 +564,7 @@ impl<W: Write> PosLog<W> {
         if let Some(set) = &line.price_override {
             self.open("RetailPriceModifier", &[("MethodCode", "PriceOverride")])?;
             self.text("SequenceNumber", &[], &next())?;
-            self.unit_price("NewPrice", line.unit_price, unit(line))?;
+            self.unit_price("NewPrice", line.exact_price(), unit(line))?;
             self.text("ReasonCode", &[], &set.reason)?;
             self.close("RetailPriceModifier")?;
         }
@@ -574,21 +581,41 @@ impl<W: Write> PosLog<W> {
     }
 
     fn line_tax(&mut self, line: &Line, total: &LineTotal) -> std::io::Result<()> {
-        let kind = [("TaxType", tax_type(line.tax.included))];
-        if total.tax_detail.parts.is_empty() {
+        let detail = &total.tax_detail;
+        if !detail.split.is_empty() {
+            return detail
+                .split
+                .iter()
+                .try_for_each(|tax| self.taxes_of_category(tax));
+        }
+        self.taxes_of_category(&model::TaxTotal {
+            tax: line.tax.id.clone(),
+            name: line.tax.name.clone(),
+            rate: line.tax.rate,
+            included: line.tax.included,
+            taxable: total.taxable_amount(),
+            amount: total.tax,
+            exempt: detail.exempt,
+            parts: detail.parts.clone(),
+        })
+    }
+
+    /// Writes a line's tax in one category, with one element per authority.
+    fn taxes_of_category(&mut self, tax: &model::TaxTotal) -> std::io::Result<()> {
+        let kind = [("TaxType", tax_type(tax.included))];
+        if tax.parts.is_empty() {
             self.open("Tax", &kind)?;
-            let (rate, included) = (&line.tax.rate, line.tax.included);
-            self.tax_amounts(None, total.taxable_amount(), included, total.tax, rate)?;
-            self.text("TaxGroupID", &[("Name", &line.tax.name)], &line.tax.id.0)?;
+            self.tax_amounts(None, tax.taxable, tax.included, tax.amount, &tax.rate)?;
+            self.text("TaxGroupID", &[("Name", &tax.name)], &tax.tax.0)?;
             return self.close("Tax");
         }
-        for part in &total.tax_detail.parts {
+        for part in &tax.parts {
             self.open("Tax", &kind)?;
             let authority = Some(part.name.as_str());
             self.tax_amounts(
                 authority,
                 part.taxable,
-                line.tax.included,
+                tax.included,
                 part.amount,
                 &part.rate,
             )?;
@@ -690,6 +717,9 @@ impl<W: Write> PosLog<W> {
                 self.close("GiftCard")?;
             }
             Tender::Card { card, .. } => {
+                if let Some(cash) = card.approval.cash_back {
+                    self.amount("Cashback", cash)?;
+                }
                 if let Some(code) = &card.approval.approval_code {
                     self.open("Authorization", &[])?;
                     self.text("AuthorizationCode", &[], code)?;
@@ -753,7 +783,7 @@ fn unit(line: &Line) -> &'static str {
         Unit::Pound => "LBR",
         Unit::Meter => "MTR",
         Unit::Liter => "LTR",
-        Unit::Hour => "HUR",
+        Unit::Hour => "Hours",
     }
 }
 

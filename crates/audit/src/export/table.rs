@@ -121,7 +121,7 @@ impl<W: Write> CsvTable<W> {
             Some(_) => "suspended",
             None => "voided",
         };
-        let customer = unpaid.cart.customer.as_ref().map(|(id, _, _)| id);
+        let customer = unpaid.cart.customer.as_ref().map(|(id, _)| id);
         let mut rows = self.rows(register_event, unpaid.ticket.unwrap_or_default(), customer);
         for line in unpaid.cart.live_lines() {
             rows.line(kind, line, unpaid.line_total(line.number))?;
@@ -244,7 +244,7 @@ impl<W: Write> RowWriter<'_, W> {
 
 /// Adds a leading apostrophe if a cell starts like a formula, so that spreadsheets do not evaluate it.
 /// Numbers are left unchanged. Source: OWASP, CSV Injection.
-fn escape_formula(cell: &str) -> String {
+pub fn escape_formula(cell: &str) -> String {
     let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r', '＝', '＋', '－', '＠']);
     let digits = cell.strip_prefix('-').unwrap_or(cell);
     let is_number = digits.chars().all(|c| c.is_ascii_digit() || c == '.');
@@ -278,7 +278,7 @@ fn line_cells(line: &Line, total: Option<&LineTotal>) -> [String; 15] {
             unit => unit.symbol(),
         }
         .to_owned(),
-        line.unit_price.to_string(),
+        line.exact_price().to_string(),
         amount(&|total| total.extended),
         amount(&|total| total.discount),
         promotions.join(" "),

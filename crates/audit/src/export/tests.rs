@@ -21,6 +21,7 @@ fn events() -> Vec<Event> {
             movement,
             amount: Money::from_minor(5_000, Currency::USD),
             reason: "stamps".to_owned(),
+            day: "2026-11-27".parse().unwrap(),
             by: "102".into(),
             at: LocalTime {
                 unix_ms: 1_795_773_600_000,
@@ -123,6 +124,7 @@ fn add_rare_details(receipt: &mut Receipt) {
         funded_by: None,
     }];
     receipt.lines[1].detail.linked_to = Some(1);
+    receipt.lines[1].quantity = money::Quantity::from_milli(250, money::Unit::Hour);
 }
 
 fn plain(line: &Line) -> LineTotal {

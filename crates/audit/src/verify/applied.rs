@@ -10,6 +10,7 @@ use ledger::{
 };
 
 use super::audit::{Audit, STATE_REMEDY, format_entry_range};
+use super::books::mismatched_balances;
 use super::chain::{Chain, ChainFault};
 use super::findings::AuditCheck;
 use super::rows::Rows;
@@ -27,10 +28,11 @@ pub struct StateSummary {
     pub epoch: Epoch,
 }
 
-/// Checks a state. Returns an error if it cannot be read.
+/// Checks the state of the lane `holder`. Returns an error if it cannot be read.
 pub fn check_state(
     audit: &mut Audit,
     location: &str,
+    holder: LaneId,
     tables: &dyn Tables,
 ) -> Result<StateSummary, TableError> {
     let hashes = recent_hashes(tables)?;
@@ -63,10 +65,12 @@ pub fn check_state(
     let lanes = view.lanes()?;
     for lane in &lanes {
         audit.set_lane_number(lane.lane, lane.number);
+        audit.authorship.learn_lane(lane);
     }
     let mut state_check = StateCheck {
         audit,
         location,
+        holder,
         chains: BTreeMap::new(),
         tally: EntryTally::in_currency(view.fixed_currency()?),
         last: 0,
@@ -75,6 +79,7 @@ pub fn check_state(
     state_check.check_entries(tables, &view)?;
     state_check.check_heads(&view, &lanes)?;
     state_check.check_totals(&view)?;
+    state_check.check_books(&view)?;
     state_check.check_stock(tables, &view)?;
     state_check.check_reservations(&view)?;
     state_check.check_hash(tables, &applied)?;
@@ -85,6 +90,7 @@ pub fn check_state(
 struct StateCheck<'a> {
     audit: &'a mut Audit,
     location: &'a str,
+    holder: LaneId,
     chains: BTreeMap<LaneId, Chain>,
     tally: EntryTally,
     /// The last store-wide sequence number seen.
@@ -226,6 +232,8 @@ impl StateCheck<'_> {
             let chain = chain.unwrap_or_else(|| Chain::new(store));
             self.audit
                 .record_applied(self.location, lane.lane, chain.last_seq());
+            self.audit
+                .check_copy(self.location, Some(self.holder), lane.lane, &chain);
             let may_differ = self.gaps || !chain.is_intact();
             if chain.head() != lane.head && !may_differ {
                 let message = format!(
@@ -252,9 +260,9 @@ impl StateCheck<'_> {
         let stored = view.daily_totals()?;
         let stored = stored
             .into_iter()
-            .map(|(day, lane, total)| ((day, lane), total))
+            .map(|(day, lane, total)| ((day, lane), total.figures()))
             .collect();
-        for (day, lane, difference) in mismatched_totals(&stored, &self.tally.totals) {
+        for (day, lane, difference) in mismatched_totals(&stored, &self.tally.totals.figures()) {
             let message = format!("{}, {day}: {difference}.", self.audit.lane_name(lane));
             self.report_problem(AuditCheck::Totals, &message);
         }
@@ -265,16 +273,25 @@ impl StateCheck<'_> {
 
     fn check_stock(&mut self, tables: &dyn Tables, view: &StoreView<'_>) -> Result<(), TableError> {
         let mut counted = std::mem::take(&mut self.tally.stock_milli);
-        let mut items_checked = 0;
+        let (mut items_checked, mut value) = (0, 0_i64);
         for row in Rows::new(tables, Table::Stock) {
             let (key, _) = row?;
             let item = ItemId(String::from_utf8_lossy(&key).into_owned());
-            let expected = counted
-                .remove(&item)
-                .unwrap_or(0)
-                .saturating_add(view.imported_milli(&item)?);
-            self.check_item_stock(&item, view.stock_milli(&item)?, expected);
+            let level = view.stock_level(&item)?;
+            let stored = level.as_ref().map_or(0, |level| level.journaled_milli);
+            self.check_item_stock(&item, stored, counted.remove(&item).unwrap_or(0));
+            value = value.saturating_add(level.and_then(|it| it.value_minor()).unwrap_or(0));
             items_checked += 1;
+        }
+        let days = view.stock_days()?.into_iter();
+        let booked = days.fold(0_i64, |sum, (_, day)| {
+            sum.saturating_add(day.inventory_change())
+        });
+        if booked != value {
+            let message = format!(
+                "The stock is worth {value}, but its daily changes add up to {booked} (in minor units)."
+            );
+            self.report_problem(AuditCheck::Stock, &message);
         }
         for (item, stock_milli) in counted {
             self.check_item_stock(&item, 0, stock_milli);
@@ -282,6 +299,30 @@ impl StateCheck<'_> {
         self.audit
             .findings
             .record_checked(AuditCheck::Stock, items_checked);
+        Ok(())
+    }
+
+    fn check_books(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
+        let mut problems = view.check_invariants()?;
+        // Missing or uncountable entries explain a difference, and are reported separately.
+        if !self.gaps && self.tally.uncountable.is_empty() {
+            problems.extend(mismatched_balances(view, &self.tally.totals)?);
+        }
+        for message in problems {
+            self.report_problem(AuditCheck::Books, &message);
+        }
+        let findings = &mut self.audit.findings;
+        // The receipts themselves are wrong, so rebuilding the state would not help.
+        for message in self
+            .tally
+            .books
+            .take()
+            .unwrap_or_default()
+            .receipt_problems(view)?
+        {
+            findings.report_problem(AuditCheck::Books, self.location, message);
+        }
+        findings.record_checked(AuditCheck::Books, 1);
         Ok(())
     }
 
@@ -312,7 +353,7 @@ impl StateCheck<'_> {
     fn check_item_stock(&mut self, item: &ItemId, stored_milli: i64, counted_milli: i64) {
         if stored_milli != counted_milli {
             let message = format!(
-                "Item {item}: the stored stock is {stored_milli}, but its sales add up to \
+                "Item {item}: the stored movements add up to {stored_milli}, but the journals to \
                  {counted_milli} (in thousandths of its unit)."
             );
             self.report_problem(AuditCheck::Stock, &message);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use ledger::{EntryError, LaneId, Seq, StoreId};
 
+use super::authorship::Authorship;
 use super::chain::ChainFault;
 use super::findings::{AuditCheck, Findings};
 use super::seen::SeenEntries;
@@ -23,6 +24,7 @@ pub struct Audit {
     pub store: StoreId,
     pub findings: Findings,
     pub seen: SeenEntries,
+    pub authorship: Authorship,
     numbers: BTreeMap<LaneId, u32>,
     /// For each lane, the highest sequence number applied by any copy of the store state.
     applied: BTreeMap<LaneId, Seq>,
@@ -39,6 +41,7 @@ impl Audit {
             store,
             findings,
             seen: SeenEntries::default(),
+            authorship: Authorship::default(),
             numbers: BTreeMap::new(),
             applied: BTreeMap::new(),
             held: BTreeMap::new(),
@@ -48,6 +51,12 @@ impl Audit {
 
     pub fn set_lane_number(&mut self, lane: LaneId, number: u32) {
         self.numbers.insert(lane, number);
+    }
+
+    /// Returns the lanes with this number. There are several only if epochs have diverged.
+    pub fn lanes_numbered(&self, number: u32) -> impl Iterator<Item = LaneId> {
+        let numbers = self.numbers.iter();
+        numbers.filter_map(move |(lane, known)| (*known == number).then_some(*lane))
     }
 
     /// Returns a lane's name for use in messages.
@@ -78,6 +87,7 @@ impl Audit {
 
     /// Records that a lane's own journal ends at `last`.
     pub fn record_own_journal(&mut self, location: &str, lane: LaneId, last: Seq) {
+        self.authorship.checked_lanes.insert(lane);
         self.own.insert(lane, (location.to_owned(), last));
     }
 

@@ -23,6 +23,7 @@ pub struct Chain {
     /// same fault is not reported again for the following entry.
     linked: bool,
     intact: bool,
+    last_signed: Option<Entry>,
 }
 
 impl Chain {
@@ -32,6 +33,7 @@ impl Chain {
             head: Head::default(),
             linked: true,
             intact: true,
+            last_signed: None,
         }
     }
 
@@ -42,6 +44,10 @@ impl Chain {
     /// Returns the sequence number of the last entry, or 0 if there is none.
     pub fn last_seq(&self) -> Seq {
         self.head.next_seq - 1
+    }
+
+    pub fn last_signed(&self) -> Option<&Entry> {
+        self.last_signed.as_ref()
     }
 
     /// Whether no fault has been found so far.
@@ -62,6 +68,9 @@ impl Chain {
                     to: entry.seq - 1,
                 });
                 self.linked = false;
+            }
+            if entry.signature.is_some() {
+                self.last_signed = Some(entry.clone());
             }
             let checked = self.check(entry);
             self.linked = checked.is_ok();

@@ -16,11 +16,14 @@ pub enum AuditCheck {
     DataDirs,
     Files,
     Chains,
+    SignedJournals,
+    PrintedHeads,
     ReplicasMatch,
     JournalsComplete,
     AppliedEntries,
     Receipts,
     Totals,
+    Books,
     Stock,
     Reservations,
     StateHashes,
@@ -37,11 +40,14 @@ impl AuditCheck {
             AuditCheck::DataDirs => "lane data directories of one store",
             AuditCheck::Files => "database files without damage",
             AuditCheck::Chains => "journal entries in unbroken hash chains",
+            AuditCheck::SignedJournals => "copies of entries signed by their lane",
+            AuditCheck::PrintedHeads => "printed heads found in their journals",
             AuditCheck::ReplicasMatch => "entries compared with another replica",
             AuditCheck::JournalsComplete => "journals at least as long as their replicas",
             AuditCheck::AppliedEntries => "applied entries without a gap",
             AuditCheck::Receipts => "receipts counted once",
             AuditCheck::Totals => "day totals equal to their receipts",
+            AuditCheck::Books => "sets of books in balance",
             AuditCheck::Stock => "stock levels consistent with sales",
             AuditCheck::Reservations => {
                 "kinds of reservations with granted = spent + held + returned + reclaimed"
@@ -70,6 +76,8 @@ pub struct Findings {
     /// The number of problems for each check, including unlisted ones.
     found: BTreeMap<AuditCheck, usize>,
     notes: Vec<String>,
+    /// For each journal, its length and who else holds it.
+    journals: Vec<String>,
 }
 
 impl Findings {
@@ -99,6 +107,11 @@ impl Findings {
 
     pub fn add_note(&mut self, text: impl Into<String>) {
         self.notes.push(text.into());
+    }
+
+    pub(super) fn add_journal(&mut self, text: String) {
+        self.journals.push(text);
+        self.journals.sort();
     }
 
     /// Whether no problems were found.
@@ -136,6 +149,7 @@ impl Findings {
                     "message": p.message,
                 }))
                 .collect::<Vec<_>>(),
+            "journals": self.journals,
             "notes": self.notes,
         })
     }
@@ -149,6 +163,11 @@ impl Findings {
             };
             format!("  {mark} {count:>9}  {}", check.description())
         }));
+        lines.extend(
+            self.journals
+                .iter()
+                .map(|text| format!("Journal of {text}")),
+        );
         lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
         for problem in self.listed() {
             lines.push(format!("Problem: {}", problem.check.description()));

@@ -10,7 +10,8 @@ use hq::{
     TotalsFilter,
 };
 use hq_http::{OperatorClient, OperatorError};
-use ledger::{LaneId, Seq, StoreId};
+use ledger::{LaneId, Seq, StoreBooks, StoreId};
+use model::BusinessDay;
 use tokio::runtime::Runtime;
 
 use super::tally::TotalsByDay;
@@ -92,6 +93,49 @@ impl HqReader {
         }
     }
 
+    pub fn read_stores(&self) -> anyhow::Result<Vec<StoreSummary>> {
+        Ok(match &self.source {
+            Source::Dir(dir) => OfflineHq::open(dir)?.stores()?,
+            Source::Address(at) => at.runtime.block_on(at.client.list("/v1/stores"))?,
+        })
+    }
+
+    /// Returns a store's books for the days from `from` to `to`, inclusive.
+    pub fn read_books(
+        &self,
+        store: StoreId,
+        from: Option<BusinessDay>,
+        to: Option<BusinessDay>,
+    ) -> anyhow::Result<StoreBooks> {
+        let page = |from| -> anyhow::Result<StoreBooks> {
+            let range = day_parameter("from", from) + &day_parameter("to", to);
+            let path = format!("/v1/books?store={store}{range}");
+            Ok(match &self.source {
+                Source::Dir(dir) => OfflineHq::open(dir)?.books(store, from, to)?,
+                Source::Address(at) => at.runtime.block_on(at.client.get(&path))?,
+            })
+        };
+        let mut books = page(from)?;
+        while books.next.is_some() {
+            let more = page(books.next)?;
+            books.days.extend(more.days);
+            books.next = more.next;
+        }
+        Ok(books)
+    }
+
+    pub fn read_liabilities(
+        &self,
+        store: StoreId,
+        to: Option<BusinessDay>,
+    ) -> anyhow::Result<hq::StoreLiabilities> {
+        let path = format!("/v1/liabilities?store={store}{}", day_parameter("to", to));
+        Ok(match &self.source {
+            Source::Dir(dir) => OfflineHq::open(dir)?.liabilities(store, to)?,
+            Source::Address(at) => at.runtime.block_on(at.client.get(&path))?,
+        })
+    }
+
     /// Returns a page of a lane's entries.
     pub fn read_entries(
         &self,
@@ -113,6 +157,10 @@ impl HqReader {
     }
 }
 
+fn day_parameter(name: &str, day: Option<BusinessDay>) -> String {
+    day.map_or(String::new(), |day| format!("&{name}={day}"))
+}
+
 fn token(file: Option<&Path>) -> anyhow::Result<String> {
     let file = file.context(
         "head office's URL needs an operator's token with the scopes read and journals: pass it with \
@@ -129,9 +177,7 @@ fn lanes_of(stores: Vec<StoreSummary>, store: StoreId) -> BTreeMap<LaneId, LaneS
 }
 
 fn by_day(rows: Vec<TotalRow>) -> TotalsByDay {
-    // Skip days on which no receipt could be counted.
     rows.into_iter()
-        .filter(|row| row.total.receipts > 0)
         .map(|row| ((row.day, row.lane), row.total))
         .collect()
 }

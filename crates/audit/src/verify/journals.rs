@@ -77,6 +77,7 @@ fn chain(
         }
     }
     audit.findings.record_checked(AuditCheck::Chains, read);
+    audit.check_copy(location, Some(own), lane, &chain);
     if signatures.checked_count() > 0 {
         let checked = signatures.checked_count();
         audit

@@ -80,6 +80,11 @@ impl SeenEntries {
         self.lanes.keys().copied()
     }
 
+    /// Returns the hash of the first copy of an entry that was seen.
+    pub fn hash(&self, lane: LaneId, seq: Seq) -> Option<EntryHash> {
+        Some(self.lanes.get(&lane)?.get(&seq)?.hash)
+    }
+
     /// Returns the highest sequence number seen for a lane, or 0 if there is none.
     pub fn last_seq(&self, lane: LaneId) -> Seq {
         let entries = self.lanes.get(&lane);

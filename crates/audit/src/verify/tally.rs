@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ItemId;
-use ledger::{DayTotal, Entry, EntryError, Fact, LaneId};
+use ledger::{DayFigures, DayTotals, Entry, EntryError, Fact, LaneId};
 use model::{BusinessDay, Event, Receipt, ReceiptId, SaleEvent};
 use money::{Currency, Money};
 
+use super::books::BookCheck;
+
 /// Totals by business day and lane.
-pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayTotal>;
+pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayFigures>;
 
 /// Returns the receipt in an entry, if the entry completes a sale.
 pub fn decode_receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, EntryError> {
@@ -29,6 +31,7 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
         | Fact::StatusChanged { .. }
         | Fact::SharesReturned { .. }
         | Fact::ClockCorrected { .. }
+        | Fact::StockNews(_)
         | Fact::Audit { .. }
         | Fact::ChangePart(_)
         | Fact::ChangeSet(_)
@@ -41,7 +44,9 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
 /// Sales totals and stock movements, recomputed from journal entries.
 #[derive(Default)]
 pub struct EntryTally {
-    pub totals: TotalsByDay,
+    pub totals: DayTotals,
+    /// Checks each receipt, if set.
+    pub books: Option<BookCheck>,
     /// The net stock movement for each item, in thousandths of its unit. A negative value means that stock
     /// decreased.
     pub stock_milli: BTreeMap<ItemId, i64>,
@@ -66,13 +71,14 @@ impl EntryTally {
     pub fn in_currency(currency: Option<Currency>) -> EntryTally {
         EntryTally {
             currency,
+            books: Some(BookCheck::default()),
             ..EntryTally::default()
         }
     }
 
     fn is_foreign(&self, event: &Event) -> bool {
-        matches!(event, Event::Sale(SaleEvent::Completed { receipt, .. })
-            if self.currency.is_some_and(|own| own != receipt.change.currency()))
+        let currencies = self.currency.zip(event.posting_currency());
+        currencies.is_some_and(|(own, found)| own != found)
     }
 
     pub fn add_entry(&mut self, entry: &Entry) -> TallyEffect {
@@ -85,27 +91,20 @@ impl EntryTally {
             }
         };
         self.move_stock(&event);
+        if let Some(books) = &mut self.books {
+            books.add_event(&event);
+        }
+        let is_counted = self.totals.add_event(entry.lane, &event).is_ok();
         let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
             return TallyEffect::NoSale;
         };
-        self.add(entry.lane, &receipt);
+        if !is_counted {
+            self.uncountable.push(receipt.id.to_string());
+        }
         if self.receipts.insert(receipt.id.clone()) {
             TallyEffect::Sale
         } else {
             TallyEffect::Duplicate(receipt.id.to_string())
-        }
-    }
-
-    fn add(&mut self, lane: LaneId, receipt: &Receipt) {
-        let zero = || DayTotal::zero(receipt.totals.total.currency());
-        let key = (receipt.day, lane);
-        let mut total = self.totals.remove(&key).unwrap_or_else(zero);
-        if total.add_receipt(receipt).is_err() {
-            self.uncountable.push(receipt.id.to_string());
-        }
-        // A day on which no receipt could be counted has no total.
-        if total.receipts > 0 {
-            self.totals.insert(key, total);
         }
     }
 
@@ -143,7 +142,7 @@ pub fn mismatched_totals(
         .collect()
 }
 
-fn describe_total(total: Option<&DayTotal>) -> String {
+fn describe_total(total: Option<&DayFigures>) -> String {
     match total {
         None => "no sales".to_owned(),
         Some(total) => format!(

@@ -176,6 +176,9 @@ impl HeadOfficeCheck<'_> {
             );
             self.report_problem(AuditCheck::HeadOffice, message);
         }
+        for (lane, chain) in &self.chains {
+            self.audit.check_copy(self.hq.name(), None, *lane, chain);
+        }
         self.check_heads(snapshot);
         self.check_totals(snapshot);
         self.check_quarantined(snapshot);
@@ -206,7 +209,9 @@ impl HeadOfficeCheck<'_> {
     fn check_totals(&mut self, snapshot: &HqSnapshot) {
         let findings = &mut self.audit.findings;
         findings.record_checked(AuditCheck::HeadOfficeTotals, snapshot.totals.len() as u64);
-        for (day, lane, description) in mismatched_totals(&snapshot.totals, &self.tally.totals) {
+        for (day, lane, description) in
+            mismatched_totals(&snapshot.totals, &self.tally.totals.figures())
+        {
             let message = format!(
                 "{}, {day}: {description}. {HEAD_OFFICE_REMEDY}",
                 self.audit.lane_name(lane)

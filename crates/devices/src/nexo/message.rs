@@ -493,8 +493,10 @@ pub struct PaymentResult {
 pub struct AmountsResp {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
-    /// The amount including any tip.
+    /// The amount including any tip and cash back.
     pub authorized_amount: serde_json::Number,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cash_back_amount: Option<serde_json::Number>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tip_amount: Option<serde_json::Number>,
 }

@@ -148,6 +148,7 @@ impl Terminal {
                 slip: approval.slip,
                 customer_slip: approval.customer_slip,
                 signature: approval.requires_signature,
+                cash_back: approval.cash_back,
             }),
         }
     }
@@ -173,6 +174,7 @@ impl Terminal {
                     slip: Vec::new(),
                     customer_slip: Vec::new(),
                     signature: false,
+                    cash_back: None,
                 }),
             },
             Err(TerminalError::Refused(reason)) => CardResponse::Declined { reason },

@@ -99,6 +99,8 @@ fn approval(response: &PaymentResponse, currency: Currency) -> Option<Approval> 
     let amount = Money::parse(&authorized.to_string(), currency).ok()?;
     let tip = result.amounts_resp.as_ref()?.tip_amount.as_ref();
     let tip = tip.and_then(|tip| Money::parse(&tip.to_string(), currency).ok());
+    let cash_back = result.amounts_resp.as_ref()?.cash_back_amount.as_ref();
+    let cash_back = cash_back.and_then(|cash| Money::parse(&cash.to_string(), currency).ok());
     let acquirer = result.payment_acquirer_data.as_ref();
     let receipts = &response.payment_receipt;
     let find = |kind: &str| {
@@ -115,6 +117,7 @@ fn approval(response: &PaymentResponse, currency: Currency) -> Option<Approval> 
     Some(Approval {
         amount,
         tip,
+        cash_back,
         card: card_details(response)?,
         approval_code: acquirer.and_then(|acquirer| acquirer.approval_code.clone()),
         offline: result.online_flag == Some(false),
@@ -173,7 +176,8 @@ mod tests {
         let got = match payment_outcome(&response, Currency::USD, Language::English) {
             PaymentOutcome::Approved(approval) => {
                 let tip = approval.tip.map(|tip| format!(", tip {tip}"));
-                format!("{}{}", approval.amount, tip.unwrap_or_default())
+                let cash = approval.cash_back.map(|cash| format!(", cash back {cash}"));
+                format!("{}{}", approval.amount, tip.or(cash).unwrap_or_default())
             }
             PaymentOutcome::NotCharged { reason } => format!("not charged: {reason}"),
             PaymentOutcome::AcquirerUnreachable { card, .. } => {
@@ -208,6 +212,8 @@ mod tests {
         };
         let success = r#""Result": "Success""#;
         check(success, &authorized("12.34"), "12.34");
+        let cash_back = authorized(r#"24.00, "CashBackAmount": 20.00"#);
+        check(success, &cash_back, "24.00, cash back 20.00");
         check(
             success,
             &authorized(r#"12.34, "TipAmount": 2"#),

@@ -29,6 +29,8 @@ pub enum PaymentBehavior {
     Approve,
     /// Approves. If the lane asked for a tip prompt, also adds this tip, in minor units.
     Tip(i64),
+    /// Approves, and adds this cash back to a purchase, in minor units.
+    CashBack(i64),
     /// Approves and requires the cardholder's signature on the slip.
     RequireSignature,
     /// Approves without contacting the acquirer.
@@ -341,6 +343,7 @@ fn pay(
         }
         PaymentBehavior::Approve
         | PaymentBehavior::Tip(_)
+        | PaymentBehavior::CashBack(_)
         | PaymentBehavior::RequireSignature
         | PaymentBehavior::ApproveOffline
         | PaymentBehavior::Delay(_)
@@ -427,33 +430,39 @@ fn result(amounts_resp: Option<AmountsResp>, token_value: String) -> PaymentResu
     }
 }
 
-/// Returns the amount to charge, including the customer's tip.
+/// Returns the amount to charge, including the customer's tip or cash back.
 fn authorized(payment: &PaymentRequest, behavior: PaymentBehavior) -> AmountsResp {
     let amounts = &payment.payment_transaction.amounts_req;
     let prompts_for_tip =
         payment.sale_data.sale_to_acquirer_data.as_deref() == Some(TIP_PROMPT_OPTION);
     let with_tip = match behavior {
-        PaymentBehavior::Tip(minor) if prompts_for_tip => add_tip(amounts, minor),
+        PaymentBehavior::Tip(minor) if prompts_for_tip => add_extra(amounts, minor),
         _ => None,
     };
     let (authorized_amount, tip_amount) = match with_tip {
         Some((all, tip)) => (all, Some(tip)),
         None => (amounts.requested_amount.clone(), amounts.tip_amount.clone()),
     };
+    let with_cash_back = match behavior {
+        PaymentBehavior::CashBack(minor) => add_extra(amounts, minor),
+        _ => None,
+    };
+    let (with_cash_back, cash_back_amount) = with_cash_back.unzip();
     AmountsResp {
         currency: Some(amounts.currency.clone()),
-        authorized_amount,
+        authorized_amount: with_cash_back.unwrap_or(authorized_amount),
+        cash_back_amount,
         tip_amount,
     }
 }
 
-/// Adds a tip to the amount and returns `(total, tip)`, or `None` if the amounts are invalid.
-fn add_tip(amounts: &AmountsReq, tip_minor: i64) -> Option<(Number, Number)> {
+/// Adds a tip or cash back to the amount and returns `(total, extra)`, or `None` if the amounts are invalid.
+fn add_extra(amounts: &AmountsReq, extra_minor: i64) -> Option<(Number, Number)> {
     let currency: Currency = amounts.currency.parse().ok()?;
     let requested = Money::parse(&amounts.requested_amount.to_string(), currency).ok()?;
-    let tip = Money::from_minor(tip_minor, currency);
+    let extra = Money::from_minor(extra_minor, currency);
     let number = |money: Money| money.to_string().parse().ok();
-    Some((number(requested + tip)?, number(tip)?))
+    Some((number(requested + extra)?, number(extra)?))
 }
 
 fn approved(

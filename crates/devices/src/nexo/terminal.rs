@@ -81,9 +81,10 @@ pub struct CardDetails {
 /// An approved payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Approval {
-    /// The amount including any tip.
+    /// The amount including any tip and cash back.
     pub amount: Money,
     pub tip: Option<Money>,
+    pub cash_back: Option<Money>,
     pub card: CardDetails,
     pub approval_code: Option<String>,
     /// Whether the terminal approved the payment itself because it could not reach the acquirer.
@@ -102,6 +103,7 @@ impl Approval {
         Approval {
             amount,
             tip: None,
+            cash_back: None,
             card,
             approval_code: None,
             offline: true,

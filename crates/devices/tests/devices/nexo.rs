@@ -225,10 +225,11 @@ fn recovering_an_outcome_does_not_execute_the_request_again() {
 
     let refund = CardOperation::Refund {
         amount: usd(200),
-        source: CardTenderRef {
+        source: Some(CardTenderRef {
             receipt: "1-000001".into(),
             tender: 1,
-        },
+        }),
+        tender: None,
         original: approval.transaction.clone(),
         charged_at: None,
         tip: None,

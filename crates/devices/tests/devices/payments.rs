@@ -77,6 +77,7 @@ impl Reference for TestReference {
             codes: Vec::new(),
             selling: Default::default(),
             archived: false,
+            price_excess: 0,
         })
     }
 

@@ -6,8 +6,7 @@ use devices::{
     render_text, report_document, store_report_document,
 };
 use model::{
-    Breakdown, BusinessDay, DrawerCountTotals, LaneDayStatus, LocalTime, ReturnTotals, Sum, Sums,
-    Tally,
+    BusinessDay, DrawerCountTotals, LaneDayStatus, LocalTime, ReturnTotals, Sum, Sums, Tally,
 };
 use money::Currency;
 
@@ -86,25 +85,24 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
     // worth 30.00 were voided.
     let tally = Tally {
         receipts: sum(9, 10_700),
-        gross: sum(9, 10_000 - 2000 - 3000 + 2500 + 4000),
+        gross: sum(9, 10_000 - 2000 - 3000),
         discount: sum(9, 1000 - 200),
-        departments: sums(&[("dairy", 5, 4200), ("cards", 1, 2500), ("account", 1, 4000)]),
+        departments: sums(&[("dairy", 5, 4200)]),
         promotions: sums(&[("p-1", 1, 800), ("gone", 1, 0)]),
         cashiers: sums(&[("101", 9, 10_700)]),
-        breakdown: Breakdown {
-            returns: ReturnTotals {
-                count: 2,
-                gross: 2000,
-                discount: 200,
-            },
-            voids: ReturnTotals {
-                count: 1,
-                gross: 3000,
-                discount: 0,
-            },
-            gift_cards: sums(&[("cards", 1, 2500)]),
-            accounts_paid: sum(1, 4000),
+        returns: ReturnTotals {
+            count: 2,
+            gross: 2000,
+            discount: 200,
         },
+        voids: ReturnTotals {
+            count: 1,
+            gross: 3000,
+            discount: 0,
+        },
+        gift_cards: sum(1, 2500),
+        accounts_paid: sum(1, 4000),
+        prepaid: 1500,
         ..Tally::default()
     };
     let named = |id: &str, name: &str| [(id.to_owned(), name.to_owned())].into();
@@ -133,16 +131,12 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
             "Gift cards loaded (1) 25.00",
             "Account payments (1) 40.00",
             "Receipts (9) 107.00",
+            "Paid on held sales 15.00",
             "Dairy & eggs (5) 42.00",
             "Yogurt week (1) 8.00",
             "gone (1) 0.00",
             "101 Ada (9) 107.00",
         ],
-    );
-    let text = render_text(&document);
-    assert!(
-        !text.contains("\ncards") && !text.contains("\naccount"),
-        "{text}"
     );
 }
 

@@ -46,14 +46,14 @@
      <MerchandiseHierarchy Level="Department">grocery</MerchandiseHierarchy>
      <LotNumber>L7</LotNumber>
      <Description TypeCode="Short">Item ham</Description>
-     <RegularSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.99</RegularSalesUnitPrice>
-     <ActualSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.99</ActualSalesUnitPrice>
+     <RegularSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.985</RegularSalesUnitPrice>
+     <ActualSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.985</ActualSalesUnitPrice>
      <ExtendedAmount Currency="USD">1.93</ExtendedAmount>
      <ExtendedDiscountAmount Currency="USD">0.05</ExtendedDiscountAmount>
      <Quantity UnitOfMeasureCode="KGM">0.455</Quantity>
      <RetailPriceModifier MethodCode="PriceOverride">
       <SequenceNumber>1</SequenceNumber>
-      <NewPrice Currency="USD" UnitOfMeasureCode="KGM">8.99</NewPrice>
+      <NewPrice Currency="USD" UnitOfMeasureCode="KGM">8.985</NewPrice>
       <ReasonCode>dented tin</ReasonCode>
      </RetailPriceModifier>
      <RetailPriceModifier MethodCode="Promotion">
@@ -197,7 +197,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>59</SequenceNumber>
+  <SequenceNumber>61</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -256,10 +256,10 @@
      <ItemID>ham</ItemID>
      <MerchandiseHierarchy Level="Department">grocery</MerchandiseHierarchy>
      <Description TypeCode="Short">Item ham</Description>
-     <RegularSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">2.50</RegularSalesUnitPrice>
-     <ActualSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">2.50</ActualSalesUnitPrice>
+     <RegularSalesUnitPrice Currency="USD" UnitOfMeasureCode="Hours">2.50</RegularSalesUnitPrice>
+     <ActualSalesUnitPrice Currency="USD" UnitOfMeasureCode="Hours">2.50</ActualSalesUnitPrice>
      <ExtendedAmount Currency="USD">1.14</ExtendedAmount>
-     <Quantity UnitOfMeasureCode="KGM">0.455</Quantity>
+     <Quantity UnitOfMeasureCode="Hours">0.250</Quantity>
      <Tax TaxType="Sales">
       <TaxableAmount Currency="USD" TaxIncludedInTaxableAmountFlag="false">1.14</TaxableAmount>
       <Amount Currency="USD">0.00</Amount>
@@ -299,7 +299,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>60</SequenceNumber>
+  <SequenceNumber>62</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -344,14 +344,14 @@
      <MerchandiseHierarchy Level="Department">grocery</MerchandiseHierarchy>
      <LotNumber>L7</LotNumber>
      <Description TypeCode="Short">Item ham</Description>
-     <RegularSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.99</RegularSalesUnitPrice>
-     <ActualSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.99</ActualSalesUnitPrice>
+     <RegularSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.985</RegularSalesUnitPrice>
+     <ActualSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.985</ActualSalesUnitPrice>
      <ExtendedAmount Currency="USD">1.93</ExtendedAmount>
      <ExtendedDiscountAmount Currency="USD">0.05</ExtendedDiscountAmount>
      <Quantity UnitOfMeasureCode="KGM">0.455</Quantity>
      <RetailPriceModifier MethodCode="PriceOverride">
       <SequenceNumber>1</SequenceNumber>
-      <NewPrice Currency="USD" UnitOfMeasureCode="KGM">8.99</NewPrice>
+      <NewPrice Currency="USD" UnitOfMeasureCode="KGM">8.985</NewPrice>
       <ReasonCode>dented tin</ReasonCode>
      </RetailPriceModifier>
      <RetailPriceModifier MethodCode="Promotion">
@@ -720,7 +720,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>72</SequenceNumber>
+  <SequenceNumber>74</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -737,7 +737,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>74</SequenceNumber>
+  <SequenceNumber>76</SequenceNumber>
   <OperatorID>102</OperatorID>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
   <ControlTransaction>
@@ -750,7 +750,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>76</SequenceNumber>
+  <SequenceNumber>78</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>EUR</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -767,7 +767,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>77</SequenceNumber>
+  <SequenceNumber>79</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -809,7 +809,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>81</SequenceNumber>
+  <SequenceNumber>84</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -827,7 +827,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>82</SequenceNumber>
+  <SequenceNumber>85</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -843,7 +843,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>83</SequenceNumber>
+  <SequenceNumber>86</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -859,7 +859,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>105</SequenceNumber>
+  <SequenceNumber>109</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -875,7 +875,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>106</SequenceNumber>
+  <SequenceNumber>110</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -891,7 +891,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>109</SequenceNumber>
+  <SequenceNumber>113</SequenceNumber>
   <CurrencyCode>USD</CurrencyCode>
   <RetailTransaction TransactionStatus="Canceled">
    <LineItem>
@@ -903,12 +903,12 @@
      <MerchandiseHierarchy Level="Department">grocery</MerchandiseHierarchy>
      <LotNumber>L7</LotNumber>
      <Description TypeCode="Short">Item ham</Description>
-     <RegularSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.99</RegularSalesUnitPrice>
-     <ActualSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.99</ActualSalesUnitPrice>
+     <RegularSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.985</RegularSalesUnitPrice>
+     <ActualSalesUnitPrice Currency="USD" UnitOfMeasureCode="KGM">8.985</ActualSalesUnitPrice>
      <Quantity UnitOfMeasureCode="KGM">0.455</Quantity>
      <RetailPriceModifier MethodCode="PriceOverride">
       <SequenceNumber>1</SequenceNumber>
-      <NewPrice Currency="USD" UnitOfMeasureCode="KGM">8.99</NewPrice>
+      <NewPrice Currency="USD" UnitOfMeasureCode="KGM">8.985</NewPrice>
       <ReasonCode>dented tin</ReasonCode>
      </RetailPriceModifier>
      <SerialNumber>S1</SerialNumber>
@@ -928,7 +928,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>110</SequenceNumber>
+  <SequenceNumber>114</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>

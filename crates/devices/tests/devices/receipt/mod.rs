@@ -339,6 +339,7 @@ fn card(amount: &str, charged: &str, tip: Option<&str>, has_details: bool) -> Te
                 slip: Vec::new(),
                 customer_slip: Vec::new(),
                 signature: false,
+                cash_back: None,
             },
             refund_of: None,
         }),
@@ -446,7 +447,7 @@ fn saved_cart(sold: Receipt, kind: DocumentKind) -> Cart {
         opened_at: sold.opened_at,
         reference: None,
         lines: sold.lines,
-        customer: Some(("900017".into(), "Grace".to_owned(), Tier::Gold)),
+        customer: Some(("900017".into(), Tier::Gold)),
         age_confirmed: 0,
         phase: CartPhase::Selling,
         tenders: Vec::new(),
@@ -634,6 +635,7 @@ fn each_line_lists_its_discounts() {
     };
     receipt.totals.lines[0].promotions = vec![part("Soap week", "1.00"), part("Dented", "0.60")];
     receipt.totals.points = vec![PointsTotal {
+        lines: Vec::new(),
         promotion: "double".to_owned(),
         name: "Double points".to_owned(),
         points: 18,

@@ -1,0 +1,251 @@
+//! Exports one balanced journal entry for each store and business day.
+//!
+//! The entry of a closed day comes from the books that were recorded when it was closed, so it never changes.
+//! Anything that arrives later for that day is exported as a supplementary entry.
+
+use std::io::Write;
+
+use anyhow::{Context, ensure};
+use ledger::{DayBooks, StoreBooks};
+use model::{AccountChanges, AccountUnit, BusinessDay};
+use money::Money;
+
+use super::ExportFormat;
+use super::table::escape_formula;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum EntryKind {
+    Closed,
+    /// The day has not been closed, so the entry can still change.
+    Open,
+    Supplement,
+}
+
+/// One journal entry.
+pub struct GeneralLedgerEntry<'a> {
+    books: &'a StoreBooks,
+    day: BusinessDay,
+    kind: EntryKind,
+    changes: AccountChanges,
+}
+
+/// One line of an entry. The amount is positive for a debit.
+struct EntryLine<'a> {
+    number: &'a str,
+    name: &'a str,
+    description: String,
+    amount: Money,
+}
+
+/// Returns a store's entries, and adds to `notes` anything that a bookkeeper should know about them.
+pub fn entries<'a>(
+    books: &'a StoreBooks,
+    include_open: bool,
+    notes: &mut Vec<String>,
+) -> Vec<GeneralLedgerEntry<'a>> {
+    let (mut all, mut open) = (Vec::new(), Vec::<&BusinessDay>::new());
+    let has_money = |changes: &AccountChanges| {
+        (changes.iter()).any(|one| one.account.unit() == AccountUnit::Money)
+    };
+    for DayBooks {
+        day,
+        receipts,
+        changes,
+        closed,
+    } in &books.days
+    {
+        let mut add = |kind, changes: AccountChanges| {
+            let entry = GeneralLedgerEntry {
+                books,
+                day: *day,
+                kind,
+                changes,
+            };
+            all.extend(has_money(&entry.changes).then_some(entry));
+        };
+        match closed {
+            None if include_open => add(EntryKind::Open, changes.clone()),
+            None => {}
+            Some(closed) => {
+                add(EntryKind::Closed, closed.changes.clone());
+                // A copy that is behind the closing lane would otherwise reverse the receipts that it lacks.
+                if *receipts >= closed.receipts {
+                    add(EntryKind::Supplement, changes.since(&closed.changes));
+                }
+            }
+        }
+        open.extend((closed.is_none() && has_money(changes)).then_some(day));
+    }
+    if let (Some(first), Some(last)) = (open.first(), open.last()) {
+        let days = match open.len() {
+            1 => format!("{first}"),
+            count => format!("{count} days from {first} to {last}"),
+        };
+        let effect = if include_open {
+            "Such an entry can still change."
+        } else {
+            "Close the store's day, or pass --include-open."
+        };
+        notes.push(format!("{} has not closed {days}. {effect}", books.name));
+    }
+    all
+}
+
+impl GeneralLedgerEntry<'_> {
+    /// Returns the entry's number, such as `K7QF-20261127`. QuickBooks Online allows 21 characters.
+    fn id(&self) -> String {
+        let day = self.day.to_string().replace('-', "");
+        let suffix = if self.kind == EntryKind::Supplement {
+            "-S"
+        } else {
+            ""
+        };
+        format!("{}-{day}{suffix}", self.books.store.mark())
+    }
+
+    fn memo(&self) -> String {
+        let subject = match self.kind {
+            EntryKind::Closed => "daily sales",
+            EntryKind::Open => "daily sales (not closed)",
+            EntryKind::Supplement => "late entries",
+        };
+        format!("{} {subject} {}", self.books.name, self.id())
+    }
+
+    /// Returns the date in the order that the bookkeeper's software expects.
+    fn local_date(&self) -> String {
+        let iso = self.day.to_string();
+        let (year, month, day) = (&iso[..4], &iso[5..7], &iso[8..]);
+        if self.books.settings.is_day_first {
+            format!("{day}/{month}/{year}")
+        } else {
+            format!("{month}/{day}/{year}")
+        }
+    }
+
+    /// Returns the lines, debits first. Fails if they do not balance.
+    fn lines(&self) -> anyhow::Result<Vec<EntryLine<'_>>> {
+        let (mut lines, mut sum) = (Vec::new(), 0_i128);
+        let changes = self.changes.iter();
+        for one in changes.filter(|one| one.account.unit() == AccountUnit::Money) {
+            let key = one.account.name();
+            let account = self.books.settings.accounting.resolve(key, &one.detail);
+            let (number, name) = account.with_context(|| format!("{key} has no account"))?;
+            sum += i128::from(one.debit);
+            lines.push(EntryLine {
+                number,
+                name,
+                description: match one.detail.as_str() {
+                    "" => key.to_owned(),
+                    detail => format!("{key}:{detail}"),
+                },
+                amount: Money::from_minor(one.debit.max(-i64::MAX), self.books.currency),
+            });
+        }
+        let id = self.id();
+        ensure!(
+            sum == 0,
+            "the entry {id} does not balance: run `lanemesh verify`"
+        );
+        lines.sort_by_key(|line| line.amount.is_negative());
+        Ok(lines)
+    }
+
+    fn row(&self, line: &EntryLine<'_>, format: ExportFormat) -> Vec<String> {
+        let (debit, credit) = if line.amount.is_negative() {
+            (String::new(), (-line.amount).to_string())
+        } else {
+            (line.amount.to_string(), String::new())
+        };
+        let (number, name) = (line.number.to_owned(), line.name.to_owned());
+        let (books, description) = (self.books, line.description.clone());
+        match format {
+            ExportFormat::Quickbooks => {
+                vec![
+                    self.id(),
+                    self.local_date(),
+                    name,
+                    debit,
+                    credit,
+                    description,
+                    self.memo(),
+                ]
+            }
+            ExportFormat::Xero => {
+                let rate = books.settings.accounting.xero_tax_rate.as_deref();
+                let (rate, amount) = (
+                    rate.unwrap_or("Tax Exempt").to_owned(),
+                    line.amount.to_string(),
+                );
+                vec![
+                    self.memo(),
+                    self.local_date(),
+                    description,
+                    number,
+                    rate,
+                    amount,
+                ]
+            }
+            _ => {
+                let status = match self.kind {
+                    EntryKind::Closed => "closed",
+                    EntryKind::Open => "open",
+                    EntryKind::Supplement => "supplement",
+                };
+                let (store, day) = (books.store.to_string(), self.day.to_string());
+                let head = [self.id(), day, store, books.name.clone(), status.to_owned()];
+                let tail = [
+                    number,
+                    name,
+                    description,
+                    debit,
+                    credit,
+                    books.currency.to_string(),
+                ];
+                head.into_iter().chain(tail).collect()
+            }
+        }
+    }
+}
+
+/// Writes entries as generic CSV, or in the import format of QuickBooks Online or Xero.
+pub fn write_entries(
+    out: &mut dyn Write,
+    entries: &[GeneralLedgerEntry<'_>],
+    format: ExportFormat,
+) -> anyhow::Result<()> {
+    let header = match format {
+        ExportFormat::Quickbooks => {
+            "*JournalNo,*JournalDate,*AccountName,Debits,Credits,Description,Memo"
+        }
+        ExportFormat::Xero => "*Narration,*Date,Description,*AccountCode,*TaxRate,*Amount",
+        _ => {
+            "entry,date,store,store_name,status,account,account_name,description,debit,credit,currency"
+        }
+    };
+    let is_one_currency =
+        (entries.windows(2)).all(|two| two[0].books.currency == two[1].books.currency);
+    ensure!(
+        is_one_currency || format == ExportFormat::Journal,
+        "the stores use different currencies, which one import file cannot hold: select a store with --store"
+    );
+    let mut rows = Vec::new();
+    for entry in entries {
+        rows.extend(entry.lines()?.iter().map(|line| entry.row(line, format)));
+    }
+    Ok(write_csv(out, header, &rows)?)
+}
+
+pub fn write_csv(out: &mut dyn Write, header: &str, rows: &[Vec<String>]) -> std::io::Result<()> {
+    let mut table = csv::Writer::from_writer(Vec::new());
+    table.write_record(header.split(','))?;
+    for row in rows {
+        table.write_record(row.iter().map(|cell| escape_formula(cell)))?;
+    }
+    table.flush()?;
+    out.write_all(table.get_ref())?;
+    out.flush()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,49 @@
+//! The delivery note that travels with a transfer of stock.
+
+use catalog::{ItemId, Locale};
+use i18n::printout;
+use model::StockTransfer;
+
+use crate::localizer::Localizer;
+use crate::{Align, Block, Document, Emphasis};
+
+/// Lays out a shipment's lines, and the QR codes with which the other store receives it offline.
+pub fn delivery_note_document(
+    transfer: &StockTransfer,
+    describe: &dyn Fn(&ItemId) -> String,
+    locale: Locale,
+) -> Document {
+    let mut doc = Document::new(locale);
+    let number = &transfer.number;
+    let title = printout::DeliveryNote { number }.localize(locale);
+    doc.push_text(Align::Center, Emphasis::Bold, &title);
+    let (from, to) = (&transfer.from.name, &transfer.to.name);
+    let route = printout::DeliveryRoute { from, to }.localize(locale);
+    doc.push_text(Align::Center, Emphasis::Plain, &route);
+    doc.push(Block::Rule);
+    for line in transfer.shipped_lines() {
+        let lot = line
+            .lot
+            .as_ref()
+            .map_or(String::new(), |lot| format!(" ({lot})"));
+        let quantity = Localizer(locale).format_quantity(line.quantity);
+        doc.push_columns(Emphasis::Plain, &(describe(&line.item) + &lot), &quantity);
+    }
+    doc.push(Block::Rule);
+    doc.push_text(
+        Align::Center,
+        Emphasis::Plain,
+        printout::DELIVERY_SCAN.localize(locale),
+    );
+    let codes = transfer.note_codes();
+    for (part, code) in (1..).zip(&codes) {
+        doc.push(Block::Blank);
+        doc.push_text(
+            Align::Center,
+            Emphasis::Plain,
+            &format!("{part}/{}", codes.len()),
+        );
+        doc.push_qr(code);
+    }
+    doc
+}
