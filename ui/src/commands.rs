@@ -432,14 +432,14 @@ pub const COMMANDS: &[CommandInfo] = &[
 
     row(Action::Reports, "action-reports", Icon::ChartColumn).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["store-sales", "report-x", "print-report"]),
     row(Action::Items, "action-items", Icon::Tags).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["catalog-items", "unknown-codes"]),
-    row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["stock"]),
+    row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["stock", "stock-list", "transfer"]),
     row(Action::EndOfDay, "action-close-day", Icon::Moon).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["end-of-day", "close-day", "report-z", "close-store"]),
     row(Action::Employees, "action-employees", Icon::Users).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["employees", "save-employee", "new-recovery-code", "print-recovery-code", "begin-manager-access", "end-manager-access"]),
     row(Action::Devices, "action-devices", Icon::Printer).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["devices"]),
     row(Action::Invite, "action-invite", Icon::MonitorUp).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["invite"]),
     row(Action::StoreDetails, "action-store-details", Icon::Store).in_menus(&[Menu::Manager]).requires(Role::Manager)
         .sends(&["store-details", "save-store-details", "remove-sample-data"]),
-    row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["exceptions", "settle"]),
+    row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["exceptions", "settle", "access-changes"]),
     row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["add-item"]),
     row(Action::ImportItems, "action-import", Icon::FileInput).in_menus(&[Menu::Manager]).requires(Role::Manager)
         .sends(&["item-files", "import-items"]),

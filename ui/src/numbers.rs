@@ -64,7 +64,7 @@ pub fn denominations(currency: Currency) -> Vec<i64> {
     }
 }
 
-/// Returns the cash that the customer receives: change plus any cash refund.
+/// Returns the cash that the customer receives: change plus any cash refund and cash back.
 pub fn cash_due_to_customer(receipt: &Receipt) -> Money {
     let cash = receipt
         .tenders
@@ -73,7 +73,10 @@ pub fn cash_due_to_customer(receipt: &Receipt) -> Money {
     let refunds = cash
         .map(Tender::amount)
         .filter(|amount| amount.is_negative());
-    refunds.fold(receipt.change, |sum, amount| sum - amount)
+    let cash_back = receipt.tenders.iter().filter_map(Tender::cash_back);
+    let paid_out = cash_back.filter(|cash| !cash.is_negative());
+    let due = paid_out.fold(receipt.change, |sum, cash| sum + cash);
+    refunds.fold(due, |sum, amount| sum - amount)
 }
 
 /// Breaks an amount down into bills and coins, as pairs of count and denomination.

@@ -290,6 +290,16 @@ impl Model {
         }
     }
 
+    /// Returns the name of the sale's customer, or their number if the lane does not know the name.
+    pub fn customer_name(&self) -> String {
+        let name = self
+            .view
+            .as_ref()
+            .and_then(|view| view.customer_name.clone());
+        let number = || Some(self.cart()?.customer.as_ref()?.0.to_string());
+        name.or_else(number).unwrap_or_default()
+    }
+
     pub fn cart(&self) -> Option<&Cart> {
         self.view.as_ref()?.register.cart.as_ref()
     }
@@ -364,6 +374,8 @@ impl Model {
         let is_plain = |line: &Line| {
             line.quantity.pieces().is_some_and(|pieces| pieces > 0)
                 && line.price_override.is_none()
+                // Each line is rounded separately, so a combined row would not match its unit price.
+                && !line.exact_price().is_fractional()
                 && line.detail.returned.is_none()
         };
         let alike = |one: &&Line, next: &&Line| {

@@ -60,6 +60,7 @@ impl FakeLaneState {
                 };
                 Ok(QueryReply::Tiles(self.tiles()))
             }
+            Query::StockList { list } => Ok(QueryReply::StockList(stock_list(list))),
             Query::UnknownCodes => {
                 let sold = self
                     .item_details(UNKNOWN_BARCODE)
@@ -111,7 +112,7 @@ impl FakeLaneState {
                 self.store
                     .old_prices
                     .push((version, item.id.clone(), item.price));
-                item.price = usd(price);
+                item.set_price(money::UnitPrice::parse(price, item.price.currency()).unwrap());
             }
             if let Some(name) = &changes.description {
                 item.description.clone_from(name);
@@ -160,4 +161,43 @@ impl FakeLaneState {
             default_tax: Some("standard".into()),
         }
     }
+}
+
+/// A shipment of twelve cartons of milk from another store.
+pub fn incoming_transfer() -> model::StockTransfer {
+    let store = |byte, name: &str| model::ChainStore {
+        store: model::StoreId([byte; 16]),
+        name: name.to_owned(),
+    };
+    let lines = vec![model::StockTransferLine {
+        item: "10002".into(),
+        lot: None,
+        quantity: money::Quantity::each(12),
+        cost: None,
+    }];
+    model::StockTransfer {
+        shipped: Some(model::StockTransferStep { at_ms: 0, lines }),
+        ..model::StockTransfer::new(
+            "T-K7QF-1-0007".to_owned(),
+            store(8, "Harbor Road"),
+            store(9, "Here"),
+        )
+    }
+}
+
+fn stock_list(kind: api::StockListKind) -> api::StockList {
+    let mut list = api::StockList::default();
+    if kind == api::StockListKind::Transfers {
+        list.stores.push(incoming_transfer().from);
+        list.incoming.push(incoming_transfer());
+    } else {
+        list.items.push(api::ListedStock {
+            item: "10002".into(),
+            description: "Milk 1 l".to_owned(),
+            lot: None,
+            milli: 24_000,
+            min_milli: Some(30_000),
+        });
+    }
+    list
 }

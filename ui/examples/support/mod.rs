@@ -196,6 +196,7 @@ fn item((id, description, department, price, unit): &Row) -> Item {
         codes: vec![code.expect("a literal code")],
         selling: selling(id),
         archived: false,
+        price_excess: 0,
     }
 }
 
@@ -228,10 +229,10 @@ impl Reference for Store {
         BookVersion(3 + self.edits)
     }
 
-    fn price_at(&self, item: &Item, version: BookVersion) -> Money {
+    fn price_at(&self, item: &Item, version: BookVersion) -> money::UnitPrice {
         let mut old = self.old_prices.iter();
         let old = old.find(|(replaced, id, _)| *replaced > version && *id == item.id);
-        old.map_or(item.price, |(.., price)| *price)
+        old.map_or(item.exact_price(), |(.., price)| (*price).into())
     }
 
     fn item(&self, id: &ItemId) -> Option<Item> {
@@ -316,6 +317,7 @@ pub struct FakeLaneState {
     /// The lanes that the store is waiting for.
     pub waiting_for: Vec<u32>,
     pub exceptions: u64,
+    pub access_changes: u64,
     /// Whether the store has yet to be set up.
     is_new: bool,
     /// While set, commands are queued in `deferred` instead of being answered.
@@ -391,6 +393,7 @@ pub fn fake_lane() -> (Box<dyn LanePort>, Handle) {
         warnings: Vec::new(),
         waiting_for: Vec::new(),
         exceptions: 0,
+        access_changes: 0,
         is_new: false,
         is_paused: false,
         problem: None,
@@ -590,6 +593,7 @@ impl FakeLaneState {
             slip: Vec::new(),
             customer_slip: Vec::new(),
             signature: false,
+            cash_back: None,
         };
         let answer = if approved {
             CardResponse::Approved {
@@ -637,6 +641,7 @@ impl FakeLaneState {
             | Query::AddItem(_)
             | Query::EditItem { .. }
             | Query::UnknownCodes
+            | Query::StockList { .. }
             | Query::SetTiles { .. }
             | Query::Tiles => {
                 let is_edit = matches!(query, Query::AddItem(_) | Query::EditItem { .. });
@@ -717,6 +722,7 @@ impl FakeLaneState {
             Query::StoreSales { day } => Ok(QueryReply::StoreSales(self.store_sales(day).into())),
             Query::EndOfDay => Ok(QueryReply::EndOfDay(self.end_of_day().into())),
             Query::PrintReport { .. } => Ok(QueryReply::Printing),
+            Query::AccessChanges { .. } => Ok(QueryReply::AccessChanges(Vec::new())),
             Query::Exceptions => Ok(QueryReply::Exceptions(vec![api::OpenException {
                 number: 1,
                 headline: "A balance was overspent".to_owned(),
@@ -829,7 +835,7 @@ impl FakeLaneState {
                 .store
                 .department(&item.department)
                 .map_or_else(String::new, |of| of.name),
-            price: format_unit_price(item.price, item.sold_by),
+            price: format_unit_price(item.exact_price(), item.sold_by),
         });
         items.collect()
     }
@@ -837,7 +843,10 @@ impl FakeLaneState {
     fn view(&self) -> LaneView {
         let register = self.register.redacted();
         let cart = register.cart.as_ref();
+        let customer = self.register.active_register().cart.as_ref();
+        let customer = customer.and_then(|cart| cart.customer.as_ref());
         LaneView {
+            customer_name: customer.map(|_| "Eva Lind".to_owned()),
             terminal_prompt: None,
             store: StoreId([9; 16]),
             store_name: self.store.settings.store_name.clone(),
@@ -916,6 +925,7 @@ impl FakeLaneState {
             book_version: self.store.version().0,
             items: self.store.items.len() as u64,
             exceptions: self.exceptions,
+            access_changes: self.access_changes,
             lanes: lanes.collect(),
             hq: self.hq.clone(),
             printer: self.printer.clone(),

@@ -123,8 +123,7 @@ impl MergeCustomersSheet {
 
 impl Sheet for MergeCustomersSheet {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
-        let kept = model.cart().and_then(|cart| cart.customer.as_ref());
-        let kept = kept.map_or("", |(_, name, _)| name);
+        let kept = &model.customer_name();
         let explanation =
             localize_with_args(model.locale(), "customers-merge-help", &[("name", kept)]);
         let is_searching = !values.text(SEARCH).is_empty();

@@ -1,6 +1,6 @@
-//! "Needs attention": the exceptions that wait for a manager's decision.
+//! "Needs attention": the exceptions that wait for a manager's decision, and changes to who has access.
 
-use api::{OpenException, Query, QueryReply};
+use api::{AccessNotice, OpenException, Query, QueryReply};
 use lucide_icons::Icon;
 
 use super::form::{FormSheet, Submission};
@@ -12,6 +12,7 @@ use crate::state::Model;
 
 const DECISION: &str = "decision";
 const NOTE: &str = "note";
+const ACCESS: &str = "access";
 
 /// The decisions as pairs of value and message id.
 const DECISIONS: &[(&str, &str)] = &[
@@ -35,6 +36,39 @@ const REFRESH_MS: u64 = 500;
 pub(crate) struct ExceptionsSheet {
     /// The open exceptions, or `None` until the lane has replied.
     open: Option<Vec<OpenException>>,
+    access: Vec<AccessNotice>,
+    /// Whether the access changes have been requested. They are loaded once, because the lane's count of them
+    /// drops only after the store has committed the review.
+    has_requested_access: bool,
+}
+
+impl ExceptionsSheet {
+    fn load_access_changes(&mut self, cx: &mut SheetContext<'_>) {
+        let view = cx.model.view.as_ref();
+        if view.is_some_and(|view| view.status.access_changes > 0) && !self.has_requested_access {
+            self.has_requested_access = true;
+            cx.query(ACCESS, Query::AccessChanges { read: Vec::new() });
+        }
+    }
+
+    fn add_access_changes(&self, page: Page, model: &Model) -> Page {
+        if self.access.is_empty() {
+            return page;
+        }
+        let rows = self.access.iter().map(|notice| {
+            TableRow::new().cell(TableCell::with_detail(&notice.summary, &notice.origin))
+        });
+        page.block(PageBlock::heading(model.localize("access-changes")))
+            .block(PageTable::new([TableColumn::left("", 1.0)]).rows(rows))
+            .block(PageBlock::note(
+                model.localize("access-changes-advice"),
+                Tone::Info,
+            ))
+            .button(SheetButton::new(
+                ACCESS,
+                model.localize("access-changes-reviewed"),
+            ))
+    }
 }
 
 fn row_id(exception: &OpenException) -> String {
@@ -77,6 +111,9 @@ impl Sheet for ExceptionsSheet {
         let page = Page::new(model.localize("action-exceptions"));
         let open = match &self.open {
             None => return page.block(PageBlock::note(model.localize("looking"), Tone::Muted)),
+            Some(open) if open.is_empty() && !self.access.is_empty() => {
+                return self.add_access_changes(page, model);
+            }
             Some(open) if open.is_empty() => {
                 let title = model.localize("exceptions-none");
                 return page.block(PageBlock::hero(Icon::Check, Tone::Good, title, ""));
@@ -95,13 +132,14 @@ impl Sheet for ExceptionsSheet {
                 ))
         });
         let columns = [TableColumn::left("", 4.0), TableColumn::right("", 1.0)];
-        page.block(PageTable::new(columns).rows(rows))
+        self.add_access_changes(page.block(PageTable::new(columns).rows(rows)), model)
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         match event {
             SheetEvent::Opened | SheetEvent::Resumed => {
                 cx.query("list", Query::Exceptions);
+                self.load_access_changes(cx);
                 cx.set_timer(REFRESH_MS);
             }
             // A decision can reach this register's state after its reply, or be made at another register.
@@ -110,9 +148,15 @@ impl Sheet for ExceptionsSheet {
                 if self.open.as_ref().map(|open| open.len() as u64) != count {
                     cx.query("list", Query::Exceptions);
                 }
+                self.load_access_changes(cx);
                 cx.set_timer(REFRESH_MS);
             }
             SheetEvent::Reply(_, QueryReply::Exceptions(open)) => self.open = Some(open),
+            SheetEvent::Reply(_, QueryReply::AccessChanges(notices)) => self.access = notices,
+            SheetEvent::Pressed(ACCESS) => {
+                let read = self.access.iter().map(|notice| notice.id).collect();
+                cx.request(ACCESS, Query::AccessChanges { read });
+            }
             SheetEvent::Failed(..) => cx.close(),
             SheetEvent::Pressed(id) => {
                 if let Some(exception) = self.open.iter().flatten().find(|open| row_id(open) == id)

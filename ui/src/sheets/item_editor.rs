@@ -4,7 +4,7 @@ use api::{ItemChanges, LaneProblem, NewItem, Query, QueryReply};
 use catalog::{Item, ItemCode};
 use lucide_icons::Icon;
 use model::{CartPhase, Command, ItemCommand, PricingCommand, Refusal};
-use money::{Currency, Money, Unit};
+use money::{Currency, Money, Unit, UnitPrice};
 
 use super::item_fields::{
     DEPARTMENT, NO_DEPARTMENT, PRICE, PriceDoubt, TAX, currency, department_options, entered_price,
@@ -23,6 +23,7 @@ const ARCHIVE: &str = "archive";
 const NAME: &str = "name";
 const UNIT: &str = "unit";
 const AGE: &str = "age";
+const MIN_STOCK: &str = "min-stock";
 const BARCODE: &str = "barcode";
 /// The value of the option for a new department, and the id of the field for its name.
 const NEW_DEPARTMENT: &str = "(new)";
@@ -95,7 +96,7 @@ impl ItemEditor {
         cx.set(NAME, item.description.clone());
         // Keep the digits that were typed while the item was loading.
         if cx.values().text(PRICE).is_empty() {
-            cx.set(PRICE, cx.model.locale().format_decimal(item.price));
+            cx.set(PRICE, cx.model.locale().format_decimal(item.exact_price()));
             cx.focus(PRICE);
         }
         let unit = UNITS.iter().find(|(unit, ..)| *unit == item.sold_by);
@@ -108,6 +109,10 @@ impl ItemEditor {
                 .map(|years| years.to_string())
                 .unwrap_or_default(),
         );
+        cx.set(
+            MIN_STOCK,
+            cx.model.locale().format_decimal(min_stock(&item)),
+        );
         (self.item, self.is_loading) = (Some(item), false);
     }
 
@@ -119,17 +124,26 @@ impl ItemEditor {
         {
             return cx.set_error(AGE, cx.model.localize("item-age-invalid"));
         }
+        // A fraction of a cent needs the locale's own decimal separator, because the other one marks thousands.
+        let (locale, text) = (cx.model.locale(), cx.values().text(PRICE));
+        let typed = locale
+            .parse_amount(text)
+            .filter(|_| text.contains(locale.decimal_separator()));
+        let exact = typed.and_then(|text| UnitPrice::parse(&text, currency(cx.model)).ok());
+        if let Some(price) = exact.filter(|price| price.is_fractional()) {
+            return cx.request(SAVE, self.save_query(price, cx.values()));
+        }
         let Some(price) = entered_price(cx) else {
             return;
         };
         let old = self.item.as_ref().map(|item| item.price);
         self.doubt = PriceDoubt::about(price, cx.values().text(PRICE), old);
         if self.doubt.is_none() {
-            cx.request(SAVE, self.save_query(price, cx.values()));
+            cx.request(SAVE, self.save_query(price.into(), cx.values()));
         }
     }
 
-    fn save_query(&self, price: Money, values: &FieldValues) -> Query {
+    fn save_query(&self, price: UnitPrice, values: &FieldValues) -> Query {
         let (name, tax) = (values.text(NAME), values.text(TAX));
         let unit = UNITS
             .iter()
@@ -155,9 +169,12 @@ impl ItemEditor {
         };
         let has_same_department = department == item.department.0
             || (department.is_empty() && item.department.0 == catalog::DepartmentId::OTHER);
+        let minimum = values
+            .number(MIN_STOCK)
+            .unwrap_or_else(|| values.text(MIN_STOCK).to_owned());
         let changes = ItemChanges {
             description: (name != item.description).then(|| name.to_owned()),
-            price: (price != item.price).then(|| price.to_string()),
+            price: (price != item.exact_price()).then(|| price.to_string()),
             sold_by: unit.filter(|unit| *unit != item.sold_by),
             department: (!has_same_department).then(|| department.to_owned()),
             tax: (tax != item.tax.0).then(|| tax.into()),
@@ -165,6 +182,7 @@ impl ItemEditor {
             add_codes: Vec::from_iter(values.optional(BARCODE)),
             remove_codes: self.removed_codes.clone(),
             archived: None,
+            min_stock: (minimum != min_stock(item)).then_some(minimum),
         };
         edit_query(item, changes)
     }
@@ -177,13 +195,13 @@ impl ItemEditor {
         } else {
             "item-was-saved"
         };
-        let price = locale.format_money(saved.price);
+        let price = locale.format_price(saved.exact_price());
         let args = [("item", saved.description.as_str()), ("price", &price)];
         let cart = cx.model.cart();
         let has_new_price = self
             .item
             .as_ref()
-            .is_some_and(|old| old.price != saved.price);
+            .is_some_and(|old| old.exact_price() != saved.exact_price());
         let is_paying = cart.is_some_and(|cart| cart.phase != CartPhase::Selling);
         let reprices = has_new_price && cart.is_some() && !is_paying;
         let hint = match (has_new_price, is_paying) {
@@ -213,7 +231,7 @@ impl ItemEditor {
     fn press(&mut self, button: &str, cx: &mut SheetContext<'_>) {
         if let Some(doubt) = self.doubt.take() {
             if let Some(price) = doubt.answer(button, cx) {
-                cx.request(SAVE, self.save_query(price, cx.values()));
+                cx.request(SAVE, self.save_query(price.into(), cx.values()));
             }
             return;
         }
@@ -288,6 +306,12 @@ fn fill_department_defaults(cx: &mut SheetContext<'_>) {
     }
 }
 
+fn min_stock(item: &Item) -> String {
+    item.selling
+        .min_stock_milli
+        .map_or(String::new(), model::format_milli)
+}
+
 impl Sheet for ItemEditor {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
         if let Some(doubt) = &self.doubt {
@@ -313,6 +337,8 @@ impl Sheet for ItemEditor {
                 .without_scans()
         });
         let age = SheetField::count(AGE, text("item-age")).placeholder(text("item-no-age"));
+        let mut details = vec![self.unit_field(model), age];
+        details.extend((!is_new).then(|| SheetField::amount(MIN_STOCK, text("stock-minimum"))));
         let barcode = if is_new {
             SheetField::digits(BARCODE, text("item-barcode")).hint(text("item-barcode-hint"))
         } else {
@@ -328,7 +354,7 @@ impl Sheet for ItemEditor {
         .block(PageBlock::Fields(vec![name, price_field(model, SAVE)]))
         .block(PageBlock::Fields(vec![department, tax_field(model)]))
         .blocks(new_department)
-        .block(PageBlock::Fields(vec![self.unit_field(model), age]))
+        .block(PageBlock::Fields(details))
         .block(PageBlock::Columns(vec![
             vec![barcode.into()],
             Vec::from_iter(self.codes_table(model).map(PageBlock::from)),

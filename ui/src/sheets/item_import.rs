@@ -21,7 +21,7 @@ const UNUSED: &str = "unused";
 const REMARKS_MAX: usize = 20;
 
 /// The fields that a column can be mapped to, each with the message id of its label.
-const FIELDS: [(&str, &str); 10] = [
+const FIELDS: [(&str, &str); 12] = [
     ("description", "import-field-name"),
     ("price", "import-field-price"),
     ("gtin", "import-field-barcode"),
@@ -29,6 +29,8 @@ const FIELDS: [(&str, &str); 10] = [
     ("department", "import-field-department"),
     ("tax", "import-field-tax"),
     ("stock", "import-field-stock"),
+    ("cost", "stock-cost"),
+    ("min_stock", "stock-minimum"),
     ("option", "import-field-variation"),
     ("age_min", "import-field-age"),
     (UNUSED, "import-field-unused"),

@@ -123,6 +123,8 @@ impl ReportTables<'_> {
             let rows = rows.iter().filter(|(_, minor)| *minor != 0);
             Vec::from_iter(rows.map(|(label, minor)| row(self.printed(*label), *minor)))
         };
+        let refunded = totals.refunded_prepayments.values().map(|sum| sum.amount);
+        let refunded = refunded.fold(0, i64::saturating_sub);
         let table = self.table("report-sales", &[("report-amount", 2.0)]);
         let table = table
             .row(row(self.printed(printout::GROSS_SALES), sales.gross))
@@ -149,6 +151,9 @@ impl ReportTables<'_> {
                 .strong(),
             )
             .rows(optional(&[
+                (printout::PAID_ON_SUSPENDED, totals.prepaid),
+                (printout::PREPAYMENT_REFUND, refunded),
+                (printout::UNPAID_CARDS, totals.unpaid_cards.amount),
                 (printout::TAX_INCLUDED, totals.tax_included),
                 (
                     printout::BOTTLE_RETURNS,
@@ -169,16 +174,11 @@ impl ReportTables<'_> {
         };
         let taken = largest_first(&totals.tenders).into_iter();
         let taken = taken.map(|(kind, sum)| row(self.tender_name(kind), sum.count, sum.amount));
-        let refunded = totals.refunded_prepayments.iter().map(|(kind, sum)| {
-            let label = self.printed(printout::PREPAYMENT_REFUND);
-            let name = format!("{label} ({})", self.tender_name(kind));
-            row(name, sum.count, sum.amount.saturating_neg())
-        });
         let table = self.table(
             "report-tender",
             &[("report-count", 1.3), ("report-amount", 2.0)],
         );
-        table.rows(taken).rows(refunded).into()
+        table.rows(taken).into()
     }
 
     /// Returns the rows that add up to the expected cash, and the result of the counts.
@@ -192,12 +192,8 @@ impl ReportTables<'_> {
                 cash(&totals.tenders),
             ),
             (
-                self.printed(printout::PAID_ON_SUSPENDED),
-                totals.suspended_cash,
-            ),
-            (
-                self.printed(printout::PREPAYMENT_REFUND),
-                cash(&totals.refunded_prepayments).saturating_neg(),
+                self.printed(printout::CASH_BACK),
+                totals.cash_back.amount.saturating_neg(),
             ),
             (self.printed(printout::PAID_IN), totals.paid_in.amount),
             (
@@ -344,7 +340,7 @@ impl ReportTables<'_> {
     }
 
     pub fn departments(&self, figures: &ReportFigures) -> PageBlock {
-        let sums = figures.totals.sales_by_department();
+        let sums = figures.totals.departments.clone();
         let rows = largest_first(&sums).into_iter().map(|(id, sum)| {
             let name = figures.departments.get(id).map(String::as_str);
             (

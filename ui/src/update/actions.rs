@@ -247,7 +247,7 @@ fn toggle_menu(model: &mut Model, menu: Menu) {
 
 fn customer_number(model: &Model) -> Option<catalog::CustomerId> {
     let customer = model.cart()?.customer.as_ref();
-    customer.map(|(id, _, _)| id.clone())
+    customer.map(|(id, _)| id.clone())
 }
 
 /// Returns the tax choices with the standard tax first and duplicate names removed.

@@ -24,7 +24,10 @@ const OWN_PANEL: Panel = Panel::Pin(PinPrompt::OwnApproval);
 fn needs_higher_role(refusal: &Refusal) -> bool {
     matches!(
         refusal,
-        Refusal::NotAllowed { .. } | Refusal::RoleLimit { .. } | Refusal::DiscountLimit { .. }
+        Refusal::NotAllowed { .. }
+            | Refusal::RoleLimit { .. }
+            | Refusal::DiscountLimit { .. }
+            | Refusal::ReturnPeriodEnded { .. }
     )
 }
 

@@ -6,7 +6,7 @@ use api::{CommandOutput, CommandResult, LaneProblem, LaneView, Query, RequestId,
 use model::{
     CartEvent, Command, CustomerCommand, CustomerEvent, DrawerEvent, Event, ItemCommand,
     LineCommand, MaskCodes, Receipt, Refusal, ReturnCommand, SaleEvent, SessionCommand,
-    SessionEvent, StockEvent, TenderCommand, TrainingEvent,
+    SessionEvent, TenderCommand, TrainingEvent,
 };
 
 use super::actions::await_reply;
@@ -102,7 +102,7 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
 
 fn sale_customer_id(model: &Model) -> Option<catalog::CustomerId> {
     let customer = model.cart()?.customer.as_ref();
-    customer.map(|(id, _, _)| id.clone())
+    customer.map(|(id, _)| id.clone())
 }
 
 fn clear_sale_state(model: &mut Model) {
@@ -287,7 +287,7 @@ fn announce_events(model: &mut Model, output: &CommandOutput) {
                     "notice-coupon-hint",
                 );
             }
-            Event::Cart(CartEvent::CustomerSet { name, .. }) => announce_customer(model, name),
+            Event::Cart(CartEvent::CustomerSet { .. }) => announce_customer(model),
             Event::Drawer(DrawerEvent::CashMoved { amount, .. }) => {
                 let amount = format_total(*amount, locale);
                 show_info(model, "notice-cash-moved", &[("amount", &amount)], "");
@@ -304,7 +304,8 @@ fn announce_events(model: &mut Model, output: &CommandOutput) {
     }
 }
 
-fn announce_customer(model: &mut Model, name: &str) {
+fn announce_customer(model: &mut Model) {
+    let name = &model.customer_name();
     let locale = model.locale();
     let saving = model.customer_saving.take().map(|saving| {
         localize_with_args(
@@ -327,7 +328,7 @@ fn announce_back_office_event(model: &mut Model, event: &Event) {
         Event::Cart(CartEvent::NoteAdded { .. })
         | Event::Drawer(DrawerEvent::DrawerAssigned { .. })
         | Event::Drawer(DrawerEvent::DayOpened { .. })
-        | Event::Stock(StockEvent::StockMoved { .. })
+        | Event::Stock(_)
         | Event::Customer(CustomerEvent::CustomersMerged { .. })
         | Event::Customer(CustomerEvent::CustomerErased { .. }) => {
             show_info(model, "notice-done", &[], "")
@@ -395,6 +396,7 @@ fn react_to_refusal(
         (
             command,
             Refusal::RiskNeeded { .. }
+            | Refusal::OtherStoreRiskNeeded { .. }
             | Refusal::SerialSold { .. }
             | Refusal::ReservedForOrder { .. },
         ) => {

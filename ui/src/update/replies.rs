@@ -14,9 +14,6 @@ use crate::panel::{ListKind, ListPanel, ListRow, Panel, ReturnSelection, RowActi
 use crate::state::{Model, NoticeKind, SEARCH_RESULTS_MAX};
 use crate::texts::localize_with_args;
 
-/// One whole unit, in thousandths.
-const WHOLE_MILLI: i64 = 1000;
-
 pub(super) fn apply_reply(
     model: &mut Model,
     ticket: RequestId,
@@ -253,11 +250,15 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
 
 fn purchase_row(model: &Model, found: PurchaseSummary) -> ListRow {
     let day = model.locale().format_date(found.day);
+    let place = found.other_store.as_ref().unwrap_or(&found.lane_name);
     ListRow {
         title: format!("{day} {}", model.locale().format_time(found.at)),
-        detail: format!("{} · {}", found.receipt, found.lane_name),
+        detail: format!("{} · {place}", found.receipt),
         amount: format_amount(found.total, model.locale()),
-        action: RowAction::Receipt(found.receipt),
+        action: match found.other_store {
+            None => RowAction::Receipt(found.receipt),
+            Some(_) => RowAction::Nothing,
+        },
     }
 }
 
@@ -278,7 +279,11 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
         .lines
         .first()
         .map_or_else(|| check.item.to_string(), |line| line.code.clone());
-    let unit = api::format_unit_price(check.unit_price, check.quantity.unit());
+    let price = check
+        .lines
+        .first()
+        .map_or(check.unit_price.into(), |line| line.exact_price());
+    let unit = api::format_unit_price(price, check.quantity.unit());
     let mut rows = vec![ListRow {
         title: check.description.clone(),
         detail: locale.format_decimal(unit),
@@ -295,12 +300,23 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
             .iter()
             .map(|hint| plain_row(hint.to_string(), String::new())),
     );
+    let count = |milli| locale.format_decimal(model::format_milli(milli));
     if let Some(milli) = check.stock_milli {
-        let count = match milli % WHOLE_MILLI {
-            0 => (milli / WHOLE_MILLI).to_string(),
-            _ => locale.format_decimal(format!("{:.3}", milli as f64 / WHOLE_MILLI as f64)),
+        rows.push(plain_row(
+            model.localize("in-stock").to_owned(),
+            count(milli),
+        ));
+    }
+    for store in &check.other_stores {
+        let (id, age) = match store.age_s / 60 {
+            0 => ("stock-age-now", 0),
+            minutes @ 1..120 => ("stock-age-minutes", minutes),
+            minutes => ("stock-age-hours", minutes / 60),
         };
-        rows.push(plain_row(model.localize("in-stock").to_owned(), count));
+        rows.push(ListRow {
+            detail: localize_with_args(locale, id, &[("count", &age.to_string())]),
+            ..plain_row(store.name.clone(), count(store.milli))
+        });
     }
     if let Some(years) = check.age_min {
         let text = localize_with_args(locale, "from-age", &[("years", &years.to_string())]);

@@ -193,7 +193,8 @@ fn show_indicators(
             text_color,
         );
     }
-    let open = usize::try_from(view.status.exceptions).unwrap_or(usize::MAX);
+    let open =
+        usize::try_from(view.status.exceptions + view.status.access_changes).unwrap_or(usize::MAX);
     if open > 0 {
         let icon = Icon::TriangleAlert;
         let rect = place(INDICATOR_SLOT_LAST);

@@ -74,7 +74,8 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
                 c.palette.text_muted,
             );
         }
-        Some((_, name, tier)) => {
+        Some((_, tier)) => {
+            let name = c.model.customer_name();
             c.fill_rect(rect, theme::CORNER_RADIUS, c.palette.accent_bg);
             let (ink, soft) = (c.palette.text, c.palette.text_muted);
             let at = c.draw_text_left(
@@ -309,7 +310,7 @@ fn line_detail_text(
 /// Returns the quantity badge, such as `3×`, and the unit price text. For a weighed item, the unit price text
 /// includes the weight.
 fn quantity(c: &Canvas<'_>, line: &Line) -> (Option<String>, Option<String>) {
-    let price = c.format_amount(line.unit_price);
+    let price = c.model.locale().format_amount(line.exact_price());
     match line.quantity.unit() {
         Unit::Each => {
             let pieces = line.quantity.pieces().unwrap_or(1);

@@ -114,6 +114,12 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     if has_cash {
         let title = c.localize(if is_refund {
             "refund-key-cash"
+        } else if receipt
+            .tenders
+            .iter()
+            .any(|tender| tender.cash_back().is_some())
+        {
+            "give-cash-back"
         } else {
             "give-back"
         });
@@ -211,7 +217,7 @@ fn tender_text(c: &Canvas<'_>, tender: &Tender) -> String {
     )
 }
 
-/// Returns an instruction if a void reversed payments that were made outside the register.
+/// Returns an instruction if a void reversed payments that were made outside the register, or cash back.
 fn manual_refunds(c: &Canvas<'_>, receipt: &Receipt) -> Option<String> {
     receipt.detail.voids.as_ref()?;
     let external = receipt.tenders.iter().filter(|tender| {
@@ -221,8 +227,18 @@ fn manual_refunds(c: &Canvas<'_>, receipt: &Receipt) -> Option<String> {
         )
     });
     let parts = Vec::from_iter(external.map(|tender| tender_text(c, tender)));
-    (!parts.is_empty())
-        .then(|| c.localize_with_args("outcome-refund-manually", &[("tenders", &parts.join(", "))]))
+    let refund = (!parts.is_empty()).then(|| {
+        c.localize_with_args("outcome-refund-manually", &[("tenders", &parts.join(", "))])
+    });
+    let cash_back = receipt.tenders.iter().filter_map(Tender::cash_back);
+    let collect = cash_back.reduce(Money::saturating_add).map(|cash| {
+        let amount = c.format_total(magnitude(cash));
+        c.localize_with_args("outcome-collect-cash-back", &[("amount", &amount)])
+    });
+    collect
+        .into_iter()
+        .chain(refund)
+        .reduce(|first, second| format!("{first} {second}"))
 }
 
 /// Returns a summary of the tenders, savings, points and receipt number.

@@ -299,7 +299,10 @@ fn form_description(c: &Canvas<'_>, form: &Form) -> Option<String> {
     match &form.kind {
         FormKind::PriceReason { line, typed } => {
             let line = c.model.cart()?.line(*line)?;
-            let (item, old) = (line.description.as_str(), c.format_total(line.unit_price));
+            let (item, old) = (
+                line.description.as_str(),
+                c.model.locale().format_price(line.exact_price()),
+            );
             let (id, value) = match typed.strip_suffix('%') {
                 Some(percent) => (
                     "price-change-percent",

@@ -156,6 +156,7 @@ fn a_refused_row_stays_and_no_row_is_recorded_twice() {
         # Inventory (Items)
         Count
         Scan an item, or type its name or code: <>
+        [List the items that need a recount (1)]
         Milk 1 l (Milk 1 l is a service: it has no inventory.) | 24 | <7> | [Remove Milk 1 l]
         1 item
         [Review]
@@ -202,4 +203,34 @@ fn every_item_prompt_finds_items_by_name() {
     ] {
         assert_shows(&as_manager(script), expected);
     }
+}
+
+#[test]
+fn a_fraction_of_a_cent_is_saved_and_shown() {
+    let mut checkout = as_manager("{10001} <Enter> !EditItem 0.035 <Enter>");
+    assert_eq!(checkout.model.lines()[0].exact_price().to_string(), "0.035");
+    checkout.run_script("!EditItem");
+    assert_shows(&checkout, "0.035");
+}
+
+#[test]
+fn a_transfer_is_received_from_its_delivery_note_with_a_corrected_quantity() {
+    let mut checkout = TestCheckout::with_supervisor();
+    checkout.run_script("!Stock [stock-in]");
+    assert_shows(&checkout, "T-K7QF-1-0007");
+    let codes = crate::support::items::incoming_transfer().note_codes();
+    for code in &codes {
+        checkout.run_script(&format!("{code} <Enter>"));
+    }
+    assert_shows(&checkout, "Milk 1 l | 24 | <12>");
+    checkout.run_script("[quantity-1=10] [review]");
+    assert_shows(&checkout, "Milk 1 l | 24 | +10 | 34");
+    checkout.run_script("[commit]");
+    assert_shows(&checkout, "The transfer was recorded.");
+}
+
+#[test]
+fn the_items_that_need_a_recount_are_listed_without_quantities() {
+    let checkout = as_manager("!Stock [stock-count] [recount]");
+    assert_shows(&checkout, "Milk 1 l | 24 | <>");
 }

@@ -113,6 +113,10 @@ const COMMAND_SCRIPTS: &[(&str, &str)] = &[
         "stock",
         "!Stock [stock-receive] {10001} <Enter> 12 <Enter> [review] [commit]",
     ),
+    (
+        "transfer",
+        "!Stock [stock-out] [store-1] {10001} <Enter> [review] [commit]",
+    ),
     ("custom-amount", "4.50 !CustomAmount <Enter>"),
     (
         "create-customer",
@@ -166,6 +170,7 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
     ("print-report", "@printer !Reports [print]"),
     ("end-of-day", "!EndOfDay"),
     ("exceptions", "!Exceptions"),
+    ("access-changes", "@new-access !Exceptions"),
     (
         "settle",
         "!Exceptions <Enter> <Right> <Enter> <Enter> <Enter>",
@@ -208,6 +213,7 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
         "add-item",
         "777 <Enter> !AddItem Honey <Enter> 4.50 <Enter>",
     ),
+    ("stock-list", "!Stock [stock-low]"),
     ("item", "!Stock [stock-count] {10001} <Enter>"),
     (
         "edit-item",
@@ -276,7 +282,13 @@ fn every_command_and_query_is_reachable() {
             TestCheckout::with_cashier()
         } else if matches!(
             *name,
-            "exceptions" | "settle" | "end-of-day" | "close-day" | "report-z" | "close-store"
+            "exceptions"
+                | "settle"
+                | "access-changes"
+                | "end-of-day"
+                | "close-day"
+                | "report-z"
+                | "close-store"
         ) {
             TestCheckout::with_manager()
         } else {
