@@ -24,6 +24,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: cargo run --release -p simulations --features failpoints -- mutants
+      - run: cargo run --release -p simulations --features failpoints -- histories --runs 100000 --seed "$(date +%s)"
 
   # The gate checks links between files. This job also checks links to other sites.
   links:

@@ -20,7 +20,9 @@ use model::{
 use tokio::time::{Instant, sleep};
 
 use crate::accounts::ObservedResponse;
-use crate::checks::{Check, Discrepancies, check_receipts_only, unsettled_reason};
+use crate::checks::{
+    Check, Discrepancies, check_money_trail, check_receipts_only, unsettled_reason,
+};
 use crate::fixtures;
 use crate::random::SimRng;
 use crate::store::{AcknowledgedSale, LaneSlot, Store};
@@ -71,7 +73,10 @@ impl TwoStores {
             .join_new_lane(&(founder, process))
             .await
             .context("a lane could not join the second store")?;
-        let records = vec![Record::Customer(Customer::new(CUSTOMER.into()))];
+        let records = vec![Record::Customer(Customer {
+            name: "Grace".to_owned(),
+            ..Customer::new(CUSTOMER.into())
+        })];
         first
             .office
             .publish(PublishRequest::new("head office", records))?;
@@ -79,6 +84,17 @@ impl TwoStores {
             stores: [first, second],
             receipts: Mutex::default(),
         };
+        let has_customer = |store: &Arc<Store>| {
+            store.running_lanes().iter().all(|(_, process)| {
+                let found = (process.lane).read_tentative(|tables| {
+                    StoreView::new(tables).resolve_customer(&CUSTOMER.into())
+                });
+                matches!(found, Ok(Some(_)))
+            })
+        };
+        while !chain.stores.iter().all(has_customer) {
+            sleep(POLL_INTERVAL).await;
+        }
         chain.wait_until_settled().await;
         let sale = [
             fixtures::gift_card_sale(GIFT_CARD),
@@ -170,6 +186,7 @@ impl TwoStores {
                 }));
             }
             tally = check_receipts_only(store, &sales, tally)?;
+            check_money_trail(store, sales.iter().map(|sale| &sale.receipt));
         }
         Ok(tally)
     }

@@ -10,6 +10,7 @@ use catalog::{
 use model::{Command, ItemCommand, ReturnCommand};
 use money::{Currency, Money, Rate, Unit};
 
+use crate::money_trail::Eligibility;
 use crate::random::SimRng;
 use crate::scenario::Scenario;
 
@@ -55,6 +56,64 @@ const DEPOSIT: (&str, i64) = ("COLA", 10);
 const WEIGHED_CENTS: i64 = 152;
 /// The price of a gift card, in cents.
 const GIFT_CARD_CENTS: i64 = 2_000;
+
+/// The items that EBT may pay for in a store with [`StoreRules::Restricted`].
+const EBT_ITEMS: [&str; 7] = [
+    "BREAD",
+    "MILK",
+    "EGGS",
+    "PASTA",
+    "SAUCE",
+    "COLA",
+    WEIGHED_ITEM,
+];
+/// The most that a return without a receipt refunds in cash in such a store, in cents.
+pub const UNRECEIPTED_CASH_MAX_MINOR: i64 = 300;
+
+/// The restrictions that a store puts on its tenders.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StoreRules {
+    /// The settings that the product ships with, which do not accept EBT.
+    Default,
+    /// EBT pays for food, vouchers do not pay for wine, and a return without a receipt refunds little cash.
+    Restricted,
+}
+
+impl StoreRules {
+    pub fn of(scenario: &Scenario) -> StoreRules {
+        if scenario.shoppers {
+            StoreRules::Restricted
+        } else {
+            StoreRules::Default
+        }
+    }
+
+    pub fn eligibility(self, item: &str) -> Eligibility {
+        match (self, item) {
+            (_, GIFT_CARD_ITEM) | (StoreRules::Restricted, RESTRICTED_ITEM) => Eligibility::Neither,
+            (StoreRules::Restricted, _) if EBT_ITEMS.contains(&item) => Eligibility::EbtAndVouchers,
+            _ => Eligibility::Vouchers,
+        }
+    }
+
+    fn apply_to(self, mut settings: Settings) -> Settings {
+        if self == StoreRules::Default {
+            return settings;
+        }
+        let filter = |items: &[&str]| catalog::ItemFilter {
+            items: items.iter().copied().map(ItemId::from).collect(),
+            ..Default::default()
+        };
+        let tenders = &mut settings.tenders;
+        tenders.entry("ebt".to_owned()).or_default().only = Some(filter(&EBT_ITEMS));
+        tenders.entry("voucher".to_owned()).or_default().except = Some(filter(&[RESTRICTED_ITEM]));
+        let unreceipted = &mut settings.unreceipted_returns;
+        unreceipted.tenders.insert("store-credit".to_owned());
+        unreceipted.cash_max_minor = Some(UNRECEIPTED_CASH_MAX_MINOR);
+        settings.tips = true;
+        settings
+    }
+}
 
 pub fn has_account(customer: &CustomerId) -> bool {
     CUSTOMER_IDS.contains(&customer.0.as_str())
@@ -209,6 +268,7 @@ pub fn item(id: &str, cents: i64, tax: &str) -> Item {
         codes: Vec::<ItemCode>::new(),
         selling: Default::default(),
         archived: false,
+        price_excess: 0,
     }
 }
 
@@ -274,7 +334,7 @@ fn gift_card() -> Record {
 /// Returns the initial reference data for a new store.
 pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
     let mut records = vec![
-        Record::Settings(settings(scenario)),
+        Record::Settings(StoreRules::of(scenario).apply_to(settings(scenario))),
         Record::Department(Department {
             id: "all".into(),
             name: "All".to_owned(),

@@ -30,8 +30,8 @@ use tokio::sync::watch;
 use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, timeout_at};
 use wire::{
-    ChunkHash, HoldReturnRequest, HoldReturnResponse, HqAck, HqBatch, HqChunk, HqManifest,
-    HqReceipt, HqReservationRequest, HqReservationResponse,
+    ChunkHash, HqAck, HqBatch, HqChunk, HqManifest, HqReceipt, HqReservationRequest,
+    HqReservationResponse,
 };
 
 use crate::clock::SimClock;
@@ -107,7 +107,7 @@ impl Process {
             return Err(quarantined.to_string());
         }
         Ok(Process {
-            store: opened.hq,
+            store: (opened.hq).with_verifier(Arc::new(crate::lane_key::SimLaneKey::default())),
             workers,
             disk,
             crash_kind: CrashKind::Killed,
@@ -389,7 +389,10 @@ impl SimHeadOffice {
         let result = self.try_query(async |db| db.publish(publish, now_ms).await);
         let number = result.ok_or_else(not_running)?;
         let number = number.map_err(|error| HqLinkError::Refused(error.to_string()))?;
-        let number = number.number.expect("every record is published");
+        // Customers do not get a publication number.
+        let Some(number) = number.number else {
+            return Ok(self.last_publication_number());
+        };
         self.lock().published = number;
         self.polls_ended.send_replace(());
         Ok(number)
@@ -452,17 +455,6 @@ impl SimHeadOffice {
             matches!(raised, Some(Ok(hq::RaisedSignals::Stores(stores))) if stores.is_empty());
         self.transfers_changed.send_if_modified(|()| !is_quiet);
         Ok(response)
-    }
-
-    fn hold_return(
-        &self,
-        store: StoreId,
-        keep: HoldReturnRequest,
-    ) -> Result<HoldReturnResponse, HqLinkError> {
-        let now_ms = self.clock.wall_ms();
-        let result = self.try_query(async |db| db.hold_return(store, keep, now_ms).await);
-        let response = result.ok_or_else(not_running)?;
-        response.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 }
 
@@ -609,7 +601,7 @@ impl lane::HqConnector for SimHqConnector {
 
 #[async_trait]
 impl HqLink for SimHqLink {
-    /// Simulated lanes have no keys, so there is nothing to endorse.
+    /// Simulated requests are not signed, so there is nothing to endorse. Rosters carry the journals' keys.
     async fn report_lanes(&self, _: StoreId, _: wire::HqLaneKeys) -> Result<(), HqLinkError> {
         Ok(())
     }
@@ -670,6 +662,55 @@ impl HqLink for SimHqLink {
             .map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 
+    async fn sync_customers(
+        &self,
+        store: StoreId,
+        request: wire::HqCustomerSync,
+    ) -> Result<wire::HqCustomerPage, HqLinkError> {
+        let bytes = encoded_len(&request);
+        let handle = async {
+            let result = self.office.try_query(async |db| {
+                db.sync_customers(store, request, self.office.clock.wall_ms())
+                    .await
+            });
+            let response = result.ok_or_else(not_running)?;
+            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+        };
+        self.call(bytes, handle, encoded_len).await
+    }
+
+    async fn customer_purchases(
+        &self,
+        store: StoreId,
+        numbers: Vec<catalog::CustomerId>,
+    ) -> Result<Vec<wire::HqPurchase>, HqLinkError> {
+        let bytes = encoded_len(&numbers);
+        let handle = async {
+            let result = self
+                .office
+                .try_query(async |db| db.customer_purchases(store, numbers).await);
+            let response = result.ok_or_else(not_running)?;
+            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+        };
+        self.call(bytes, handle, encoded_len).await
+    }
+
+    async fn request_stock(
+        &self,
+        store: StoreId,
+        request: wire::HqStockRequest,
+    ) -> Result<wire::HqStockResponse, HqLinkError> {
+        let bytes = encoded_len(&request);
+        let handle = async {
+            let now_ms = self.office.clock.wall_ms();
+            let result =
+                (self.office).try_query(async |db| db.handle_stock(store, request, now_ms).await);
+            let response = result.ok_or_else(not_running)?;
+            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+        };
+        self.call(bytes, handle, encoded_len).await
+    }
+
     async fn witness(
         &self,
         store: StoreId,
@@ -695,15 +736,5 @@ impl HqLink for SimHqLink {
         let bytes = encoded_len(&request);
         self.call(bytes, self.poll_reservations(store, request), encoded_len)
             .await
-    }
-
-    async fn hold_return(
-        &self,
-        store: StoreId,
-        keep: HoldReturnRequest,
-    ) -> Result<HoldReturnResponse, HqLinkError> {
-        let bytes = encoded_len(&keep);
-        let handle = async { self.office.hold_return(store, keep) };
-        self.call(bytes, handle, encoded_len).await
     }
 }

@@ -1,6 +1,7 @@
 //! The simulator's command line.
 
 mod failover;
+mod history_runner;
 mod mutant_runner;
 
 use std::fs;
@@ -126,6 +127,9 @@ enum Command {
         #[arg(long)]
         only: Option<Contest>,
     },
+    /// Follow the money through random histories of sales, returns and voids, with the real rules but no
+    /// Raft, disks or clocks.
+    Histories(history_runner::HistoriesArgs),
     /// Upload journals to a head office that crashes, receives forged batches and is restored from backups.
     Uploads {
         /// The number of runs.
@@ -264,6 +268,7 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
         Command::Contests { runs, seed, only } => {
             run_contests(seed..seed.saturating_add(runs), only, json)
         }
+        Command::Histories(args) => history_runner::run_histories(&args, json),
         Command::Uploads { runs, seed } => run_uploads(seed..seed.saturating_add(runs), json),
         Command::Failover { trials, seed } => failover::measure_failover(trials, seed, json),
         Command::Sweep {

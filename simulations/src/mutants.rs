@@ -7,8 +7,12 @@
 use serde::Serialize;
 
 use crate::checks::Check;
+use crate::reduced::{Histories, HistoryCases};
 use crate::scenario::{self, Scenario};
 use crate::simulation::{Options, RunReport, simulate};
+
+/// Stands in for a scenario if random histories over the pure core expose the bug. They have no duration.
+const HISTORIES: &str = "histories";
 
 /// A bug that can be injected.
 #[derive(Clone, Copy, Debug)]
@@ -40,6 +44,10 @@ const fn mutant(
         duration_s,
         seeds_max,
     }
+}
+
+const fn in_histories(name: &'static str, description: &'static str) -> Mutant {
+    mutant(name, HISTORIES, 0, 2_000, description)
 }
 
 const fn with_lanes(lanes: u64, mutant: Mutant) -> Mutant {
@@ -153,6 +161,13 @@ pub const MUTANTS: &[Mutant] = &[
         30,
         8,
         "peers never offer their replicas of a lost lane to the store",
+    ),
+    mutant(
+        "signature-not-stored",
+        "wiped-disk",
+        30,
+        8,
+        "peers drop the signatures of replicas, so they cannot forward a lost lane's sales",
     ),
     // Voters and epochs.
     mutant(
@@ -467,6 +482,20 @@ pub const MUTANTS: &[Mutant] = &[
         "the day's totals count the change as money in the drawer",
     ),
     mutant(
+        "late-sale-reduces-count",
+        "counts-in-partitions",
+        20,
+        15,
+        "a sale from before a count is deducted again when it arrives after the count",
+    ),
+    mutant(
+        "count-forgets-later-sales",
+        "counts-in-partitions",
+        20,
+        15,
+        "a count that arrives late overwrites the sales that followed it",
+    ),
+    mutant(
         "stock-skips-a-line",
         "calm",
         15,
@@ -496,6 +525,47 @@ pub const MUTANTS: &[Mutant] = &[
         60,
         4,
         "cash paid on a suspended sale is missing from the drawer balance",
+    ),
+    // Funding and postings.
+    in_histories(
+        "exchange-forgets-origin",
+        "the value that an exchange carries over can be refunded in cash",
+    ),
+    in_histories(
+        "refund-keeps-funding",
+        "a return does not reduce its receipt's funding",
+    ),
+    in_histories(
+        "gift-receipt-converts-ebt",
+        "a gift receipt turns EBT into store credit",
+    ),
+    in_histories(
+        "card-refunded-with-any-tender",
+        "a card payment can be refunded in cash",
+    ),
+    in_histories(
+        "exchange-lifts-cash-limit",
+        "an exchange lifts the cash limit on a return without a receipt",
+    ),
+    in_histories(
+        "exchange-ignores-restrictions",
+        "an exchange spends EBT or a voucher on an item that it may not buy",
+    ),
+    in_histories(
+        "gift-card-dilutes-points",
+        "a gift card keeps a share of the points that a returned item earned",
+    ),
+    in_histories(
+        "deposit-not-posted",
+        "a card payment on a suspended sale is in no report",
+    ),
+    in_histories(
+        "tip-not-posted",
+        "card clearing lacks the tips that the terminal charged",
+    ),
+    in_histories(
+        "post-skips-control-account",
+        "gift card balances change, but the trial balance does not",
     ),
     // Conflicts between lanes.
     with_lanes(
@@ -755,6 +825,20 @@ pub const MUTANTS: &[Mutant] = &[
         3,
         "a store keeps a balance that it has transferred away",
     ),
+    mutant(
+        "receipt-kept-after-handover",
+        "returns-across-stores",
+        60,
+        20,
+        "a store still refunds a receipt that it has handed to another store",
+    ),
+    mutant(
+        "returns-elsewhere-forgotten",
+        "returns-across-stores",
+        60,
+        20,
+        "a receipt arrives without the returns that other stores made against it",
+    ),
     // The register.
     mutant(
         "void-not-journaled",
@@ -793,7 +877,8 @@ pub const MUTANTS: &[Mutant] = &[
 ];
 
 /// The mutants that CI runs: one from each category, chosen because it is caught quickly.
-pub const QUICK_MUTANTS: [&str; 10] = [
+pub const QUICK_MUTANTS: [&str; 11] = [
+    "exchange-forgets-origin",
     "journal-acknowledged-unwritten",
     "vote-not-persisted",
     "clock-in-apply",
@@ -853,24 +938,37 @@ impl Mutant {
 
     /// Runs the scenario with the bug injected, one seed after another, until a check catches it.
     pub fn run(&self, first_seed: u64, seeds_max: Option<u64>) -> anyhow::Result<MutantResult> {
-        let scenario = self.scenario()?;
         let seeds_max = seeds_max.unwrap_or(self.seeds_max);
+        let histories = (self.scenario == HISTORIES).then(Histories::default);
+        let run = |seed: u64| -> anyhow::Result<Option<MutantDetection>> {
+            let seeds = seed + 1 - first_seed;
+            let Some(histories) = &histories else {
+                let report = simulate(&self.scenario()?, seed, Options::default())?;
+                return Ok((!report.ok).then(|| MutantDetection::from_report(&report, seeds)));
+            };
+            let fault = histories.run(seed, &mut HistoryCases::new()).err();
+            Ok(fault.map(|message| MutantDetection {
+                by: vec![Check::MoneyTrail],
+                seed,
+                seeds,
+                message,
+            }))
+        };
         let mut caught = None;
         self.inject()?;
         for seed in first_seed..first_seed + seeds_max {
-            let report = simulate(&scenario, seed, Options::default())?;
-            if !report.ok {
+            caught = run(seed)?;
+            if caught.is_some() {
                 // The failure only counts if the same seed passes without the bug.
                 failpoints::inject("");
-                let control = simulate(&scenario, seed, Options::default())?;
-                if let Some(violation) = control.violations.first() {
+                if let Some(control) = run(seed)? {
                     anyhow::bail!(
-                        "{} with seed {seed} also fails without the bug '{}': {violation}",
+                        "{} with seed {seed} also fails without the bug '{}': {}",
                         self.scenario,
-                        self.name
+                        self.name,
+                        control.message
                     );
                 }
-                caught = Some(MutantDetection::from_report(&report, seed + 1 - first_seed));
                 break;
             }
         }
@@ -918,7 +1016,7 @@ mod tests {
         for name in QUICK_MUTANTS {
             assert!(names.contains(name), "{name}");
         }
-        for mutant in MUTANTS {
+        for mutant in MUTANTS.iter().filter(|mutant| mutant.scenario != HISTORIES) {
             mutant.scenario().unwrap();
         }
     }

@@ -7,6 +7,7 @@
 //! contest.
 
 mod chain;
+mod histories;
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use strum::VariantArray;
 
 use crate::random::SimRng;
 use crate::{fixtures, scenario};
+pub use histories::{Histories, HistoryCases};
 
 const STORE: StoreId = StoreId([1; 16]);
 const IN_MEMORY: &str = "in-memory tables cannot fail";
@@ -96,6 +98,8 @@ pub struct ReducedStore {
     stale: Arc<MemoryTables>,
     tills: Vec<Arc<ReducedLane>>,
     requests: Vec<Request>,
+    /// The name of every lane's card terminal.
+    terminal: Option<&'static str>,
     /// The amount of the resource paid out so far, according to the receipts.
     pub paid_out: i64,
 }
@@ -194,9 +198,8 @@ impl Contest {
         }
     }
 
-    /// Creates a store in which `lanes` lanes, indexed from 1, compete for the resource. Lane 0 only sets up
-    /// the contest: it has sold the resource and then crashed partway through its next sale.
-    pub fn create_store(self, lanes: usize) -> ReducedStore {
+    /// Creates a store with this reference data, and signs the manager in at lanes 0 to `lanes`.
+    fn open_store(self, records: Vec<catalog::Record>, lanes: usize) -> ReducedStore {
         let mut store = ReducedStore {
             contest: self,
             book: Arc::new(CompiledBook::empty()),
@@ -204,6 +207,7 @@ impl Contest {
             stale: Arc::default(),
             tills: Vec::new(),
             requests: Vec::new(),
+            terminal: None,
             paid_out: 0,
         };
         let name = String::new;
@@ -215,9 +219,6 @@ impl Contest {
             peer: name(),
             supports: CLUSTER_VERSION,
         });
-        let records = fixtures::initial_records(
-            &scenario::load_by_name("doorbusters").expect("the scenario is built in")[0],
-        );
         store.edit(Edit::new(name(), records));
         let view = StoreView::new(store.store.as_ref());
         let text = view
@@ -230,6 +231,16 @@ impl Contest {
         for lane in 0..=lanes {
             store.admit(lane);
         }
+        store
+    }
+
+    /// Creates a store in which `lanes` lanes, indexed from 1, compete for the resource. Lane 0 only sets up
+    /// the contest: it has sold the resource and then crashed partway through its next sale.
+    pub fn create_store(self, lanes: usize) -> ReducedStore {
+        let records = fixtures::initial_records(
+            &scenario::load_by_name("doorbusters").expect("the scenario is built in")[0],
+        );
+        let mut store = self.open_store(records, lanes);
         let customer = Command::Customer(CustomerCommand::SetCustomer {
             customer: fixtures::CUSTOMER_IDS[0].into(),
         });
@@ -330,6 +341,20 @@ impl ReducedStore {
         is_stale: bool,
         lookups: Option<&Lookups>,
     ) -> Result<(), DecideError> {
+        let events = self.with_context(lane, is_stale, lookups, |register, context| {
+            decide(register, command, context)
+        })?;
+        self.record_events(lane, &events);
+        Ok(())
+    }
+
+    fn with_context<T>(
+        &self,
+        lane: usize,
+        is_stale: bool,
+        lookups: Option<&Lookups>,
+        decide: impl FnOnce(&Register, &Context<'_>) -> T,
+    ) -> T {
         let view = StoreView::new(if is_stale {
             self.stale.as_ref()
         } else {
@@ -354,11 +379,15 @@ impl ReducedStore {
             queries: &view,
             lookups,
             reservations: Reservations::from_shares(&shares, false),
-            terminal: None,
-            keyed_hash: &|_| 0,
+            terminal: self.terminal,
+            keyed_hash: &|text| SimRng::new(0).fork(text).next_u64(),
             pin_matches: &|_, _| true,
         };
-        for event in decide(&self.tills[lane].register, command, &context)? {
+        decide(&self.tills[lane].register, &context)
+    }
+
+    fn record_events(&mut self, lane: usize, events: &[Event]) {
+        for event in events.iter().cloned() {
             let till = self.lane_mut(lane);
             evolve(&mut till.register, &event);
             match &event {
@@ -378,7 +407,6 @@ impl ReducedStore {
                 },
             );
         }
-        Ok(())
     }
 
     fn next_command(&mut self, lane: usize, is_stale: bool, mut lookups: Option<Lookups>) {

@@ -28,6 +28,7 @@ use crate::log;
 use crate::random::SimRng;
 use crate::scenario::{Cents, Scenario};
 use crate::script;
+use crate::shoppers::stores::ShopperRun;
 use crate::store::{LaneSlot, RunCounters, Store};
 use crate::timeline::{Timeline, TimelineData, TimelineEvent, Violation};
 use crate::trace::{self, Trace, TraceDetail};
@@ -185,7 +186,7 @@ impl Run {
         let mut settled_after_ms = None;
         let mut tally = Discrepancies::default();
         match created {
-            Ok(Ok(())) if self.scenario.second_store => {
+            Ok(Ok(())) if self.scenario.second_store || self.scenario.shoppers => {
                 (settled_after_ms, tally) = self.sell_in_chain().await.unwrap_or_default();
                 self.check_expectations();
             }
@@ -290,13 +291,17 @@ impl Run {
         vec![providers::spawn(hours.run(joined))]
     }
 
-    /// Like [`Run::sell`], but with customers supplied by [`TwoStores`]. Faults affect the first store and
-    /// head office. Returns how long the first store took to settle, and the results of the final checks.
+    /// Like [`Run::sell`], but with customers supplied by [`TwoStores`] or [`ShopperRun`]. Faults affect the
+    /// first store and head office. Returns how long the first store took to settle, and the results of the
+    /// final checks.
     async fn sell_in_chain(&self) -> Option<(Option<u64>, Discrepancies)> {
         let selling = Duration::from_millis(self.scenario.to_virtual_ms(self.scenario.duration));
         let limit =
             CREATE_MAX + selling + Duration::from_millis(self.scenario.expect.settles_within.0);
         let run = async {
+            if self.scenario.shoppers {
+                return self.sell_to_shoppers(selling).await;
+            }
             let chain = TwoStores::open(self.store.clone()).await?;
             self.timeline.record_opening(self.store.slots().len());
             let until = Instant::now() + selling;
@@ -322,6 +327,25 @@ impl Run {
             ),
         }
         None
+    }
+
+    async fn sell_to_shoppers(
+        &self,
+        selling: Duration,
+    ) -> anyhow::Result<(Option<u64>, Discrepancies)> {
+        let mut shoppers = ShopperRun::open(self.store.clone(), &self.rng).await?;
+        self.timeline.record_opening(self.store.slots().len());
+        let until = Instant::now() + selling;
+        let faults = self.spawn_faults(until, mpsc::unbounded_channel().0);
+        shoppers.shop_until(until).await;
+        join_all(faults).await;
+        self.timeline.record_faults_ended();
+        let results = (
+            self.settle().await,
+            shoppers.finish_and_check(&self.rng).await?,
+        );
+        shoppers.close().await;
+        Ok(results)
     }
 
     /// Waits for the store to settle and returns how long that took, in milliseconds.
@@ -426,7 +450,10 @@ impl Run {
     }
 
     fn check_expectations(&self) {
-        self.check_overpayments();
+        // The money trail keeps the accounts of shoppers.
+        if !self.scenario.shoppers {
+            self.check_overpayments();
+        }
         self.check_exercised();
         let left = self.store.accounts.balances();
         for limit in crate::fixtures::LIMITED_OFFERS

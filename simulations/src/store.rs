@@ -37,6 +37,7 @@ use crate::disk::{SimDevice, SimDisk, WorkerMode};
 use crate::executor::{Executor, ProcessId};
 use crate::fixtures;
 use crate::head_office::{SimHeadOffice, SimHqLink};
+use crate::lane_key::SimLaneKey;
 use crate::network::{Fabric, SimNet};
 use crate::peripherals::SimPeripherals;
 use crate::random::{SimRandom, SimRng};
@@ -148,6 +149,7 @@ pub struct Store {
     observations: Mutex<Observations>,
     /// The tickets, returns and credit that customers carry between lanes.
     pub customers: Customers,
+    pub(crate) shelf: crate::shelf::Shelf,
     /// Tracks which lanes must be able to commit.
     pub liveness: LivenessTracker,
     /// The redemptions of limited promotions.
@@ -236,6 +238,7 @@ impl Store {
             lost_lanes: Mutex::default(),
             observations: Mutex::default(),
             customers: Customers::default(),
+            shelf: crate::shelf::Shelf::default(),
             liveness: LivenessTracker::default(),
             redemptions: RedemptionLog::default(),
             accounts: Arc::new(Accounts::new(scenario)),
@@ -245,6 +248,12 @@ impl Store {
             peripherals: Mutex::default(),
             takeover_lock: Default::default(),
         })
+    }
+
+    /// Returns the largest difference between two lanes' wall clocks, unless a fault moves one.
+    pub(crate) fn clock_skew_max(&self) -> std::time::Duration {
+        // The extra time covers drift, and timestamps that are rounded to milliseconds.
+        std::time::Duration::from_millis(2 * self.scenario.clocks.offset_ms_max + 50)
     }
 
     fn slots_lock(&self) -> MutexGuard<'_, Vec<Arc<LaneSlot>>> {
@@ -443,7 +452,7 @@ impl Store {
         let device = machine.map(|machine| machine.device.clone());
         let rng = || self.rng.fork(&format!("device of {name}"));
         let device = device.unwrap_or_else(|| SimDevice::new(rng()));
-        let peer = PeerId(format!("peer-of-{name}"));
+        let peer = PeerId(SimLaneKey::of_lane(&name).0);
         let slot = Arc::new(LaneSlot {
             location: peer.clone(),
             peer,
@@ -537,6 +546,7 @@ impl Store {
             providers,
             discovery,
             hq: Arc::new(crate::head_office::SimHqConnector(Arc::new(link))),
+            key: Arc::new(SimLaneKey(slot.peer.0.clone())),
             pin_check: Arc::new(|employee, pin| employee.pin_hash == pin.0),
             pin_hash: Arc::new(|pin, _| pin.0.clone()),
             release: "simulated".to_owned(),
@@ -798,6 +808,10 @@ impl Store {
         let disk = world.providers.disk.clone();
         let requested_us = self.timeline.elapsed_us();
         let joined = async move {
+            if let Ok(old) = Identity::read(&disk) {
+                let key = SimLaneKey::of_lane(&old.lane_name);
+                lane::sign_before_rejoin(&disk, &key).map_err(|error| error.to_string())?;
+            }
             reset_for_rejoin(&disk).map_err(|error| error.to_string())?;
             join(deps).await.map_err(|error| error.to_string())
         };

@@ -117,22 +117,33 @@ impl SimTerminal {
             }
             CardOperation::Reverse { original, .. } => self.accounts.record_reversal(&original.id),
         }
-        CardResponse::Approved {
-            approval: Box::new(CardApproval {
-                amount: request.operation.amount(),
-                tip: None,
-                transaction,
-                brand: Some("visa".to_owned()),
-                last_four: Some("1234".to_owned()),
-                token: None,
-                approval_code: None,
-                offline: false,
-                charge_at: None,
-                slip: Vec::new(),
-                customer_slip: Vec::new(),
-                signature: false,
-            }),
-        }
+        let approval = Box::new(approve(request, transaction));
+        (self.accounts).record_approval(&request.operation, &approval);
+        CardResponse::Approved { approval }
+    }
+}
+
+/// Returns the approval of a request's full amount.
+pub fn approve(request: &CardRequest, transaction: CardTransaction) -> CardApproval {
+    let amount = request.operation.amount();
+    let tip = match &request.operation {
+        CardOperation::Pay { tip, .. } | CardOperation::Refund { tip, .. } => *tip,
+        CardOperation::Reverse { .. } => None,
+    };
+    CardApproval {
+        amount: tip.map_or(amount, |tip| amount + tip),
+        tip,
+        transaction,
+        brand: Some("visa".to_owned()),
+        last_four: Some("1234".to_owned()),
+        token: None,
+        approval_code: None,
+        offline: false,
+        charge_at: None,
+        slip: Vec::new(),
+        customer_slip: Vec::new(),
+        signature: false,
+        cash_back: None,
     }
 }
 

@@ -37,6 +37,10 @@ impl Charges {
         charge.receipts.push((receipt.to_owned(), minor.abs()));
     }
 
+    pub fn has_reports(&self) -> bool {
+        self.0.values().any(|charge| charge.is_reported)
+    }
+
     pub fn count(&self) -> usize {
         self.0.len()
     }

@@ -26,6 +26,7 @@ use tokio::time::Instant;
 
 use crate::customers::ReturnSource;
 use crate::fixtures::{CREDIT_LIMIT_MINOR, LIMITED_OFFERS};
+use crate::money_trail::{RecordedRisks, TerminalLog};
 use crate::scenario::{Cents, Scenario};
 use charges::Charges;
 use receipts::ReceiptHistory;
@@ -284,6 +285,8 @@ struct Inner {
     accounts: BTreeMap<TrackedResource, Account>,
     history: ReceiptHistory,
     charges: Charges,
+    terminals: TerminalLog,
+    risks: RecordedRisks,
     /// When points were tendered, for each cart that was paid with reserved points.
     points_tendered: BTreeMap<model::CartId, ObservedResponse>,
     /// The units of each resource that lanes spent at a recorded risk.
@@ -311,6 +314,33 @@ impl Accounts {
     pub fn record_charge(&self, transaction: &str, minor: i64, terminal: &str, at_ms: u64) {
         let charges = &mut self.lock().charges;
         charges.record_charge(transaction, minor, terminal, at_ms);
+    }
+
+    /// Records an operation that a terminal approved.
+    pub fn record_approval(
+        &self,
+        operation: &model::CardOperation,
+        approval: &model::CardApproval,
+    ) {
+        self.lock().terminals.record_approval(operation, approval);
+    }
+
+    pub fn terminal_log(&self) -> TerminalLog {
+        self.lock().terminals.clone()
+    }
+
+    /// Records the risk in an event that a cashier saw, if there is one.
+    pub fn observe_risk(&self, event: &model::Event) {
+        self.lock().risks.observe(event);
+    }
+
+    pub fn risks(&self) -> RecordedRisks {
+        self.lock().risks.clone()
+    }
+
+    /// Returns whether an open exception tells a manager to look up a charge.
+    pub fn has_card_reports(&self) -> bool {
+        self.lock().charges.has_reports()
     }
 
     pub fn record_reversal(&self, transaction: &str) {

@@ -13,9 +13,6 @@ use crate::fixtures::{COUPON_CODE, LIMITED_OFFERS, tax_rate_millionths};
 #[derive(Default)]
 pub struct ReceiptHistory {
     receipts: BTreeSet<String>,
-    earned: BTreeMap<String, EarnedPoints>,
-    /// The quantity returned from each line, in thousandths of a unit, keyed by receipt.
-    returned: BTreeMap<String, BTreeMap<u32, i64>>,
     /// The number of redemptions that have not been undone by a return, and the customer who made them. Keyed
     /// by receipt id and promotion.
     offers: BTreeMap<(String, &'static str), (i64, Option<CustomerId>)>,
@@ -144,7 +141,10 @@ impl Inner {
         if let Some(earned) = EarnedPoints::from_receipt(receipt) {
             let points = TrackedResource::Points(earned.customer.clone());
             self.add(points, Change::Added(earned.points), &receipt.id, response);
-            self.history.earned.insert(receipt.id.to_string(), earned);
+        }
+        for (customer, points) in &receipt.detail.points_lost {
+            let resource = TrackedResource::Points(customer.clone());
+            self.add(resource, Change::Forfeited(*points), &receipt.id, response);
         }
         for coupon in coupons(receipt) {
             let (minor, _) = redemptions(COUPON_CODE, receipt);
@@ -167,8 +167,7 @@ impl Inner {
         self.add(resource, Change::Added(units), &receipt.id, response);
     }
 
-    /// Records a return. This pays out the refund, takes back the points earned on the items, and releases
-    /// their redemptions of limited offers.
+    /// Records a return. This pays out the refund and releases the items' redemptions of limited offers.
     fn record_return(
         &mut self,
         (of, number): (&str, u32),
@@ -185,13 +184,6 @@ impl Inner {
             &receipt.id,
             response,
         );
-        let returned = self.history.returned.entry(of.to_owned()).or_default();
-        *returned.entry(number).or_default() += units;
-        if let Some(earned) = self.history.earned.get_mut(of) {
-            let points = earned.reverse_for_returns(returned);
-            let resource = TrackedResource::Points(earned.customer.clone());
-            self.add(resource, Change::Forfeited(points), &receipt.id, response);
-        }
         for limit in &LIMITED_OFFERS {
             let mut parts = total.promotions.iter();
             let offer = (of.to_owned(), limit.promotion);

@@ -8,7 +8,8 @@ use std::time::Duration;
 use api::CommandOutput;
 use ledger::Fact;
 use model::{
-    CardEvent, Command, Event, PaymentMethod, PricingCommand, Refusal, SaleEvent, TenderCommand,
+    CardEvent, CardState, Command, Event, PaymentMethod, PricingCommand, Refusal, SaleEvent,
+    TenderCommand,
 };
 use tokio::time::sleep;
 
@@ -60,16 +61,25 @@ impl SimCashier {
         number: u64,
         request_seq: u64,
     ) -> CommandOutput {
+        let is_answered = |cards: &CardState| cards.pending_request(number).is_none();
+        self.wait_for_cards(request_seq, is_answered).await
+    }
+
+    /// Waits for the card request at `request_seq`, and for any requests that the lane follows it with.
+    pub(super) async fn wait_for_terminal(&self, request_seq: u64) -> CommandOutput {
+        let is_idle = |cards: &CardState| cards.in_flight.is_none();
+        self.wait_for_cards(request_seq, is_idle).await
+    }
+
+    async fn wait_for_cards(
+        &self,
+        request_seq: u64,
+        is_done: impl Fn(&CardState) -> bool,
+    ) -> CommandOutput {
         loop {
             sleep(POLL_INTERVAL).await;
             let process = self.slot.process();
-            let answered = process.filter(|p| {
-                p.lane
-                    .working_register()
-                    .cards
-                    .pending_request(number)
-                    .is_none()
-            });
+            let answered = process.filter(|p| is_done(&p.lane.working_register().cards));
             if let Some(result) = answered.and_then(|process| events_after(&process, request_seq)) {
                 return result;
             }

@@ -4,11 +4,12 @@
 //! after the drawer is counted, and the two must match.
 
 use model::{
-    CartEvent, Command, CountedCash, DrawerCommand, DrawerEvent, Event, SaleEvent, Tender,
+    CartEvent, Command, CountedCash, DrawerCommand, DrawerEvent, Event, Refusal, SaleEvent, Tender,
     TenderCommand,
 };
 
 use super::SimCashier;
+use super::requests::with_approval;
 use crate::checks::Check;
 use crate::fixtures;
 
@@ -18,8 +19,6 @@ const FLOAT_MINOR: i64 = 10_000;
 const CASH_MOVEMENT_MINOR_MAX: u64 = 5_000;
 /// Bill and coin denominations in cents, largest first.
 const DENOMINATIONS: [i64; 10] = [10_000, 5_000, 2_000, 1_000, 500, 100, 25, 10, 5, 1];
-/// An upper bound on the number of business days in a simulation.
-const DAYS_MAX: u32 = 28;
 
 /// The cash that a cashier has handled.
 #[derive(Debug, Default)]
@@ -227,15 +226,24 @@ impl SimCashier {
             )
             .await;
         }
-        let next = (self.cash.days + 1).min(DAYS_MAX);
-        let day = Some(format!("2031-01-{next:02}"));
-        let opened = self.expect_approved(
-            fixtures::SUPERVISOR_ID,
-            Command::Drawer(DrawerCommand::OpenDay { day }),
-        );
-        if opened.await.is_some() {
-            self.cash.days = next;
+        // A lane can start tomorrow early, so alternate between the two days.
+        let now = self
+            .slot
+            .process()
+            .map(|process| process.lane.view().borrow().now);
+        let tomorrow = now
+            .filter(|_| self.cash.days % 2 == 1)
+            .map(|now| now.business_day().next());
+        let day = tomorrow.map(|day| day.to_string());
+        let open = Command::Drawer(DrawerCommand::OpenDay { day });
+        let open = with_approval(fixtures::SUPERVISOR_ID, open);
+        match self.send_command(open.clone()).await {
+            Ok(done) => self.track(&done),
+            // The lane's clock may have jumped since the cashier looked at it.
+            Err(Refusal::DayNotCurrent { .. }) if tomorrow.is_some() => {}
+            Err(refusal) => self.report_refusal(&open, &refusal),
         }
+        self.cash.days += 1;
     }
 }
 

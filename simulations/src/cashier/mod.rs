@@ -6,6 +6,7 @@
 //! unchanged.
 
 mod cards;
+mod checkout;
 mod drawer;
 mod outages;
 mod payment;
@@ -14,6 +15,7 @@ mod reservations;
 mod returns;
 mod risks;
 mod scripted;
+mod stock;
 mod suspend;
 mod takeover;
 
@@ -39,6 +41,7 @@ use crate::fixtures::{self, is_merchandise};
 use crate::random::SimRng;
 use crate::scenario::{Range, WorkloadSpec};
 use crate::store::{AcknowledgedSale, LaneSlot, SimProcess, Store};
+pub use checkout::LaneCheckout;
 use drawer::CashTracker;
 use requests::with_approval;
 
@@ -185,6 +188,7 @@ impl SimCashier {
         if self.has_cart {
             return;
         }
+        self.maybe_count_stock().await;
         if self.rng.chance_permille(drawer_permille) {
             self.run_random_drawer_operation().await;
         }
@@ -426,6 +430,7 @@ impl SimCashier {
         self.store
             .accounts
             .record_receipt(&receipt, self.observed_response());
+        (self.store.shelf).record_receipt(&receipt, &self.observed_response());
         self.record_returns(&receipt, place, held);
         self.record_redemptions(&receipt, place);
         self.record_issued_credit(&receipt, place);
@@ -474,7 +479,7 @@ impl SimCashier {
                     self.coupons = open.terms.coupons.len();
                     self.has_cart = true;
                     self.is_paying = matches!(open.phase, CartPhase::Paying { .. });
-                    self.customer = open.customer.as_ref().map(|(id, _, _)| id.clone());
+                    self.customer = open.customer.as_ref().map(|(id, _)| id.clone());
                     let lines = open.live_lines();
                     self.lines = lines
                         .map(|line| (line.number, (line.item.clone(), line.quantity)))

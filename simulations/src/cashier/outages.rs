@@ -59,8 +59,10 @@ impl SimCashier {
         let faults = timeline.faults_within(FAILOVER_TIME);
         let healthy = healthy_lanes(store, Duration::ZERO);
         // A healthy majority does not help with a coupon that head office must confirm.
-        let is_unaffected = !matches!(refusal, Refusal::CouponUnconfirmed { .. })
-            && faults.iter().all(|fault| fault.from_ms < since_ms)
+        let is_unaffected = !matches!(
+            refusal,
+            Refusal::CouponUnconfirmed { .. } | Refusal::OtherStoreUnreachable { .. }
+        ) && faults.iter().all(|fault| fault.from_ms < since_ms)
             && healthy.contains_key(&self.slot.number())
             && timeline
                 .steady_leader(FAILOVER_TIME)

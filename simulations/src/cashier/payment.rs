@@ -167,7 +167,8 @@ impl SimCashier {
             }
             match self.submit_tender(&command, &held).await {
                 TenderOutcome::PaidInFull => return,
-                TenderOutcome::Partial if command == rest => break,
+                // Cash may cover only part of a refund.
+                TenderOutcome::Partial if command == rest && self.returns.is_empty() => break,
                 TenderOutcome::Partial => {
                     let may_wait = self.returns.is_empty();
                     if may_wait && self.should_suspend() && self.suspend().await {
@@ -272,7 +273,8 @@ impl SimCashier {
     /// Returns whether a refusal may be caused by the cart's returns or coupons rather than by the tender.
     fn is_caused_by_cart(&self, refusal: &Refusal) -> bool {
         match refusal {
-            Refusal::AlreadyReturned { .. } => !self.returns.is_empty(),
+            // Items that a voucher paid for cannot be exchanged for a gift card.
+            Refusal::AlreadyReturned { .. } | Refusal::NotForGiftCards => !self.returns.is_empty(),
             Refusal::CouponUsed { .. } => self.coupons > 0,
             _ => lacks_reservation(refusal) && (self.coupons > 0 || !self.returns.is_empty()),
         }

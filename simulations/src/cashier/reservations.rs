@@ -35,6 +35,7 @@ fn is_unconfirmed(refusal: &Refusal) -> bool {
             | Refusal::RiskNeeded { .. }
             | Refusal::RiskLimit { .. }
             | Refusal::CouponUnconfirmed { .. }
+            | Refusal::OtherStoreUnreachable { .. }
     )
 }
 

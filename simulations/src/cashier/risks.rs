@@ -34,6 +34,7 @@ pub(super) fn risks_points(done: &CommandOutput) -> bool {
 
 impl SimCashier {
     pub(super) fn track_risks(&mut self, event: &Event) {
+        self.store.accounts.observe_risk(event);
         match event {
             Event::Cart(CartEvent::ReservationsHeld {
                 reservations, risk, ..

@@ -6,56 +6,28 @@
 use std::collections::BTreeMap;
 
 use catalog::CustomerId;
-use model::{Receipt, Tender, account_balance_key, gift_card_key, points_key};
+use model::{Line, Receipt, Tender, account_balance_key, gift_card_key, points_key};
 
 /// The points earned on a receipt.
 #[derive(Debug)]
 pub struct EarnedPoints {
     pub customer: CustomerId,
     pub points: i64,
-    /// For each sold line, its quantity in thousandths of a unit and its cost after promotions.
-    lines: BTreeMap<u32, (i64, i64)>,
-    /// The points reversed so far.
-    reversed: i64,
+    /// The quantity of each sold line, in thousandths of a unit.
+    lines: BTreeMap<u32, i64>,
 }
 
 impl EarnedPoints {
     pub fn from_receipt(receipt: &Receipt) -> Option<EarnedPoints> {
-        let customer = receipt.customer.clone()?;
-        let lines = receipt.lines.iter().zip(&receipt.totals.lines);
-        let sold = lines.filter(|(line, _)| line.detail.returned.is_none());
-        let lines = sold.map(|(line, total)| {
-            let net = total.extended.minor() - total.discount.minor();
-            (line.number, (line.quantity.milli(), net))
-        });
+        let sold = receipt.lines.iter().filter(|l| l.detail.returned.is_none());
+        let sold = sold.filter(|line| !line.is_non_merchandise());
         Some(EarnedPoints {
-            customer,
+            customer: receipt.customer.clone()?,
             points: receipt.totals.points.iter().map(|part| part.points).sum(),
-            lines: lines.collect(),
-            reversed: 0,
+            lines: sold
+                .map(|line| (line.number, line.quantity.milli()))
+                .collect(),
         })
-    }
-
-    /// Returns how many more points must be reversed. `returned` holds the total quantity returned from each
-    /// line, in thousandths of a unit.
-    pub fn reverse_for_returns(&mut self, returned: &BTreeMap<u32, i64>) -> i64 {
-        let back = self.points_to_reverse(returned);
-        back - std::mem::replace(&mut self.reversed, back)
-    }
-
-    /// Returns the total number of points to reverse for the returned items. The number is proportional to
-    /// the cost of those items, rounded down.
-    fn points_to_reverse(&self, returned: &BTreeMap<u32, i64>) -> i64 {
-        let (mut cost, mut back) = (0_i64, 0_i64);
-        for (number, (sold, net)) in &self.lines {
-            let returned = returned.get(number).copied().unwrap_or(0);
-            cost += net;
-            back += net * returned.min(*sold) / sold;
-        }
-        match cost {
-            0 => 0,
-            cost => self.points * back / cost,
-        }
     }
 }
 
@@ -65,18 +37,15 @@ pub struct ExpectedBalances {
     /// Balances by ledger key. A missing key means zero.
     balances: BTreeMap<String, i64>,
     earned: BTreeMap<String, EarnedPoints>,
-    /// The quantity returned from each line, in thousandths of a unit, keyed by receipt.
-    returned: BTreeMap<String, BTreeMap<u32, i64>>,
+    /// The first return that took back an impossible number of points.
+    wrong_points: Option<String>,
 }
 
 impl ExpectedBalances {
     pub fn apply_receipt(&mut self, receipt: &Receipt) {
-        for line in &receipt.lines {
-            if let Some((of, number, _)) = line.receipted_return() {
-                let returned = self.returned.entry(of.to_string()).or_default();
-                *returned.entry(number).or_default() += line.quantity.milli();
-                self.reverse_points(of);
-            }
+        self.check_points_lost(receipt);
+        for (customer, points) in &receipt.detail.points_lost {
+            *self.balances.entry(points_key(customer)).or_default() -= points;
         }
         for (key, added) in balance_changes(receipt)
             .into_iter()
@@ -86,17 +55,30 @@ impl ExpectedBalances {
         }
         if let Some(earned) = EarnedPoints::from_receipt(receipt) {
             self.earned.insert(receipt.id.to_string(), earned);
-            // The returns may have been applied before the sale.
-            self.reverse_points(&receipt.id);
         }
     }
 
-    fn reverse_points(&mut self, receipt: &str) {
-        let returned = self.returned.get(receipt);
-        if let (Some(earned), Some(returned)) = (self.earned.get_mut(receipt), returned) {
-            let back = earned.reverse_for_returns(returned);
-            let key = points_key(&earned.customer);
-            *self.balances.entry(key).or_default() -= back;
+    /// Checks that a return takes back no more points than its receipts earned, and all the points of a receipt
+    /// that it returns whole. The share of a partial return depends on the returns that its lane had seen.
+    fn check_points_lost(&mut self, receipt: &Receipt) {
+        let mut returned: BTreeMap<&str, BTreeMap<u32, i64>> = BTreeMap::new();
+        for (of, number, milli) in receipt.lines.iter().filter_map(Line::receipted_return) {
+            let lines = returned.entry(of.as_str()).or_default();
+            *lines.entry(number).or_default() += milli;
+        }
+        let (mut least, mut most) = (0, 0_i64);
+        for (of, lines) in returned {
+            // The sale may not have been applied yet, or may be from another store.
+            let earned = self.earned.get(of);
+            most = most.saturating_add(earned.map_or(i64::MAX, |earned| earned.points));
+            least += earned.filter(|e| e.lines == lines).map_or(0, |e| e.points);
+        }
+        let lost = receipt.detail.points_lost.iter().map(|(_, points)| points);
+        let lost: i64 = lost.sum();
+        if !(least..=most).contains(&lost) {
+            let id = &receipt.id;
+            let message = format!("receipt {id} takes back {lost} points, not {least} to {most}");
+            self.wrong_points.get_or_insert(message);
         }
     }
 
@@ -107,10 +89,11 @@ impl ExpectedBalances {
             .iter()
             .filter(some)
             .eq(self.balances.iter().filter(some));
-        (!same).then(|| {
+        let mismatch = (!same).then(|| {
             let held = &self.balances;
             format!("its customer balances are {actual:?}, but the receipts add up to {held:?}")
-        })
+        });
+        self.wrong_points.clone().or(mismatch)
     }
 }
 
@@ -173,31 +156,5 @@ mod tests {
         let actual = |held| BTreeMap::from([("G-1".to_owned(), held), ("G-2".to_owned(), 0)]);
         assert_eq!(credits.find_mismatch(&actual(-50)), None);
         assert!(credits.find_mismatch(&actual(0)).is_some());
-    }
-
-    #[test]
-    fn returns_reverse_the_points_they_earned() {
-        let mut credits = ExpectedBalances::default();
-        let lines = BTreeMap::from([(1, (3000, 900)), (2, (1000, 100))]);
-        let earned = EarnedPoints {
-            customer: "701".into(),
-            points: 10,
-            lines,
-            reversed: 0,
-        };
-        let key = points_key(&earned.customer);
-        credits.balances.insert(key.clone(), 10);
-        credits.earned.insert("R-1".to_owned(), earned);
-        let mut left_after = |line, milli| {
-            let returned = credits.returned.entry("R-1".to_owned()).or_default();
-            *returned.entry(line).or_default() += milli;
-            credits.reverse_points("R-1");
-            credits.balances[&key]
-        };
-        assert_eq!(left_after(1, 1000), 7);
-        assert_eq!(left_after(2, 1000), 6);
-        // Two lanes refunded the same line. The second refund reverses no more points.
-        assert_eq!(left_after(2, 1000), 6);
-        assert_eq!(left_after(1, 2000), 0);
     }
 }

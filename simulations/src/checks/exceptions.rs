@@ -148,9 +148,13 @@ fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         }
         // The `charged-once` check verifies that the charge was reversed and does not appear on any receipt.
         ExceptionKind::StrayCharge => had_fault("freeze") || had_fault("isolate"),
+        // Two lanes drew on the same payment. The `money-trail` check requires a risk on one of their sales.
+        ExceptionKind::RefundedTwice => store.accounts.risks().has_refund_risk(),
+        // Sales that arrive one by one leave a variance in between. The `stock` check judges the end result.
+        ExceptionKind::StockRecount => store.scenario.workload.counts_permille > 0,
         ExceptionKind::RecordConflict => had_fault("hq-publishes") && had_fault("new-prices"),
-        // This exception requires stock to be positive first. The simulation has no deliveries, so only a
-        // duplicate return can make stock positive, and that requires offline risk.
+        // This exception requires stock to be positive first. Deliveries never sell out, so only a
+        // duplicate return can bring stock to one unit, and that requires offline risk.
         ExceptionKind::StockBelowZero => store.accounts.risk_losses_minor() > 0,
         _ => false,
     }

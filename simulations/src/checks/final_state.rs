@@ -11,7 +11,7 @@ use std::sync::Arc;
 use hq::{HeadOffice, PAGE_ENTRIES_MAX, TotalsFilter};
 use lane::Lane;
 use ledger::{
-    DayTotal, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation, LaneId, Seq,
+    DayFigures, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation, LaneId, Seq,
     StateHash, StoreView, Table, TableError, Tables, compute_hash, stored_hash,
 };
 use model::{BusinessDay, Event, Receipt, Register, SaleEvent, Tally as Report};
@@ -86,8 +86,12 @@ struct LaneSnapshot {
     /// This lane's register totals since its last Z report.
     period: Arc<Report>,
     stock: BTreeMap<String, i64>,
+    /// The items for which the store requests a recount.
+    recounts: Vec<String>,
     /// The balances of gift cards, store credit, points and customer accounts.
     credits: BTreeMap<String, i64>,
+    /// The invariants of the books that do not hold.
+    violations: Vec<String>,
     exceptions: Vec<ExceptionRecord>,
     /// The incarnations that the store has fenced, keyed by the lane whose disk they use.
     fenced: BTreeMap<LaneId, Vec<Incarnation>>,
@@ -130,19 +134,8 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
         sold,
         tally: Discrepancies::default(),
     };
-    let mut own: Journals = all
-        .iter()
-        .map(|snapshot| {
-            (
-                snapshot.lane,
-                snapshot
-                    .journals
-                    .get(&snapshot.lane)
-                    .cloned()
-                    .unwrap_or_default(),
-            )
-        })
-        .collect();
+    let own_journal = |of: &LaneSnapshot| of.journals.get(&of.lane).cloned().unwrap_or_default();
+    let mut own: Journals = all.iter().map(|of| (of.lane, own_journal(of))).collect();
     let lost_journals = lost_journals.into_iter();
     own.extend(lost_journals.map(|(lane, entries)| (lane, Arc::new(entries))));
     let ledgers: Ledgers = own
@@ -162,6 +155,8 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
     for AcknowledgedSale { receipt, .. } in acknowledged {
         receipts::check_receipt(&store.timeline, receipt, &check.sold);
     }
+    let printed = given.iter().chain(acknowledged);
+    super::books::check_money_trail(store, printed.map(|sale| &sale.receipt));
     publications::check_publications(store)?;
     check_history(store);
     if let Some(first) = all.first() {
@@ -172,6 +167,7 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
         store.accounts.record_unacknowledged(&applied.receipts);
         check.tally.false_exceptions =
             exceptions::check_exceptions(store, &first.exceptions, &applied.entries);
+        super::books::check_books(store)?;
     }
     Ok(check.tally)
 }
@@ -202,7 +198,10 @@ pub fn check_receipts_only(
         at_hq.extend(journal.iter().filter_map(receipt_of));
     }
     check.check_receipts("hq", &at_hq);
-    for AcknowledgedSale { receipt, .. } in acknowledged {
+    // The arithmetic of shoppers' receipts depends on EBT and on other stores' receipts. The money trail
+    // checks their amounts instead.
+    for AcknowledgedSale { receipt, .. } in acknowledged.iter().filter(|_| !store.scenario.shoppers)
+    {
         receipts::check_receipt(&store.timeline, receipt, &check.sold);
     }
     Ok(check.tally)
@@ -283,12 +282,18 @@ fn read_snapshot(
             lane: lane.identity().lane,
             applied,
             totals: totals
-                .map(|(day, lane, total)| ((day, lane), total))
+                .map(|(day, lane, total)| ((day, lane), total.figures()))
                 .collect(),
             reports: reports(tables)?,
             period: lane.working_register().period,
             stock: stock.collect::<Result<_, ledger::TableError>>()?,
+            recounts: Vec::from_iter(
+                view.recounts(PAGE_SIZE)?
+                    .into_iter()
+                    .map(|(item, _)| item.0),
+            ),
             credits: credits(tables)?,
+            violations: view.check_invariants()?,
             exceptions: view.exception_list()?,
             stored_hash: stored_hash(tables)?,
             computed_hash: compute_hash(tables)?,
@@ -502,29 +507,35 @@ impl FinalChecker<'_> {
         }
     }
 
-    fn expected_totals(&self) -> BTreeMap<(BusinessDay, LaneId), DayTotal> {
-        let mut totals: BTreeMap<(BusinessDay, LaneId), DayTotal> = BTreeMap::new();
+    fn expected_totals(&self) -> BTreeMap<(BusinessDay, LaneId), DayFigures> {
+        let mut totals: BTreeMap<(BusinessDay, LaneId), DayFigures> = BTreeMap::new();
         for AcknowledgedSale { lane, receipt, .. } in self.acknowledged {
             let currency = receipt.totals.total.currency();
             let key = (receipt.day, *lane);
-            let total = totals.entry(key).or_insert(DayTotal::zero(currency));
+            let total = totals.entry(key).or_insert(DayFigures::zero(currency));
             receipts::add_to_day_total(total, receipt, &self.sold);
         }
         totals
     }
 
     /// Checks that the daily totals kept by a lane or head office match the receipts.
-    fn check_totals(&self, who: &str, found: &BTreeMap<(BusinessDay, LaneId), DayTotal>) {
+    fn check_totals(&self, who: &str, found: &BTreeMap<(BusinessDay, LaneId), DayFigures>) {
         let expected = self.expected_totals();
-        self.require(Name::Totals, who, *found == expected, || {
+        // Tenders include prepayments, so they are compared with the journals instead.
+        let mut sales = found.clone();
+        sales.retain(|_, total| total.receipts > 0);
+        for total in sales.values_mut() {
+            (total.tenders, total.prepaid) = (BTreeMap::new(), 0);
+        }
+        self.require(Name::Totals, who, sales == expected, || {
             format!("its totals are {found:?}, but the receipts add up to {expected:?}")
         });
         for total in found.values() {
             let drawer: i64 = total.tenders.values().sum();
-            self.require(Name::Tenders, who, drawer == total.total, || {
+            let paid = total.total + total.prepaid;
+            self.require(Name::Tenders, who, drawer == paid, || {
                 format!(
-                    "the tenders add up to {drawer}, but sales add up to {}",
-                    total.total
+                    "the tenders add up to {drawer}, but sales and prepayments add up to {paid}"
                 )
             });
         }
@@ -537,6 +548,7 @@ impl FinalChecker<'_> {
     /// Checks that a lane's totals and reports match the journals.
     fn check_money(&self, snapshot: &LaneSnapshot, ledgers: &Ledgers) {
         let who = &snapshot.name;
+        self.report_money_mismatch(who, snapshot.violations.first().cloned());
         for (lane, ledger) in ledgers {
             self.report_money_mismatch(who, ledger.compare_totals(*lane, &snapshot.totals));
             let reports = snapshot.reports.iter().filter(|(of, _)| of == lane);
@@ -563,9 +575,16 @@ impl FinalChecker<'_> {
             };
             *stock.entry(line.item.to_string()).or_default() += moved;
         }
+        let (shelf, skew) = (&self.store.shelf, self.store.clock_skew_max());
+        for (item, milli) in &mut stock {
+            *milli += shelf.delivered_milli(item);
+            if snapshot.recounts.contains(item) && shelf.is_order_unknowable(item, skew) {
+                *milli = snapshot.stock.get(item).copied().unwrap_or(*milli);
+            }
+        }
         self.require(Name::Stock, who, snapshot.stock == stock, || {
             format!(
-                "its stock is {:?}, but the sales imply {stock:?}",
+                "its stock is {:?}, but the shelf has {stock:?}",
                 snapshot.stock
             )
         });

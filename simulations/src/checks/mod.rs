@@ -2,6 +2,7 @@
 //! [`unsettled_reason`] detects when the store has settled after the faults, and [`check`] then verifies the
 //! final state.
 
+mod books;
 mod clones;
 mod conflicts;
 mod credit;
@@ -22,6 +23,7 @@ mod salvaged;
 mod timestamps;
 mod voters;
 
+pub use books::{card_clearing_minor, check_books, check_money_trail};
 pub use clones::CloneStatus;
 pub use credit::EarnedPoints;
 pub use final_state::{Discrepancies, check, check_receipts_only};

@@ -8,9 +8,10 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{DayTotal, Entry, Fact, LaneId};
+use ledger::{DayFigures, Entry, Fact, LaneId};
 use model::{
-    BusinessDay, CartEvent, CashMovement, DrawerEvent, Event, Receipt, SaleEvent, Tally, Tender,
+    BusinessDay, Cart, CartEvent, CashMovement, DrawerEvent, Event, Receipt, SaleEvent, Tally,
+    Tender,
 };
 
 /// Totals by kind of tender, in minor units.
@@ -44,9 +45,8 @@ struct CashMovements {
     paid_in: i128,
     paid_out: i128,
     over_short: i128,
-    /// The cash taken for sales that this lane suspended, minus the cash that had already been paid on sales
-    /// that it resumed and did not refund.
-    suspended: i128,
+    /// The payments on sales that this lane suspended, minus those on sales that it resumed.
+    prepaid: i128,
     refunded_prepayments: i128,
 }
 
@@ -96,21 +96,41 @@ impl CashFlows {
             }
             Event::Sale(SaleEvent::CartOpened { .. })
             | Event::Sale(SaleEvent::CartVoided { .. }) => (self.paid, self.prepaid) = (0, 0),
-            Event::Sale(SaleEvent::Suspended { open, .. })
-            | Event::Sale(SaleEvent::Surrendered { open, .. }) => {
+            Event::Sale(SaleEvent::Suspended { open, .. }) => {
                 self.paid = 0;
-                self.moved.suspended += cash(&open.tenders);
+                self.add_prepayments(open, 1, false);
             }
-            Event::Sale(SaleEvent::Resumed { open, .. }) => {
+            Event::Sale(SaleEvent::Surrendered { open, .. }) => {
+                self.paid = 0;
+                self.add_prepayments(open, 1, true);
+            }
+            Event::Sale(SaleEvent::Resumed { open, from, .. }) => {
                 self.paid = cash(&open.tenders);
                 self.prepaid = self.paid;
-                self.moved.suspended -= self.paid;
+                self.add_prepayments(open, -1, from.is_some());
             }
             Event::Drawer(DrawerEvent::ReportedZ { report, .. }) => {
                 self.uncounted = 0;
                 self.reports_z.push(report.as_ref().clone())
             }
             _ => self.add_drawer_event(event),
+        }
+    }
+
+    /// Counts the payments on an incomplete sale on the day that they are made. Balances are not spent until
+    /// the receipt, and in a takeover the card payments move to the new lane.
+    fn add_prepayments(&mut self, cart: &Cart, sign: i128, is_takeover: bool) {
+        for tender in &cart.tenders {
+            match tender.kind() {
+                "gift-card" | "store-credit" | "points" | "account" => {}
+                "card" if is_takeover => {}
+                kind => {
+                    let minor = sign * i128::from(tender.amount().minor());
+                    let (tenders, _) = self.days.entry(cart.day).or_default();
+                    *tenders.entry(kind.to_owned()).or_default() += minor;
+                    self.moved.prepaid += minor;
+                }
+            }
         }
     }
 
@@ -124,7 +144,6 @@ impl CashFlows {
                 let cash = tenders.iter().filter(|(kind, _)| kind == "cash");
                 let cash: i128 = cash.map(|(_, amount)| i128::from(amount.minor())).sum();
                 self.prepaid = 0;
-                self.moved.suspended += cash;
                 self.moved.refunded_prepayments += cash;
             }
             Event::Drawer(DrawerEvent::CashMoved {
@@ -189,6 +208,8 @@ impl CashFlows {
         let found: BTreeMap<BusinessDay, (Tenders, i128)> = totals
             .iter()
             .filter(|((_, of), _)| *of == lane)
+            // A day may have only drawer movements.
+            .filter(|(_, total)| total.receipts > 0 || !total.tenders.is_empty())
             .map(|((day, _), total)| {
                 let tenders = total.tenders.iter();
                 let tenders = tenders.map(|(kind, sum)| (kind.clone(), i128::from(*sum)));
@@ -228,7 +249,7 @@ impl CashFlows {
             paid_in: i128::from(all.paid_in.amount),
             paid_out: i128::from(all.paid_out.amount),
             over_short: i128::from(all.over_short.amount),
-            suspended: i128::from(all.suspended_cash),
+            prepaid: i128::from(all.prepaid),
             refunded_prepayments: all
                 .refunded_prepayments
                 .get("cash")
@@ -252,4 +273,4 @@ impl CashFlows {
 }
 
 /// Totals by business day and lane.
-pub type TotalsByDayAndLane = BTreeMap<(BusinessDay, LaneId), DayTotal>;
+pub type TotalsByDayAndLane = BTreeMap<(BusinessDay, LaneId), DayFigures>;

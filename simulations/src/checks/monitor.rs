@@ -21,6 +21,8 @@ use crate::timeline::LaneSample;
 const LAG_MAX: Duration = Duration::from_secs(6);
 /// The maximum number of state hashes read from a lane per poll.
 const HASHES_PER_POLL: usize = 1_000;
+/// How many entries the store applies between two checks of a lane's books.
+const BOOKS_CHECK_INTERVAL: u64 = 50;
 /// The minimum time that a new lane must follow a leader before it may vote. This is only half of what
 /// consensus requires, because a lane's reported status lags slightly.
 const PROMOTION_DELAY_MIN: Duration = Duration::from_secs(1);
@@ -39,6 +41,8 @@ pub struct Monitor {
     polls: BTreeMap<(String, u32), PollState>,
     timestamps: TimestampChecker,
     stalls: StallDetector,
+    /// The applied index at which the books were last checked.
+    books_checked_at: u64,
     /// One sample per poll, going back [`LAG_MAX`]. Each sample is the highest index that any lane had
     /// applied.
     applied: VecDeque<(Instant, u64)>,
@@ -103,6 +107,19 @@ impl Monitor {
         }
         for (slot, process) in &running {
             self.poll_lane(store, slot, process);
+        }
+        let newest = running.iter().max_by_key(|(_, process)| applied(process));
+        if let Some((slot, process)) = newest
+            && applied(process).abs_diff(self.books_checked_at) >= BOOKS_CHECK_INTERVAL
+        {
+            self.books_checked_at = applied(process);
+            let lane = &process.lane;
+            // A lane whose disk is failing cannot be read, which other checks cover.
+            if let Ok(wrong) =
+                lane.read_committed(|tables| StoreView::new(tables).check_invariants())
+            {
+                (store.timeline).judge(Check::Money, &slot.name, wrong.into_iter().next());
+            }
         }
         self.stalls.poll(store);
         let timestamps = std::mem::take(&mut self.timestamps.judged);
@@ -396,7 +413,17 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     if heads.len() != 1 {
         return Some("a lane's replica of a peer's journal is incomplete".to_owned());
     }
-    None
+    let directories = Vec::from_iter(running.iter().map(|(_, it)| customers_of(&it.lane)));
+    let differ = directories.windows(2).any(|pair| pair[0] != pair[1]);
+    differ.then(|| "the lanes have different customers".to_owned())
+}
+
+/// Returns the customers in a lane's directory, with `None` for an erased one.
+fn customers_of(lane: &lane::Lane) -> Vec<Option<catalog::Customer>> {
+    let records = lane.read_tentative(|tables| {
+        ledger::StoreView::new(tables).customer_records_after(None, usize::MAX)
+    });
+    Vec::from_iter(records.unwrap_or_default().iter().map(|it| it.customer()))
 }
 
 /// Describes a clone that is still selling, if there is one.

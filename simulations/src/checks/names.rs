@@ -20,7 +20,7 @@ macro_rules! checks {
                 match self { $(Check::$check => $name,)* }
             }
 
-            /// The guarantee that this check protects: P1 to P9, a Raft property, or liveness.
+            /// The guarantee that this check protects: P1 to P11, a Raft property, or liveness.
             pub fn guarantee(self) -> &'static str {
                 match self { $(Check::$check => $guarantee,)* }
             }
@@ -48,8 +48,12 @@ checks! {
         "tenders minus change equal the receipt total and the drawer contents";
     Money "money" "P1"
         "a lane's totals, reports and drawer match the tenders and change in its journal";
+    MoneyTrail "money-trail" "P11"
+        "every refund is explained by what was paid, and customers can get their money back";
+    CardClearing "card-clearing" "P11"
+        "card clearing equals the terminals' own total";
     Stock "stock" "P1"
-        "stock reflects all sales and restocked returns";
+        "stock equals the shelf, unless a count raced with a sale and a recount was requested";
     Drawer "drawer" "P1"
         "the expected drawer balance matches the cash that the cashier handled, to the cent";
     HqStatus "hq-status" "P1"

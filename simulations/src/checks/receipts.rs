@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use ledger::DayTotal;
-use model::{Line, LineTotal, Receipt, ReturnOrigin, Tender};
+use ledger::DayFigures;
+use model::{Line, LineTotal, Receipt};
 use money::Money;
 
 use super::Check;
@@ -70,53 +70,57 @@ impl Cost {
         }
     }
 
-    /// Returns the discount on the first `milli` of a line's `whole` quantity. The price paid is prorated
-    /// once for all promotions, and rounded in the customer's favor up to the prorated list price.
-    fn discount_on(&self, milli: i128, whole: i128) -> i128 {
-        let net = ((self.extended - self.discount) * milli + whole - 1) / whole;
-        (self.extended * milli / whole - net).max(0)
-    }
-
-    /// Computes the refund for a return line by prorating each amount on the original line. If a line is
-    /// returned in several parts, the cumulative amounts are rounded after each part.
-    fn from_return(line: &Line, of: &ReturnOrigin, sold: &ReceiptsById<'_>) -> Option<Cost> {
-        let (id, number) = of.sold_line()?;
+    /// Returns the refund on a return line, or `None` unless it is a fair share of the original line.
+    ///
+    /// A whole line refunds exactly its cost. The share of some of its units depends on the earlier returns
+    /// that the lane had seen, by up to a cent per unit sold. The `money-trail` check verifies that the shares add
+    /// up exactly.
+    fn from_return(line: &Line, refund: &LineTotal, sold: &ReceiptsById<'_>) -> Option<Cost> {
+        let (id, number, milli) = line.receipted_return()?;
         let receipt = sold.get(id.as_str())?;
         let mut lines = receipt.lines.iter().zip(&receipt.totals.lines);
         let (source, total) = lines.find(|(source, _)| source.number == number)?;
-        let whole = i128::from(source.quantity.milli());
-        let before = i128::from(of.before_milli);
-        let after = before + i128::from(line.quantity.milli());
-        let is_it = source.item == line.item && source.unit_price == line.unit_price;
-        if !is_it || source.detail.returned.is_some() || after > whole {
+        let (milli, whole) = (i128::from(milli), i128::from(source.quantity.milli()));
+        let is_it = source.item == line.item && source.exact_price() == line.exact_price();
+        if !is_it || source.detail.returned.is_some() || milli > whole {
             return None;
         }
-        let part = |amount: i128| amount * before / whole - amount * after / whole;
         let paid = Cost::from_sale(source, total);
-        if !total.units.is_empty() {
-            // Units with different prices are refunded cheapest first, each with its share of the tax.
-            let mut pieces: Vec<i128> = total
-                .units
-                .iter()
-                .flat_map(|units| vec![minor(units.paid); units.count as usize])
-                .collect();
-            pieces.sort_unstable();
-            let net = |milli: i128| pieces.iter().take((milli / 1000) as usize).sum::<i128>();
-            let tax = |milli: i128| paid.tax * net(milli) / net(whole).max(1);
-            return (net(whole) == paid.extended - paid.discount).then(|| Cost {
-                extended: part(paid.extended),
-                discount: part(paid.extended) - (net(before) - net(after)),
-                deposit: part(paid.deposit),
-                tax: tax(before) - tax(after),
-            });
+        let cost = Cost {
+            extended: minor(refund.extended),
+            discount: minor(refund.discount),
+            deposit: minor(refund.deposit),
+            tax: minor(refund.tax),
+        };
+        let (net, paid_net) = (cost.discount - cost.extended, paid.extended - paid.discount);
+        let mut prices = Vec::new();
+        for units in &total.units {
+            prices.extend(vec![minor(units.paid); units.count as usize]);
         }
-        Some(Cost {
-            extended: part(paid.extended),
-            discount: paid.discount_on(before, whole) - paid.discount_on(after, whole),
-            deposit: part(paid.deposit),
-            tax: part(paid.tax),
-        })
+        let pieces = (milli + 999) / 1000;
+        let slack = if milli == whole { 0 } else { whole / 1000 + 1 };
+        let is_fair = is_share(-cost.extended, paid.extended, (milli, whole), slack)
+            && is_share(-cost.deposit, paid.deposit, (milli, whole), 0)
+            && if prices.is_empty() {
+                is_share(net, paid_net, (milli, whole), slack)
+                    && is_share(-cost.tax, paid.tax, (milli, whole), slack)
+            } else {
+                // Units with different prices are refunded at those prices, each with its share of the tax.
+                // If two offline lanes both refund the cheapest unit, the last one makes up the difference.
+                let cheapest = prices.iter().copied().min().unwrap_or(0);
+                let least = cheapest * pieces;
+                let most = paid_net - cheapest * (whole / 1000 - pieces);
+                prices.iter().sum::<i128>() == paid_net
+                    && (least..=most).contains(&net)
+                    && is_share(-cost.tax, paid.tax, (net, paid_net.max(1)), slack)
+            };
+        is_fair.then_some(cost)
     }
+}
+
+/// Returns whether `found` is `part / whole` of `amount`, give or take `slack`.
+fn is_share(found: i128, amount: i128, (part, whole): (i128, i128), slack: i128) -> bool {
+    (found * whole - amount * part).abs() <= slack * whole
 }
 
 /// Totals over the lines of a receipt, in minor units.
@@ -130,13 +134,13 @@ struct ReceiptTotals {
 }
 
 impl ReceiptTotals {
-    /// Returns `None` if the receipt refunds something that was not sold.
+    /// Returns `None` if the receipt refunds something that was not sold, or a wrong amount.
     fn from_receipt(receipt: &Receipt, sold: &ReceiptsById<'_>) -> Option<ReceiptTotals> {
         let mut sums = ReceiptTotals::default();
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             let cost = match &line.detail.returned {
                 None => Cost::from_sale(line, total),
-                Some(of) => Cost::from_return(line, of, sold)?,
+                Some(_) => Cost::from_return(line, total, sold)?,
             };
             sums.gross += cost.extended;
             sums.discount += cost.discount;
@@ -169,7 +173,7 @@ pub fn check_receipt(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById
         return arithmetic("the number of line totals differs from the number of lines".to_owned());
     }
     let Some(sums) = ReceiptTotals::from_receipt(receipt, sold) else {
-        return arithmetic("it refunds more than was sold".to_owned());
+        return arithmetic("it refunds something other than what was paid".to_owned());
     };
     let found = ReceiptTotals {
         gross: minor(totals.gross),
@@ -216,8 +220,8 @@ pub fn check_receipt(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById
     }
 }
 
-/// Adds a receipt to a day's totals.
-pub fn add_to_day_total(total: &mut DayTotal, receipt: &Receipt, sold: &ReceiptsById<'_>) {
+/// Adds a receipt to a day's totals, except for the tenders.
+pub fn add_to_day_total(total: &mut DayFigures, receipt: &Receipt, sold: &ReceiptsById<'_>) {
     let sums = ReceiptTotals::from_receipt(receipt, sold).unwrap_or_default();
     let whole = |sum: i128| i64::try_from(sum).unwrap_or(i64::MAX);
     total.receipts += 1;
@@ -228,16 +232,16 @@ pub fn add_to_day_total(total: &mut DayTotal, receipt: &Receipt, sold: &Receipts
     total.tax_added += whole(sums.tax_added);
     total.tax_included += whole(sums.tax_included);
     total.total += whole(sums.total());
-    // The amount not covered by other tenders was paid in cash.
-    let mut cash = whole(sums.total());
-    let is_cash = |tender: &&Tender| matches!(tender, Tender::Cash { .. });
-    for tender in receipt.tenders.iter().filter(|tender| !is_cash(tender)) {
-        let amount = tender.amount().minor();
-        *total.tenders.entry(tender.kind().to_owned()).or_default() += amount;
-        cash -= amount;
-    }
-    if cash != 0 || receipt.tenders.iter().any(|tender| is_cash(&tender)) {
-        *total.tenders.entry("cash".to_owned()).or_default() += cash;
+    for line in receipt
+        .lines
+        .iter()
+        .filter(|line| line.is_non_merchandise())
+    {
+        total.gross -= line.loaded_minor();
+        match line.detail.gift_card {
+            Some(_) => total.gift_cards += line.loaded_minor(),
+            None => total.accounts_paid += line.loaded_minor(),
+        }
     }
 }
 
@@ -246,20 +250,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_partial_refund_prorates_the_total_discount() {
-        let check = |extended, discount, milli, whole, expected| {
-            let cost = Cost {
-                extended,
-                discount,
-                ..Cost::default()
-            };
-            assert_eq!(cost.discount_on(milli, whole), expected, "{cost:?} {milli}");
-        };
-        // Two promotions of 5 cents each. Prorating them separately would give 4.
-        check(200, 10, 1000, 2000, 5);
-        check(300, 10, 1000, 3000, 3);
-        check(300, 10, 3000, 3000, 10);
-        check(101, 0, 500, 1000, 0);
+    fn a_share_may_differ_only_by_its_slack() {
+        let third = |found, slack| is_share(found, 100, (1000, 3000), slack);
+        assert_eq!(
+            [32, 33, 34, 35].map(|found| third(found, 1)),
+            [false, true, true, false]
+        );
+        assert!(!third(33, 0));
     }
 
     #[test]

@@ -14,10 +14,11 @@ use hq::{HeadOffice, HqError, PAGE_ENTRIES_MAX, TotalsFilter};
 use ledger::{CLUSTER_VERSION, Entry, EntryBody, EntryHash, Fact, Hlc, LaneId, StoreId};
 use model::{CartId, Event, LocalTime, Receipt, SaleEvent, Tender, Totals};
 use money::{Currency, Money};
-use wire::{HqBatch, HqLaneKeys, HqStoreProfile, PackedEntries};
+use wire::{HqBatch, HqLane, HqLaneKeys, HqRoster, HqStoreProfile, PackedEntries};
 
 use super::Process;
 use crate::disk::SimDevice;
+use crate::lane_key::SimLaneKey;
 use crate::random::SimRng;
 use crate::store::CrashKind;
 
@@ -119,9 +120,30 @@ fn cash_receipt(cart: CartId, day: &str, minor: i64) -> Receipt {
     }
 }
 
+fn key_of(lane: LaneId) -> SimLaneKey {
+    SimLaneKey::of_lane(&lane.to_string())
+}
+
+/// Returns a batch of entries from one journal, signed by their lane.
 fn batch(store: StoreId, entries: &[Entry]) -> anyhow::Result<HqBatch> {
+    let lane = entries.first().map_or(LaneId([0; 16]), |entry| entry.lane);
+    batch_signed_by(store, entries, &key_of(lane))
+}
+
+fn batch_signed_by(store: StoreId, entries: &[Entry], key: &SimLaneKey) -> anyhow::Result<HqBatch> {
+    let (mut entries, mut roster) = (entries.to_vec(), HqRoster::default());
+    if let Some(lane) = entries.first().map(|entry| entry.lane) {
+        ledger::sign_entries(store, lane, key, &mut entries);
+        roster.lanes.push(HqLane {
+            lane,
+            number: lane.0[0].into(),
+            name: "Lane".to_owned(),
+            peer: key.0.clone(),
+        });
+    }
     Ok(HqBatch {
-        entries: PackedEntries::pack(store, entries)?,
+        roster: Some(roster),
+        entries: PackedEntries::pack(store, &entries)?,
         ..HqBatch::empty(store)
     })
 }
@@ -251,6 +273,10 @@ impl UploadingChain {
                 let kept = self.rng.pick_index(journal.acknowledged);
                 let rewritten = journal.sale_after(kept, DAYS[0], 1_000_000);
                 batches.push(batch(journal.store, &[rewritten])?);
+                // A thief continues the journal, and claims that the stolen key is this lane's.
+                let forged = journal.sale_after(journal.acknowledged, DAYS[0], 1_000_000);
+                let stolen = SimLaneKey::of_lane("stolen");
+                batches.push(batch_signed_by(journal.store, &[forged], &stolen)?);
             }
         }
         self.deliver(batches, 200)
@@ -262,23 +288,25 @@ impl UploadingChain {
             join_all(batches.into_iter().map(|batch| hq.ingest(batch, NOW_MS))).await
         };
         let acks = self.process().query(send).unwrap_or_default();
+        // Concurrent batches commit in any order, so a response need only include what earlier rounds saw.
+        let before = Vec::from_iter(self.journals.iter().map(|journal| journal.acknowledged));
         for (store, ack) in stores.into_iter().zip(acks) {
             let heads = ack?.journals.context("the response has no heads")?;
             let is_lost = self.rng.chance_permille(lost_permille);
-            for journal in self.journals.iter_mut().filter(|j| j.store == store) {
+            let journals = self.journals.iter_mut().zip(&before);
+            for (journal, before) in journals.filter(|(j, _)| j.store == store) {
                 let head = heads.get(&journal.lane).map(|held| held.head);
                 let held = head.map_or(0, |head| head.next_seq as usize - 1);
                 ensure!(
-                    held >= journal.acknowledged,
-                    "head office acknowledged {} entries, and now has {held}",
-                    journal.acknowledged
+                    held >= *before,
+                    "head office acknowledged {before} entries, and now has {held}"
                 );
                 let last = journal.entries.get(held.wrapping_sub(1)).map(Entry::hash);
                 ensure!(
                     last == head.map(|head| head.hash),
                     "head office's head is not in the journal"
                 );
-                journal.acknowledged = held;
+                journal.acknowledged = held.max(journal.acknowledged);
                 if !is_lost {
                     journal.believed = held;
                 }

@@ -1,13 +1,16 @@
 //! Simulates two reduced stores that share one customer's points. The adversary also plays the role of head
 //! office. It may request a transfer at any time, and may deliver each response late, repeatedly or never.
 
-use catalog::{Record, Reference};
-use ledger::{ChangeSource, Edit, Outcome, Proposal, StoreId, StoreView, Transfer};
+use ledger::{Outcome, Proposal, StoreId, StoreView, Transfer};
 use model::LimitedResource;
 
 use super::{IN_MEMORY, ReducedStore};
 use crate::fixtures;
 use crate::random::SimRng;
+
+fn day() -> model::BusinessDay {
+    "2026-11-27".parse().expect("a valid date")
+}
 
 fn id(store: usize) -> StoreId {
     StoreId([store as u8; 16])
@@ -17,13 +20,10 @@ fn id(store: usize) -> StoreId {
 fn withdraw_points(stores: &mut [ReducedStore; 2], from: usize) -> Transfer {
     let points = LimitedResource::Points(fixtures::CUSTOMER_IDS[0].into());
     let named = StoreView::new(stores[from].store.as_ref()).chain_wide_name(&points);
-    let balance = named.expect(IN_MEMORY).expect("the customer was published");
-    let outgoing = vec![Transfer {
-        balance,
-        store: id(1 - from),
-        total: 0,
-    }];
+    let balance = named.expect(IN_MEMORY).expect("the customer is not merged");
+    let outgoing = vec![Transfer::new(balance, id(1 - from), 0)];
     let Outcome::Transferred(mut given) = stores[from].commit(&Proposal::Transfer {
+        day: day(),
         incoming: Vec::new(),
         outgoing,
     }) else {
@@ -38,21 +38,13 @@ fn withdraw_points(stores: &mut [ReducedStore; 2], from: usize) -> Transfer {
 fn deliver(stores: &mut [ReducedStore; 2], transfer: Transfer) {
     let to = usize::from(transfer.store == id(0));
     stores[to].commit(&Proposal::Transfer {
+        day: day(),
         incoming: vec![transfer],
         outgoing: Vec::new(),
     });
 }
 
-pub fn run_two_stores(mut start: ReducedStore, mut rng: SimRng) -> Result<(), String> {
-    let customer = StoreView::new(start.store.as_ref()).customer(&fixtures::CUSTOMER_IDS[0].into());
-    start.edit(Edit {
-        source: ChangeSource::Publication {
-            number: 1,
-            after: 0,
-            at_ms: 0,
-        },
-        ..Edit::new("", customer.into_iter().map(Record::Customer).collect())
-    });
+pub fn run_two_stores(start: ReducedStore, mut rng: SimRng) -> Result<(), String> {
     let supply = 2 * start.contest.total_supply();
     let (mut stores, mut transfers) = ([start.clone(), start], Vec::new());
     for _ in 0..rng.between(1, 80) {

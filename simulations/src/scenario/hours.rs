@@ -75,9 +75,11 @@ impl HoursSpec {
         }
         let conflicts = scenario.time_scale.is_some()
             || scenario.second_store
+            || scenario.shoppers
             || scenario.workload.takeovers_permille > 0;
         conflicts.then(|| {
-            "[hours] cannot be combined with time_scale, second_store or takeovers".to_owned()
+            "[hours] cannot be combined with time_scale, second_store, shoppers or takeovers"
+                .to_owned()
         })
     }
 }

@@ -61,6 +61,7 @@ const FILES: &[(&str, &str)] = &[
     scenario!("last-fifty"),
     scenario!("sold-out"),
     scenario!("two-stores"),
+    scenario!("returns-across-stores"),
     scenario!("leader-flaps"),
     scenario!("leader-killed"),
     scenario!("one-way-link"),
@@ -108,6 +109,7 @@ const FILES: &[(&str, &str)] = &[
     scenario!("hq-restarts"),
     scenario!("hq-catalog"),
     scenario!("edits-in-partitions"),
+    scenario!("counts-in-partitions"),
     scenario!("black-friday"),
     scenario!("mixed"),
     scenario!("normal"),
@@ -156,10 +158,14 @@ pub struct Scenario {
     /// Whether each seed disables a random half of the faults and workload features.
     #[serde(default)]
     pub swarm: bool,
-    /// Whether there is a second store. If so, both stores share one gift card and one points balance, and
-    /// every customer spends from one or the other.
+    /// Whether there is a second store. Unless there are shoppers, both stores share one gift card and one
+    /// points balance, and every customer spends from one or the other.
     #[serde(default)]
     pub second_store: bool,
+    /// Whether the customers are shoppers who return, exchange and void, and try to turn EBT, vouchers and
+    /// gift cards into cash. They replace the workload.
+    #[serde(default)]
+    pub shoppers: bool,
     #[serde(default, rename = "customer")]
     pub customers: Vec<Spanned<CustomerSpec>>,
     /// The length of the selling period, during which cashiers work and faults are injected.
@@ -317,6 +323,8 @@ pub struct WorkloadSpec {
     pub credit_permille: u64,
     /// The fraction of sales during which the lane crashes or freezes and another lane takes over.
     pub takeovers_permille: u64,
+    /// The fraction of sales after which a supervisor counts an item. The first one receives the items.
+    pub counts_permille: u64,
 }
 
 impl Default for WorkloadSpec {
@@ -335,6 +343,7 @@ impl Default for WorkloadSpec {
             loyalty_permille: 200,
             credit_permille: 150,
             takeovers_permille: 0,
+            counts_permille: 0,
         }
     }
 }
@@ -558,6 +567,9 @@ impl fmt::Display for Scenario {
         if self.second_store {
             writeln!(f, "second_store = true")?;
         }
+        if self.shoppers {
+            writeln!(f, "shoppers = true")?;
+        }
         if self.all_tenders {
             writeln!(f, "all_tenders = true")?;
         }
@@ -671,6 +683,7 @@ impl fmt::Display for WorkloadSpec {
             loyalty_permille,
             credit_permille,
             takeovers_permille,
+            counts_permille,
         } = self;
         writeln!(
             f,
@@ -688,6 +701,7 @@ impl fmt::Display for WorkloadSpec {
         writeln!(f, "loyalty_permille = {loyalty_permille}")?;
         writeln!(f, "credit_permille = {credit_permille}")?;
         writeln!(f, "takeovers_permille = {takeovers_permille}")?;
+        writeln!(f, "counts_permille = {counts_permille}")?;
         Ok(())
     }
 }

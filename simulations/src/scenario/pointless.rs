@@ -74,6 +74,11 @@ fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
             "no offer has a limit; add limited_promotions = true at the top",
         ),
         (
+            scenario.shoppers && !(scenario.all_tenders && scenario.customers.is_empty()),
+            "shoppers",
+            "shoppers need all_tenders = true, and replace the [[customer]] sections",
+        ),
+        (
             scenario.second_store && !scenario.customers.is_empty(),
             "second_store",
             "second_store has its own customers; remove the [[customer]] sections",

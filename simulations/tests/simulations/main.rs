@@ -2,6 +2,7 @@
 //! deterministic and can fail.
 
 mod escrow;
+mod histories;
 mod traces;
 mod verdicts;
 mod vote;

@@ -1,0 +1,48 @@
+//! Deliveries and counts between customers.
+
+use model::{Command, StockCommand, StockOperation, format_milli};
+
+use super::SimCashier;
+use crate::fixtures;
+use crate::shelf::{DELIVERY_UNITS, ShelfTask};
+
+const COUNTED_ITEMS: [&str; 7] = ["BREAD", "MILK", "EGGS", "PASTA", "SAUCE", "SOAP", "BANANAS"];
+
+impl SimCashier {
+    pub(super) async fn maybe_count_stock(&mut self) {
+        let permille = self.store.scenario.workload.counts_permille;
+        if permille == 0 || !self.rng.chance_permille(permille) {
+            return;
+        }
+        let counted = *self.rng.pick(&COUNTED_ITEMS);
+        for item in COUNTED_ITEMS {
+            self.receive_or_count(item, item == counted).await;
+        }
+    }
+
+    /// Receives an item if nobody has yet. Otherwise counts it, if `may_count` is set.
+    async fn receive_or_count(&mut self, item: &str, may_count: bool) {
+        let store = self.store.clone();
+        let (operation, milli) = match store.shelf.next_task(item, store.clock_skew_max()) {
+            ShelfTask::Receive => (
+                StockOperation::Receive { reference: None },
+                DELIVERY_UNITS * 1000,
+            ),
+            ShelfTask::Count(milli) if may_count => (StockOperation::Count, milli),
+            ShelfTask::Count(_) | ShelfTask::Wait => return,
+        };
+        let is_count = operation == StockOperation::Count;
+        let command = Command::Stock(StockCommand::Stock {
+            code: item.to_owned(),
+            quantity: format_milli(milli),
+            operation,
+            lot: None,
+            cost: (!is_count).then(|| "0.4567".to_owned()),
+        });
+        match self.expect_approved(fixtures::SUPERVISOR_ID, command).await {
+            Some(_) if is_count => store.shelf.record_count(item, self.observed_response()),
+            Some(_) => store.shelf.record_delivery(item, self.observed_response()),
+            None => {}
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! Follows customers' money through a store's receipts, and compares the books with the card terminals.
+
+use std::collections::BTreeSet;
+
+use ledger::{StoreView, TableError};
+use model::{AccountClass, Receipt};
+
+use super::Check;
+use crate::fixtures::StoreRules;
+use crate::money_trail::MoneyTrail;
+use crate::store::Store;
+
+/// Returns the amount that a store expects from its acquirer, in cents.
+pub fn card_clearing_minor(view: &StoreView<'_>) -> Result<i64, TableError> {
+    let mut minor = 0;
+    for (.., total) in view.daily_totals()? {
+        minor += total.postings.balance(AccountClass::CardClearing);
+    }
+    Ok(minor)
+}
+
+/// Checks that every refund on these receipts is explained by what was paid. The receipts are in the order in
+/// which customers received them.
+pub fn check_money_trail<'a>(store: &Store, receipts: impl Iterator<Item = &'a Receipt>) {
+    let mut trail = MoneyTrail {
+        terminals: store.accounts.terminal_log(),
+        ..MoneyTrail::default()
+    };
+    let (rules, risks) = (StoreRules::of(&store.scenario), store.accounts.risks());
+    let mut seen = BTreeSet::new();
+    for receipt in receipts.filter(|receipt| seen.insert(&receipt.id)) {
+        trail.add_receipt(receipt, rules, &risks);
+    }
+    (store.timeline).record_judged(Check::MoneyTrail, trail.sales.len());
+    if let Err(fault) = trail.check() {
+        (store.timeline).record_violation(Check::MoneyTrail, "customer", fault);
+    }
+}
+
+/// Checks every lane's ledger invariants, and that its card clearing equals the total of the store's
+/// terminals. Does nothing unless the store can know the outcome of every card request.
+pub fn check_books(store: &Store) -> anyhow::Result<()> {
+    // The store cannot book a charge that only a lost or cloned disk knows about.
+    let has_clones = !store.clones().is_empty() || !store.clone_statuses().is_empty();
+    if has_clones || !store.lost_lanes().is_empty() || store.accounts.has_card_reports() {
+        return Ok(());
+    }
+    let terminals = store.accounts.terminal_log();
+    for (slot, process) in store.running_lanes() {
+        let (booked, broken) = process.lane.read_committed(|tables| {
+            let view = StoreView::new(tables);
+            Ok((card_clearing_minor(&view)?, view.check_invariants()?))
+        })?;
+        let wrong = terminals
+            .compare("the card clearing postings", booked)
+            .err();
+        let wrong = wrong.or(broken.into_iter().next());
+        store.timeline.judge(Check::CardClearing, &slot.name, wrong);
+    }
+    Ok(())
+}

@@ -1,0 +1,161 @@
+//! Runs shoppers in one or two simulated stores.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures::future::join_all;
+use ledger::{ExceptionKind, StoreView};
+use tokio::time::{Instant, sleep};
+
+use super::{Household, SimShopper};
+use crate::cashier::LaneCheckout;
+use crate::checks::{self, Check, Discrepancies, unsettled_reason};
+use crate::fixtures::CREDIT_LIMIT_MINOR;
+use crate::money_trail::TrailVerdict;
+use crate::random::SimRng;
+use crate::store::Store;
+
+/// The time between shoppers at a lane, in milliseconds.
+const PAUSE_MS: (u64, u64) = (200, 5_000);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// How long a refused shopper waits before trying again, once the faults have ended.
+const RETRY_DELAY: Duration = Duration::from_secs(10);
+/// The number of tries, which together outlast an unused share and head office's longest retry delay.
+const TRIES_MAX: usize = 9;
+
+/// The stores of a run, with one shopper at each lane.
+pub struct ShopperRun {
+    stores: Vec<Arc<Store>>,
+    lanes: Vec<(LaneCheckout, SimRng)>,
+    household: Mutex<Household>,
+}
+
+impl ShopperRun {
+    /// Opens the second store if the scenario has one, and makes the first purchase.
+    pub async fn open(first: Arc<Store>, rng: &SimRng) -> anyhow::Result<ShopperRun> {
+        let mut stores = vec![first.clone()];
+        if first.scenario.second_store {
+            let second = first.create_second_store();
+            second.create_first_lane().await?;
+            stores.push(second);
+        }
+        let mut run = ShopperRun {
+            stores,
+            lanes: Vec::new(),
+            household: Mutex::default(),
+        };
+        run.wait_until_settled().await;
+        for (index, store) in run.stores.iter().enumerate() {
+            for slot in store.slots() {
+                let rng = rng.fork(&format!("shoppers of {}", slot.name));
+                let checkout = LaneCheckout::open(store.clone(), index, slot, &rng).await;
+                run.lanes.push((checkout, rng));
+            }
+        }
+        let (checkout, rng) = &mut run.lanes[0];
+        let prepared = SimShopper::new(checkout, &run.household, rng)
+            .prepare()
+            .await;
+        prepared.map_err(anyhow::Error::msg)?;
+        Ok(run)
+    }
+
+    async fn wait_until_settled(&self) {
+        while (self.stores.iter()).any(|store| unsettled_reason(store).is_some()) {
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    fn judge(&self, verdict: TrailVerdict) {
+        let timeline = &self.stores[0].timeline;
+        timeline.judge(Check::MoneyTrail, "customer", verdict.err());
+    }
+
+    pub async fn shop_until(&mut self, until: Instant) {
+        let household = &self.household;
+        let lanes = self.lanes.iter_mut().map(|(checkout, rng)| async move {
+            while Instant::now() < until {
+                SimShopper::new(checkout, household, rng).visit().await?;
+                sleep(Duration::from_millis(rng.between(PAUSE_MS.0, PAUSE_MS.1))).await;
+            }
+            Ok(())
+        });
+        let verdicts: Vec<TrailVerdict> = join_all(lanes).await;
+        self.judge(verdicts.into_iter().collect());
+    }
+
+    /// Finishes the suspended sales in every store, and then returns everything at one lane.
+    async fn return_everything(&mut self, lane: usize) -> TrailVerdict {
+        for (checkout, rng) in &mut self.lanes {
+            let mut shopper = SimShopper::new(checkout, &self.household, rng);
+            shopper.finish_tickets().await?;
+        }
+        let (checkout, rng) = &mut self.lanes[lane];
+        let mut shopper = SimShopper::new(checkout, &self.household, rng);
+        shopper.return_everything().await
+    }
+
+    /// Has the shoppers return everything, and then runs the checks. Call this after all faults have ended.
+    pub async fn finish_and_check(&mut self, rng: &SimRng) -> anyhow::Result<Discrepancies> {
+        self.wait_until_settled().await;
+        let lane = rng.fork("last lane").pick_index(self.lanes.len());
+        let mut verdict = self.return_everything(lane).await;
+        for _ in 1..TRIES_MAX {
+            if verdict.is_err() {
+                sleep(RETRY_DELAY).await;
+                verdict = self.return_everything(lane).await;
+            }
+        }
+        self.wait_until_settled().await;
+        let Household {
+            mut trail, risks, ..
+        } = Household::lock(&self.household).clone();
+        let mut tally = Discrepancies::default();
+        for store in &self.stores {
+            trail.terminals.merge(store.accounts.terminal_log());
+            tally = checks::check_receipts_only(store, &store.acknowledged_sales(), tally)?;
+            checks::check_books(store)?;
+            if risks.is_empty() {
+                tally.false_exceptions += self.check_no_exceptions(store)?;
+            }
+        }
+        let (first, others) = (&self.stores[0], &self.stores[1..]);
+        let elsewhere = others.iter().map(|store| store.acknowledged_sales().len());
+        first.update_counters(|counts| counts.sales_in_chain = elsewhere.sum::<usize>() as u64);
+        (first.timeline).record_judged(Check::MoneyTrail, trail.sales.len());
+        self.judge(trail.check());
+        self.judge(trail.check_balances(CREDIT_LIMIT_MINOR * self.stores.len() as i64));
+        self.judge(verdict.and_then(|()| trail.check_terminal_total()));
+        Ok(tally)
+    }
+
+    /// Reports the exceptions of a store that took no risk, and returns their number.
+    fn check_no_exceptions(&self, store: &Store) -> anyhow::Result<u64> {
+        let Some((slot, process)) = store.running_lanes().into_iter().next() else {
+            return Ok(0);
+        };
+        let mut exceptions =
+            (process.lane).read_committed(|tables| StoreView::new(tables).exception_list())?;
+        // A void restocks its items, and the simulation has no deliveries to keep them above zero.
+        exceptions.retain(|it| match it.kind {
+            ExceptionKind::SaleStranded | ExceptionKind::ReservationsStranded => {
+                it.settled.is_none()
+            }
+            kind => kind != ExceptionKind::StockBelowZero,
+        });
+        for exception in &exceptions {
+            let message = Some(exception.message.to_string());
+            (store.timeline).judge(Check::NoFalseExceptions, &slot.name, message);
+        }
+        Ok(exceptions.len() as u64)
+    }
+
+    /// Shuts down the second store.
+    pub async fn close(&self) {
+        for store in &self.stores[1..] {
+            for slot in store.slots() {
+                store.close_lane(&slot).await;
+            }
+        }
+    }
+}

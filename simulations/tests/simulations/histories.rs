@@ -1,0 +1,22 @@
+//! Follows the money through random histories over the pure core. `simulations histories` runs many more.
+
+use simulations::reduced::{Histories, HistoryCases};
+
+#[test]
+fn every_refund_is_explained_by_what_was_paid() {
+    let (histories, mut cases) = (Histories::default(), HistoryCases::new());
+    for seed in 1..=80 {
+        if let Err(fault) = histories.run(seed, &mut cases) {
+            panic!("seed {seed}: {fault}");
+        }
+    }
+    assert!(cases.contains_key("canceled deposits"), "{cases:#?}");
+    assert!(cases.values().all(|count| *count > 0), "{cases:#?}");
+}
+
+#[test]
+fn a_seed_reproduces_its_history() {
+    let transcript = |seed| Histories::default().transcript(seed);
+    assert_eq!(transcript(7), transcript(7));
+    assert_ne!(transcript(7), transcript(8));
+}
