@@ -113,7 +113,7 @@ enum Command {
     Scale(ScaleArgs),
     /// Verify that no data was lost, duplicated or altered, using hash chains, state hashes and head office.
     Verify(VerifyArgs),
-    /// Export a lane's journal as JSON lines.
+    /// Export journals, receipts, accounting entries or liabilities.
     Export(ExportArgs),
     /// Price a basket from files and explain the result, without a running lane.
     Price(Box<PriceArgs>),

@@ -103,6 +103,7 @@ fn verify_store(lanes: &[LaneProcess]) -> anyhow::Result<()> {
         dirs: lanes.iter().map(|lane| lane.dir.clone()).collect(),
         hq: None,
         hq_token_file: None,
+        heads: Vec::new(),
     });
     let findings = verified.context("cannot verify the store")?;
     if !findings.is_ok() {

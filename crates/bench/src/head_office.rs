@@ -68,6 +68,7 @@ pub struct BenchHqArgs {
 struct SendingStore {
     id: StoreId,
     link: HttpHqLink,
+    key: ledger::Ed25519LaneKey,
     /// The journal entries of each sale.
     sales: Vec<Vec<Entry>>,
 }
@@ -79,8 +80,10 @@ impl SendingStore {
 
     fn batches(&self, sales_per_batch: usize) -> anyhow::Result<Vec<HqBatch>> {
         let batch = |sales: &[Vec<Entry>]| {
+            let mut entries = sales.concat();
+            ledger::sign_entries(self.id, LANE, &self.key, &mut entries);
             Ok(HqBatch {
-                entries: PackedEntries::pack(self.id, &sales.concat())?,
+                entries: PackedEntries::pack(self.id, &entries)?,
                 ..HqBatch::empty(self.id)
             })
         };
@@ -232,7 +235,13 @@ impl BenchChain {
             let name = format!("Store {id}");
             self.hq.enroll_directly(&name, "", profile, now_ms).await?;
             let sales = self.ring_up(id, number * sales, sales)?;
-            stores.push(SendingStore { id, link, sales });
+            let key = ledger::Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
+            stores.push(SendingStore {
+                id,
+                link,
+                key,
+                sales,
+            });
         }
         Ok(stores)
     }

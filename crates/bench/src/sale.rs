@@ -101,6 +101,7 @@ pub(super) fn item(product: &Product, body: u64) -> Item {
         codes: vec![ItemCode::Gtin(code)],
         selling: catalog::SellingOptions::default(),
         archived: false,
+        price_excess: 0,
     }
 }
 

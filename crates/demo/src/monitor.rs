@@ -42,10 +42,11 @@ impl DemoTotals {
         format_amount(&self.format_gross())
     }
 
-    pub fn add_day_total(&mut self, total: &ledger::DayTotal) {
+    pub fn add_day_total(&mut self, total: &ledger::DayFigures) {
         self.receipts += total.receipts;
         self.lines += total.lines;
-        self.gross_minor += total.gross;
+        // The robots count everything that they ring up, including gift cards.
+        self.gross_minor += total.gross + total.gift_cards + total.accounts_paid;
         self.currency = Some(total.currency);
     }
 

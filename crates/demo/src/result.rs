@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::bail;
-use ledger::{DayTotal, LaneId};
+use ledger::{DayFigures, LaneId};
 use money::Money;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -61,7 +61,7 @@ pub async fn fetch_lane_totals(
     #[derive(Deserialize)]
     struct Row {
         lane: LaneId,
-        total: DayTotal,
+        total: DayFigures,
     }
     for lane in lanes {
         let client = lane.process.pid().and_then(|pid| lane_client(lane, pid));

@@ -1,4 +1,4 @@
-//! `lanemesh export`: exports a lane's journal.
+//! `lanemesh export`: exports journals, receipts, accounting entries or liabilities.
 
 use audit::ExportArgs;
 

@@ -8,6 +8,8 @@ mod enroll;
 mod health;
 mod publications;
 mod publish;
+mod settlement;
+mod stock;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -66,6 +68,8 @@ pub enum HqCommand {
     Status(health::HqStatusArgs),
     /// Show whether head office has everything that each store did on a day.
     Days(health::HqDaysArgs),
+    /// Show the gift card balances and points that stores have exchanged, and who owes whom.
+    Settlement(HqConnection),
     /// List alerts, and manage where they are sent.
     Alerts(Box<alerts::HqAlertsArgs>),
     /// Print a one-time code with which a store enrolls.
@@ -82,6 +86,12 @@ pub enum HqCommand {
     Withdraw(publications::HqWithdrawArgs),
     /// Move a store to a region.
     Region(publications::HqRegionArgs),
+    /// Show an item's stock in each store.
+    Stock(stock::HqStockArgs),
+    /// List the transfers of stock between stores.
+    Transfers(stock::HqTransfersArgs),
+    /// Divide a warehouse's stock among stores by their sales, and request the transfers.
+    Allocate(stock::HqAllocateArgs),
     /// Add, list and remove the accounts of operators.
     #[command(subcommand)]
     User(access::HqUserCommand),
@@ -108,6 +118,7 @@ pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
     match (&args.command, &args.dir) {
         (Some(HqCommand::Status(args)), _) => health::status(args),
         (Some(HqCommand::Days(args)), _) => health::days(args),
+        (Some(HqCommand::Settlement(office)), _) => settlement::run(office),
         (Some(HqCommand::Alerts(args)), _) => alerts::run(args),
         (Some(HqCommand::Enroll(args)), _) => enroll::enroll(args),
         (Some(HqCommand::Keys(args)), _) => enroll::keys(args),
@@ -116,6 +127,9 @@ pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
         (Some(HqCommand::Publications(office)), _) => publications::list(office),
         (Some(HqCommand::Withdraw(args)), _) => publications::withdraw(args),
         (Some(HqCommand::Region(args)), _) => publications::region(args),
+        (Some(HqCommand::Stock(args)), _) => stock::stock(args),
+        (Some(HqCommand::Transfers(args)), _) => stock::transfers(args),
+        (Some(HqCommand::Allocate(args)), _) => stock::allocate(args),
         (Some(HqCommand::User(command)), _) => access::user(command),
         (Some(HqCommand::Token(command)), _) => access::token(command),
         (Some(HqCommand::Login(args)), _) => access::login(args),

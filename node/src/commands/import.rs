@@ -24,8 +24,8 @@ pub struct ImportArgs {
     pub dir: PathBuf,
     /// The file to import: plain or gzipped CSV with a header row, or a promotions or settings file in TOML.
     pub file: PathBuf,
-    /// The kind of data in the file: items, departments, taxes, employees, customers, recalls, promotions or
-    /// settings [default: inferred from the content].
+    /// The kind of data in the file: items, departments, taxes, employees, customers, recalls, gift-cards,
+    /// promotions or settings [default: inferred from the content].
     #[arg(long)]
     pub kind: Option<String>,
     /// Show what would change, without changing anything.
@@ -78,6 +78,7 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     let outcome = match &args.starts_at {
         _ if dry_run => "would take effect".to_owned(),
         Some(time) => format!("will take effect at {time}"),
+        None if report["scheduled"].as_u64() > Some(0) => "imported".to_owned(),
         None => "took effect".to_owned(),
     };
     let mut text = describe_import(&args.file, &report, &outcome);

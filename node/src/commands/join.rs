@@ -98,6 +98,7 @@ fn prepare_data_dir(args: &JoinArgs) -> anyhow::Result<()> {
             args.dir.display()
         );
     }
+    crate::production::sign_old_journal(&disk)?;
     disk.remove(BINDING_FILE)?;
     Ok(reset_for_rejoin(&disk)?)
 }

@@ -187,7 +187,7 @@ fn basket_line(number: u32, item: &Item, quantity: Quantity) -> BasketLine {
             item.id.clone(),
             item.department.clone(),
             quantity,
-            item.price,
+            item.exact_price(),
         )
     }
 }

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use anyhow::anyhow;
 use clap::Args;
 use lane_http::LaneClient;
+use ledger::LoggedChangeSet;
+use model::LocalTime;
 use serde_json::json;
 
 use super::pin::PinArg;
@@ -41,17 +43,44 @@ async fn retire(dir: &Path, args: &RetireArgs) -> anyhow::Result<Report> {
     })?;
     let pin = super::pin::read(args.pin.pin_file.as_deref())?;
     let retired = client.retire_lane(lane.lane, &args.manager, &pin.0).await;
-    retired.map_err(super::access::into_user_error)?;
+    let changes = retired.map_err(super::access::into_user_error)?;
     let text = format!(
         "Lane {} ({}) was removed from the store. Its sales still count. If its machine \
-         comes back, it must join again as a new lane.",
-        lane.number, lane.name
+         is found, it must join again as a new lane.\n{}",
+        lane.number,
+        lane.name,
+        describe_changes(&changes)
     );
     let json = json!({
         "ok": true,
         "lane": lane.lane,
         "number": lane.number,
         "name": lane.name,
+        "changes": changes,
     });
     Ok(Report::success(text, json))
+}
+
+fn describe_changes(changes: &[LoggedChangeSet]) -> String {
+    if changes.is_empty() {
+        return "It made no changes to items, employees, tokens or settings.".to_owned();
+    }
+    let mut text = "Its changes stay in effect. If it was lost or stolen, check them. \
+                    `lanemesh export` has the old and new values."
+        .to_owned();
+    for set in changes {
+        let at = LocalTime {
+            unix_ms: set.at_ms,
+            offset_minutes: 0,
+        };
+        text.push_str(&format!(
+            "\n  {at} UTC, by {}: {}",
+            set.author,
+            set.changed.join(", ")
+        ));
+        if set.more > 0 {
+            text.push_str(&format!(" and {} more", set.more));
+        }
+    }
+    text
 }

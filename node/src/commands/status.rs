@@ -1,5 +1,7 @@
 //! `lanemesh status`: shows a lane's status.
 
+mod encryption;
+
 use std::path::Path;
 
 use api::{LaneView, PeerStatus};
@@ -11,8 +13,10 @@ use crate::report::Report;
 
 pub fn run(dir: &Path) -> anyhow::Result<Report> {
     let view = super::runtime()?.block_on(async { LaneClient::from_dir(dir)?.view().await })?;
+    let is_encrypted = encryption::is_encrypted(dir);
     let json = json!({
         "ok": true,
+        "disk_encrypted": is_encrypted,
         "store": view.store,
         "store_name": view.store_name,
         "lane": view.lane,
@@ -20,7 +24,14 @@ pub fn run(dir: &Path) -> anyhow::Result<Report> {
         "lane_name": view.lane_name,
         "status": view.status,
     });
-    Ok(Report::success(describe(&view), json))
+    let mut text = describe(&view);
+    if is_encrypted == Some(false) {
+        text.push_str(
+            "\nnote: The data directory is not on a LUKS-encrypted disk. Anyone who takes this machine can \
+             read its customers and gift card numbers. See \"Security\" in the manual.",
+        );
+    }
+    Ok(Report::success(text, json))
 }
 
 fn describe_head_office(hq: &api::HqStatus) -> String {

@@ -18,7 +18,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The commands that the terminal accepts on stdin, one per line.
 const USAGE: &str = "Type a command to choose how the terminal handles subsequent payments:\n  approve         \
  charge the card\n  tip CENTS       charge with a tip, if the lane asks for one\n  \
- sign            charge, and ask the cardholder to sign\n  offline         charge without \
+ cashback CENTS  charge, and add cash back\n  sign            charge, and ask the cardholder to sign\n  offline         charge without \
  contacting the acquirer\n  decline         decline the card\n  unreachable     read the \
  card, but fail to reach the acquirer\n  delay SECONDS   charge after a delay\n  \
  drop-before     disconnect without charging\n  drop-after      charge, then disconnect\n  \
@@ -49,6 +49,12 @@ impl std::str::FromStr for TerminalMode {
             (Some("tip"), Some(cents), None) => match cents.parse() {
                 Ok(cents @ 1..=100_000_i64) => PaymentBehavior::Tip(cents),
                 _ => return Err("A tip is 1 to 100000 cents, such as: tip 150".to_owned()),
+            },
+            (Some("cashback"), Some(cents), None) => match cents.parse() {
+                Ok(cents @ 1..=100_000_i64) => PaymentBehavior::CashBack(cents),
+                _ => {
+                    return Err("Cash back is 1 to 100000 cents, such as: cashback 2000".to_owned());
+                }
             },
             (Some("delay"), Some(seconds), None) => match seconds.parse() {
                 Ok(seconds @ 0..=600_u64) => PaymentBehavior::Delay(Duration::from_secs(seconds)),

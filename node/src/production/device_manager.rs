@@ -355,6 +355,7 @@ impl DeviceManager {
             text: text.to_owned(),
             html: text.to_owned(),
             made_at_ms: lane.providers().clock.wall_ms(),
+            customer: None,
         };
         let sent = self.mailer().send(server, email).await;
         sent.map_err(|error| DeviceFailure::Localized(error.localize(language)))?;

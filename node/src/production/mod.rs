@@ -208,6 +208,20 @@ pub fn open_key(disk: &SharedDisk) -> Result<LaneKey, StartError> {
     Ok(key)
 }
 
+/// Returns a lane's mesh key in the form that signs its journal.
+fn signing_key(key: &LaneKey) -> ledger::Ed25519LaneKey {
+    ledger::Ed25519LaneKey::from_secret(&key.to_bytes()).expect("a mesh key is an Ed25519 key")
+}
+
+/// Signs the journal of a lane that is about to rejoin with a new key, unless its key is lost.
+pub fn sign_old_journal(disk: &SharedDisk) -> Result<(), LaneError> {
+    let stored = disk.read(KEY_FILE)?;
+    match stored.and_then(|secret| ledger::Ed25519LaneKey::from_secret(&secret)) {
+        Some(key) => Ok(lane::sign_before_rejoin(disk, &key)?),
+        None => Ok(()),
+    }
+}
+
 /// Keeps the mesh unplugged for as long as `file` exists.
 async fn follow_unplug_file(mesh: Weak<Mesh>, file: PathBuf) {
     const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -340,6 +354,7 @@ async fn start_lane_with(
         providers: env.providers,
         discovery: env.discovery as Arc<dyn Discovery>,
         hq: Arc::new(HttpHqConnector(open_key(&disk)?)),
+        key: Arc::new(signing_key(&open_key(&disk)?)),
         pin_check: Arc::new(pins::verify_pin),
         pin_hash: Arc::new(|pin, random| pins::hash(&pin.0, random)),
         release: RELEASE_VERSION.to_owned(),

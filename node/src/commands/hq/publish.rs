@@ -159,7 +159,12 @@ fn report(
     let (number, starts_ms) = response
         .as_ref()
         .map_or((None, None), |it| (it.number, it.starts_ms));
+    // Customers take effect without a numbered publication.
+    let has_customers = response.as_ref().is_some_and(|it| {
+        !args.dry_run && it.preview.new + it.preview.changed + it.preview.unchanged > 0
+    });
     let (headline, outcome) = match (number, starts_ms) {
+        (None, _) if has_customers => ("Published to all stores.".to_owned(), "published"),
         (None, _) => ("Nothing was published.".to_owned(), "would be published"),
         (Some(number), None) => (format!("Published as number {number}."), "published"),
         (Some(number), Some(ms)) => {

@@ -1,0 +1,157 @@
+//! `lanemesh hq stock`, `transfers` and `allocate`.
+
+use ::hq::AllocationRequest;
+use catalog::ItemId;
+use clap::Args;
+use model::{StockInStore, StockTransfer, StockTransferStage, format_milli};
+use serde_json::json;
+
+use super::HqConnection;
+use crate::report::Report;
+
+#[derive(Debug, Args)]
+pub struct HqStockArgs {
+    /// The item number.
+    item: String,
+    #[command(flatten)]
+    office: HqConnection,
+}
+
+#[derive(Debug, Args)]
+pub struct HqTransfersArgs {
+    /// Include transfers that were received or declined.
+    #[arg(long)]
+    all: bool,
+    #[command(flatten)]
+    office: HqConnection,
+}
+
+#[derive(Debug, Args)]
+pub struct HqAllocateArgs {
+    /// The name or id of the store whose stock is divided.
+    warehouse: String,
+    /// The days of supply that each store should have afterward.
+    #[arg(long, default_value_t = 14)]
+    days: u32,
+    /// Supply only this store, by name or id. Can be repeated.
+    #[arg(long)]
+    store: Vec<String>,
+    /// Allocate only this item number. Can be repeated.
+    #[arg(long)]
+    item: Vec<String>,
+    /// Show the transfers without creating them.
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    office: HqConnection,
+}
+
+pub fn stock(args: &HqStockArgs) -> anyhow::Result<Report> {
+    let item = String::from_iter(args.item.bytes().map(|byte| format!("%{byte:02X}")));
+    let path = format!("/v1/stock/{item}");
+    let stores: Vec<StockInStore> = args
+        .office
+        .run(async |client| Ok(client.list(&path).await?))?;
+    let lines = stores.iter().map(|store| {
+        let age = match store.age_s {
+            0..120 => format!("{} s", store.age_s),
+            120..7200 => format!("{} min", store.age_s / 60),
+            _ => format!("{} h", store.age_s / 3600),
+        };
+        format!(
+            "{}: {} (as of {age} ago)",
+            store.name,
+            format_milli(store.milli)
+        )
+    });
+    let mut lines = Vec::from_iter(lines);
+    if lines.is_empty() {
+        lines.push(format!(
+            "No store has received or counted item {}.",
+            args.item
+        ));
+    }
+    Ok(Report::success(
+        lines.join("\n"),
+        json!({ "ok": true, "stores": stores }),
+    ))
+}
+
+fn describe(transfer: &StockTransfer) -> String {
+    let stage = match transfer.stage() {
+        StockTransferStage::Requested => "requested",
+        StockTransferStage::Shipped => "in transit",
+        StockTransferStage::Received => "received",
+        StockTransferStage::Declined => "declined",
+    };
+    let (from, to) = (&transfer.from.name, &transfer.to.name);
+    let mut lines = vec![format!("{}: {from} to {to}, {stage}", transfer.number)];
+    for line in transfer.lines() {
+        let lot = line
+            .lot
+            .as_ref()
+            .map_or(String::new(), |lot| format!(", lot {lot}"));
+        let cost = line.cost.map_or(String::new(), |cost| {
+            format!(" at {cost} {}", cost.currency)
+        });
+        lines.push(format!(
+            "  {} of item {}{lot}{cost}",
+            line.quantity, line.item
+        ));
+    }
+    for one in transfer.differences() {
+        let [shipped, received] = [one.shipped_milli, one.received_milli].map(format_milli);
+        lines.push(format!(
+            "  Item {}: {shipped} shipped, but {received} received",
+            one.item
+        ));
+    }
+    lines.join("\n")
+}
+
+fn report(transfers: &[StockTransfer], when_empty: &str, footer: Option<&str>) -> Report {
+    let mut lines = Vec::from_iter(transfers.iter().map(describe));
+    let footer = if lines.is_empty() {
+        Some(when_empty)
+    } else {
+        footer
+    };
+    lines.extend(footer.map(str::to_owned));
+    Report::success(
+        lines.join("\n"),
+        json!({ "ok": true, "transfers": transfers }),
+    )
+}
+
+pub fn transfers(args: &HqTransfersArgs) -> anyhow::Result<Report> {
+    let path = format!("/v1/stock-transfers?all={}", args.all);
+    let transfers: Vec<StockTransfer> = args
+        .office
+        .run(async |client| Ok(client.list(&path).await?))?;
+    let when_empty = if args.all {
+        "No transfers."
+    } else {
+        "No open transfers."
+    };
+    Ok(report(&transfers, when_empty, None))
+}
+
+pub fn allocate(args: &HqAllocateArgs) -> anyhow::Result<Report> {
+    let request = AllocationRequest {
+        warehouse: args.warehouse.clone(),
+        days: args.days,
+        stores: args.store.clone(),
+        items: args.item.iter().cloned().map(ItemId).collect(),
+        dry_run: args.dry_run,
+    };
+    let transfers: Vec<StockTransfer> = args
+        .office
+        .run(async |client| Ok(client.post("/v1/allocations", &request).await?))?;
+    let footer = if args.dry_run {
+        "Nothing was created. Run this without --dry-run to request these transfers."
+    } else {
+        "The warehouse will find these requests under Inventory, Transfer out."
+    };
+    let when_empty = "Nothing to allocate: the stores have enough of what they sell, or the warehouse has none of it.";
+    Ok(report(&transfers, when_empty, Some(footer)))
+}
