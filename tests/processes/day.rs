@@ -13,6 +13,23 @@ fn text(text: &str) -> String {
     text.to_owned()
 }
 
+/// Starts tomorrow's business day early, so that a test stays in one day even if it runs at midnight.
+async fn open_tomorrow(lane: &Lane) -> model::BusinessDay {
+    let day = lane
+        .client
+        .view()
+        .await
+        .expect("a view")
+        .now
+        .business_day()
+        .next();
+    let command = DrawerCommand::OpenDay {
+        day: Some(day.to_string()),
+    };
+    lane.execute(Command::Drawer(command)).await;
+    day
+}
+
 fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Runtime::new().expect("a runtime")
 }
@@ -106,9 +123,7 @@ fn a_drawer_and_a_day_from_open_to_close() {
         let item = &plain_items(1)[0];
         let lane = &mut store.lanes[0];
         lane.sign_in_as(Role::Manager).await;
-        let day = text("2026-11-27");
-        lane.execute(Command::Drawer(DrawerCommand::OpenDay { day: Some(day) }))
-            .await;
+        let day = open_tomorrow(lane).await;
         let float = text("100");
         lane.execute(Command::Drawer(DrawerCommand::OpenDrawer { float }))
             .await;
@@ -143,7 +158,7 @@ fn a_drawer_and_a_day_from_open_to_close() {
         lane.execute(Command::Drawer(DrawerCommand::ReportZ)).await;
         lane.execute(Command::Drawer(DrawerCommand::CloseDay)).await;
         lane.wait_replicated().await;
-        let path = "/v1/reports/day?day=2026-11-27";
+        let path = &format!("/v1/reports/day?day={day}");
         let report = lane.client.get_json(path).await.expect("a report");
         assert_eq!(report["sum"]["receipts"]["amount"], taken);
         assert_eq!(report["lanes"][0]["closed"], true);
@@ -154,49 +169,51 @@ fn a_drawer_and_a_day_from_open_to_close() {
 }
 
 #[test]
-fn the_store_is_closed_from_any_lane_and_late_sales_are_shown() {
+fn the_store_is_closed_from_any_lane_and_its_z_report_never_changes() {
     runtime().block_on(async {
         let store = Store::start(2, false).await;
         let item = &plain_items(1)[0];
         for lane in &store.lanes {
             lane.sign_in_as(Role::Manager).await;
-            let day = Some(text("2026-11-27"));
-            lane.execute(Command::Drawer(DrawerCommand::OpenDay { day }))
-                .await;
             lane.sell(item).await;
             lane.wait_replicated().await;
         }
         let (first, second) = (&store.lanes[0], &store.lanes[1]);
         first.wait_caught_up_with(second).await;
-        let path = "/v1/reports/day?day=2026-11-27";
-        let report = first.client.get_json(path).await.expect("a report");
-        assert_eq!(report["closed"], serde_json::Value::Null);
-        assert_eq!(report["sum"]["receipts"]["count"], 2);
+        let last_receipt = async || {
+            let view = second.client.view().await.expect("a view");
+            view.register.last_receipt.expect("a receipt")
+        };
+        let sold = last_receipt().await;
+        let path = &format!("/v1/reports/day?day={}", sold.day);
+        let open = first.client.get_json(path).await.expect("a report");
+        assert_eq!(open["closed"], serde_json::Value::Null);
+        assert_eq!(open["sum"]["receipts"]["count"], 2);
         first
             .execute(Command::Drawer(DrawerCommand::CloseDay))
             .await;
-        let done = first.execute(Command::Drawer(DrawerCommand::CloseStore {
-            day: Some(text("2026-11-27")),
-        }));
-        let done = done.await;
+        let day = Some(sold.day.to_string());
+        let done = first
+            .execute(Command::Drawer(DrawerCommand::CloseStore { day }))
+            .await;
         let Event::Drawer(DrawerEvent::StoreClosed { lanes, .. }) = &done.events[0] else {
             panic!("{done:?}");
         };
         let states: Vec<_> = lanes.iter().map(|lane| lane.status).collect();
         assert_eq!(states, [LaneDayStatus::Closed, LaneDayStatus::Open]);
-        // The business day is still open on the second lane, so that lane keeps selling on the same day.
+
         first.wait_replicated().await;
         second.wait_caught_up_with(first).await;
         second.sell(item).await;
+        assert_eq!(last_receipt().await.day, sold.day.next());
         second.wait_replicated().await;
         first.wait_caught_up_with(second).await;
-        let report = first.client.get_json(path).await.expect("a report");
-        assert_eq!(report["closed"]["lanes"][1]["status"], "open");
-        assert_eq!(report["lanes"][1]["late"]["count"], 1);
-        assert_eq!(report["sum"]["receipts"]["count"], 3);
+        let closed = first.client.get_json(path).await.expect("a report");
+        assert_eq!(closed["closed"]["lanes"][1]["status"], "open");
+        assert_eq!(closed["sum"], open["sum"]);
         let document = first.client.get_text(&format!("{path}&format=text")).await;
         let document = document.expect("paper");
-        for words in ["Store Z report", "Lane 2, late (1)", "Lane 2: NOT CLOSED"] {
+        for words in ["Store Z report", "Lane 2: NOT CLOSED"] {
             assert!(document.contains(words), "{document}");
         }
         assert!(!document.contains("REPRINT"), "{document}");
@@ -231,6 +248,12 @@ fn reports_are_printed_once_and_then_reprinted() {
         assert_eq!(report["report"]["receipts"]["count"], 2);
         check(lane, "z/1", "Z report 1", false).await;
         check(lane, "z/1", "Z report 1", true).await;
+        let head = report["journal_head"].as_str().expect("a head");
+        check(lane, "z/1", &head[head.len() - 19..], true).await;
+        let verify = ["verify", crate::common::path_str(&lane.dir), "--head", head];
+        let (code, verified) = crate::common::run_json(&verify);
+        let is_alone = verified["journals"].to_string().contains("Nobody else");
+        assert!(code == 0 && is_alone, "{verified:#}");
         lane.execute(Command::Drawer(DrawerCommand::ReportZ)).await;
         lane.crash_and_restart().await;
         check(lane, "z/2", "Z report 2", true).await;

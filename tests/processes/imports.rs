@@ -339,3 +339,87 @@ fn a_preview_names_the_promotions_and_bans_that_a_file_removes() {
         assert_eq!(report["summary"]["cleared"], json!({ "not_sold": 1 }));
     });
 }
+
+/// Returns a date that has begun and one that will not begin during the test.
+fn dates(lane_time: model::LocalTime) -> [String; 2] {
+    let today = lane_time.business_day();
+    [
+        today.previous().to_string(),
+        today.next().next().to_string(),
+    ]
+}
+
+#[test]
+fn written_barcodes_win_and_dated_rows_wait() {
+    runtime().block_on(async {
+        let here = tempfile::tempdir().expect("a folder");
+        let lane = new_store(&here.path().join("lane")).await;
+        let items = "item_id,gtin,description,department,price\n1,0003600029145,Tissue,Home,1.00\n\
+                     2,0004123456782,Jam,Food,2.00\n3,0041234567822,Rice,Food,3.00";
+        for _ in 0..2 {
+            assert_eq!(import(&lane, "items.csv", items, &[])["imported"], 3);
+            for (code, total) in [("0041234567822", "3.00"), ("0004123456782", "2.00")] {
+                assert_eq!(sell(&lane, code).await.totals.total.to_string(), total);
+            }
+        }
+        let [past, future] = dates(lane.client.view().await.expect("a view").now);
+        let prices = format!("item_id,price,valid_from\n1,4.00,{future}\n1,1.50,{past}");
+        let report = import(&lane, "prices.csv", &prices, &[]);
+        assert_eq!(
+            (&report["imported"], &report["scheduled"]),
+            (&json!(2), &json!(1)),
+            "{report}"
+        );
+        assert_eq!(sell(&lane, "1").await.totals.total.to_string(), "1.50");
+    });
+}
+
+#[test]
+fn opening_balances_are_imported_once() {
+    runtime().block_on(async {
+        let store = Store::start(2, true).await;
+        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let cards = "gift_card_number,balance\nOLD-1,25.00";
+        let refusal = import(first, "cards.csv", cards, &[]).to_string();
+        assert!(refusal.contains("opening_balances_store"), "{refusal}");
+        import(
+            first,
+            "settings.toml",
+            "store_number = '7'\nopening_balances_store = '7'",
+            &[],
+        );
+        let customers = "customer_id,name,points,balance\n77,Ann,1200,35.00";
+        for (lane, new) in [(first, 1), (first, 0), (second, 0)] {
+            assert_eq!(import(lane, "cards.csv", cards, &[])["imported"], new);
+            assert_eq!(import(lane, "customers.csv", customers, &[])["ok"], true);
+            first.wait_replicated().await;
+        }
+        let refusal = import(
+            second,
+            "cards.csv",
+            "gift_card_number,balance\nOLD-2,5",
+            &[],
+        );
+        assert!(
+            refusal.to_string().contains("Import the file there"),
+            "{refusal}"
+        );
+        second.sign_in_as(catalog::Role::Manager).await;
+        let ann = second
+            .client
+            .get_json("/v1/customers/77")
+            .await
+            .expect("Ann")
+            .to_string();
+        assert!(ann.contains(":1200") && ann.contains(":3500"), "{ann}");
+        let card = second
+            .client
+            .get_json("/v1/gift-cards/OLD-1")
+            .await
+            .expect("a balance");
+        assert!(card.to_string().contains(":2500"), "{card}");
+        store.wait_replicated().await;
+        store.wait_uploaded().await;
+        store.assert_verified();
+    });
+}

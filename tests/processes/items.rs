@@ -148,6 +148,7 @@ fn stock(code: &str, quantity: &str, operation: StockOperation) -> Command {
         quantity: quantity.to_owned(),
         operation,
         lot: None,
+        cost: None,
     })
 }
 
@@ -170,11 +171,7 @@ fn stock_is_moved_on_one_lane_and_seen_on_another() {
         let adjust = StockOperation::Adjust {
             reason: "broken".to_owned(),
         };
-        first.execute(stock(&items[0], "-2", adjust)).await;
-        let to = "north".to_owned();
-        first
-            .execute(stock(&items[0], "3", StockOperation::TransferOut { to }))
-            .await;
+        first.execute(stock(&items[0], "-5", adjust)).await;
         assert_eq!(row(first, &items[0]).await, 5000);
         first.wait_replicated().await;
         second.wait_caught_up_with(first).await;
@@ -188,7 +185,10 @@ fn stock_is_moved_on_one_lane_and_seen_on_another() {
         assert!(
             matches!(
                 done.events[..],
-                [Event::Stock(StockEvent::StockMoved { milli: 3000, .. })]
+                [Event::Stock(StockEvent::StockCounted {
+                    before_milli: Some(4000),
+                    ..
+                })]
             ),
             "{done:?}"
         );

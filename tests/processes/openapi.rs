@@ -241,6 +241,8 @@ fn the_api_matches_its_openapi_description() {
             &format!("/v1/tickets/{ticket}"),
             "/v1/printer",
             "/v1/stock",
+            "/v1/stock-lists/transfers",
+            "/v1/stock-days/2026-11-27",
             &format!("/v1/stock/{item}"),
             "/v1/totals",
             "/v1/exceptions",

@@ -5,8 +5,7 @@ use std::time::{Duration, Instant};
 
 use api::{CommandOutput, LaneProblem};
 use model::{
-    CartCommand, Command, Event, ItemCommand, Receipt, Refusal, ReturnCommand, SaleEvent,
-    TenderCommand,
+    Command, Event, ItemCommand, Receipt, Refusal, ReturnCommand, SaleEvent, TenderCommand,
 };
 use serde_json::Value;
 
@@ -146,24 +145,23 @@ fn concurrent_returns_in_two_stores_are_refunded_only_once() {
             .execute(return_units(&one.full_code(), 1))
             .await;
         seller.execute(return_units(&one.id, 1)).await;
-        // The return command may stop waiting before head office responds. Wait here so that the response has
-        // arrived by the time the refund is paid.
-        tokio::time::sleep(HQ_RESPONSE_TIME).await;
-        assert!(is_returned(&expect_refusal(seller, CASH).await));
+        let void = format!("suspend / void receipt {} mistake", one.id);
+        let refusal = execute(seller, &void).await.unwrap_err();
+        assert!(
+            matches!(refusal, Refusal::ReceiptAtOtherStore { .. }),
+            "{refusal:?}"
+        );
 
-        // The items stay reserved for the return, even if its lane crashes before paying the refund.
+        // The receipt stays in the other store, even if its lane crashes before paying the refund.
         branch.lanes[0].crash_and_restart().await;
-        assert!(is_returned(&expect_refusal(seller, CASH).await));
         let refunder = &branch.lanes[0];
-        let reason = "the customer keeps it".to_owned();
-        refunder
-            .execute(Command::Cart(CartCommand::VoidCart { reason }))
-            .await;
-        wait_uploaded(refunder).await;
+        execute_with_retry(refunder, "cash").await;
+        execute(seller, "resume S1-1")
+            .await
+            .expect("the sale resumes");
         let started = Instant::now();
-        while let Err(problem) = seller.try_execute(CASH).await {
-            assert!(started.elapsed() < TIMEOUT, "{problem:?}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
+        while !is_returned(&expect_refusal(seller, CASH).await) {
+            assert!(started.elapsed() < TIMEOUT);
         }
     });
 }
@@ -213,16 +211,14 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
         }
         for lane in [home, branch] {
             lane.sign_in().await;
-            lane.wait_for_status("the lane has the customer", |status| {
-                status.hq.published == 2
-            })
-            .await;
+            lane.wait_for_status("the lane has the item", |status| status.hq.published == 1)
+                .await;
+            crate::customers::wait_for_json(lane, "/v1/customers/900", Value::is_object).await;
         }
         let sales =
             "sell 20160 no GC-1 / cash / scan kettle x 30 / customer 900 / coupon LANTERN:7 / cash";
         execute(home, sales).await.expect("the sales complete");
-        // Customer numbers that a store assigns itself are local to that store. The same number in another
-        // store refers to a different customer.
+        // Both stores have imported this customer.
         execute(home, "scan kettle x 20 / customer 500002 / cash")
             .await
             .expect("the sale completes");
@@ -236,13 +232,11 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
             .await
             .expect("the scan succeeds");
         execute_with_retry(branch, "with points 1.00").await;
-        let refusal = execute(branch, "cash / scan kettle / customer 500002 / with points")
+        execute(branch, "cash / scan kettle / customer 500002")
             .await
-            .unwrap_err();
-        assert!(
-            matches!(refusal, Refusal::InsufficientPoints { points: 0, .. }),
-            "{refusal:?}"
-        );
+            .expect("the scan succeeds");
+        execute_with_retry(branch, "with points 1.00").await;
+        execute(branch, "cash").await.expect("the sale completes");
         // Head office may respond after the scan but before the payment.
         let scanned = execute(branch, "scan kettle x 3 / coupon LANTERN:7").await;
         tokio::time::sleep(HQ_RESPONSE_TIME).await;
@@ -350,10 +344,7 @@ fn points_are_reversed_when_another_store_refunds_the_items() {
         assert_eq!(run_hq_command(&store, &["publish", path_str(&file)]).0, 0);
         for lane in [home, branch] {
             lane.sign_in().await;
-            lane.wait_for_status("the lane has the customer", |status| {
-                status.hq.published == 1
-            })
-            .await;
+            crate::customers::wait_for_json(lane, "/v1/customers/900", Value::is_object).await;
         }
         let sale = format!("scan {} x 20 / customer 900 / cash", plain_items(1)[0]);
         let sold = receipt(execute(home, &sale).await.expect("the sale completes"));
@@ -376,5 +367,84 @@ fn points_are_reversed_when_another_store_refunds_the_items() {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         }
+    });
+}
+
+/// Runs `lanemesh export` and returns its output.
+fn export(source: &[&str], format: &str) -> String {
+    let output = crate::common::run_lanemesh(&[&["export", "--format", format], source].concat());
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).expect("text")
+}
+
+#[test]
+fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller() {
+    runtime().block_on(async {
+        let mut store = Store::start(1, true).await;
+        let other = store.start_branch().await;
+        let (home, branch) = (&store.lanes[0], &other.lanes[0]);
+        for lane in [home, branch] {
+            lane.sign_in_as(catalog::Role::Manager).await;
+        }
+        let item = &plain_items(1).remove(0);
+        let two = sold(home, item, 2).await;
+        let sales =
+            format!("sell 20160 no GC-1 / cash / scan {item} x 20 / with voucher V-2200 1 / cash");
+        execute(home, &sales).await.expect("the sales complete");
+        wait_uploaded(home).await;
+        execute(branch, &format!("scan {item} x 20"))
+            .await
+            .expect("the scan succeeds");
+        execute_with_retry(branch, "with gift-card GC-1 1.00").await;
+        let strict = "[offline]\ncoupons_need_head_office = true\n";
+        let imported = branch
+            .client
+            .import(Some("settings"), strict.into(), &mut |_| ())
+            .await;
+        assert_eq!(imported.expect("a report")["problem_count"], 0);
+        let refusal = execute(branch, "with voucher V-2200 1").await.unwrap_err();
+        assert!(
+            matches!(refusal, Refusal::VoucherAtOtherStore { .. }),
+            "{refusal:?}"
+        );
+        execute(branch, "cash").await.expect("the sale completes");
+        execute(home, "close store").await.expect("the day closes");
+        wait_uploaded(home).await;
+        store.lanes[0].stop();
+
+        branch.execute(return_units(&two.full_code(), 1)).await;
+        let refusal = expect_refusal(branch, CASH).await;
+        assert!(
+            matches!(refusal, Refusal::OtherStoreRiskNeeded { .. }),
+            "{refusal:?}"
+        );
+        execute(branch, "risk cash")
+            .await
+            .expect("the manager accepts the risk");
+        wait_uploaded(branch).await;
+
+        let (lane_dir, hq_dir) = (store.lane_dir(1), store.hq_dir());
+        let (at_lane, at_hq) = ([path_str(&lane_dir)], ["--hq", path_str(&hq_dir)]);
+        let entry = export(&at_lane, "journal");
+        assert!(
+            entry.contains(",closed,1300,Due from Other Stores,other-store:"),
+            "{entry}"
+        );
+        // Head office uses the name under which the store was enrolled.
+        let entry = entry.replace("Lantern Street Market", "Test store");
+        assert_eq!(export(&at_hq, "journal"), entry);
+        let owed = export(&at_hq, "liabilities");
+        assert!(
+            owed.contains(",In transit,USD,0.00,") && owed.contains(",All stores,USD,24.00,"),
+            "{owed}"
+        );
+        let (code, settlement) = run_hq_command(&store, &["settlement"]);
+        assert_eq!(
+            (code, &settlement["pairs"][0]["received"]),
+            (0, &Value::from(2_500))
+        );
+
+        let home = store.start_lane(&lane_dir).await;
+        assert_eq!(remaining_after_return(&home, &two.id, 1000).await, 1000);
     });
 }

@@ -122,7 +122,8 @@ fn robots_ring_up_a_varied_day_with_matching_totals() {
         let totals = store.lanes[0].client.totals().await.expect("totals");
         let rows = totals.as_array().expect("rows").iter();
         let gross: i64 = rows
-            .map(|row| row["total"]["gross"].as_i64().expect("an amount"))
+            .flat_map(|row| ["gross", "gift_cards"].map(|field| &row["total"][field]))
+            .map(|amount| amount.as_i64().expect("an amount"))
             .sum();
         assert_eq!(gross, report.gross_minor);
         store.assert_verified();

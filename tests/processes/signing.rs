@@ -29,7 +29,11 @@ fn run_verify(store: &Store) -> (u64, String) {
     let (code, report) = run_json(&["verify", path_str(&dir)]);
     assert_eq!(code, 0, "{report:#}");
     let checked = report["checked"].as_array().expect("checks").iter();
-    let signed = |check: &&Value| check["what"].as_str().is_some_and(|w| w.contains("signed"));
+    let signed = |check: &&Value| {
+        check["what"]
+            .as_str()
+            .is_some_and(|w| w.contains("receipts and voided sales signed"))
+    };
     let count = checked.clone().find(signed).map(|c| c["count"].as_u64());
     (count.flatten().unwrap_or(0), report["notes"].to_string())
 }

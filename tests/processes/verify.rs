@@ -10,6 +10,7 @@ use ledger::{CLUSTER_VERSION, DayTotal, Fact, Table};
 use serde_json::Value;
 use storage::{Journal, OfflineState};
 
+mod authorship;
 mod export;
 mod fixture;
 
@@ -18,11 +19,13 @@ use fixture::{LANE_COUNT, StoreFixture, overwrite};
 const DIRECTORIES: &str = "lane data directories of one store";
 const FILES: &str = "database files without damage";
 const CHAINS: &str = "journal entries in unbroken hash chains";
+const SIGNED: &str = "copies of entries signed by their lane";
 const REPLICAS_MATCH: &str = "entries compared with another replica";
 const JOURNALS_COMPLETE: &str = "journals at least as long as their replicas";
 const APPLIED: &str = "applied entries without a gap";
 const RECEIPTS: &str = "receipts counted once";
 const TOTALS: &str = "day totals equal to their receipts";
+const BOOKS: &str = "sets of books in balance";
 const STOCK: &str = "stock levels consistent with sales";
 const HASHES: &str = "state hashes that match the rows";
 const AGREEMENT: &str = "lanes in agreement on the store's state";
@@ -135,10 +138,12 @@ fn an_intact_store_passes_and_everything_is_checked() {
         // Each entry has seven copies (three state databases, three journals and head office), which makes
         // six comparisons.
         (REPLICAS_MATCH, 6 * entries),
+        (SIGNED, 7 * entries),
         (JOURNALS_COMPLETE, lanes),
         (APPLIED, lanes * entries),
         (RECEIPTS, lanes * sales),
         (TOTALS, lanes * lanes),
+        (BOOKS, lanes),
         (STOCK, lanes),
         (HASHES, lanes),
         (AGREEMENT, lanes),
@@ -251,11 +256,14 @@ fn detects_a_missing_journal_entry() {
 fn detects_two_entries_with_the_same_number() {
     check(
         |store| store.replace_entry(1, 0, store.last_seq(0), &store.forked_last_entry(0).bytes),
-        &[[
-            REPLICAS_MATCH,
-            "lane-2/journal.db",
-            "Entry 4 of lane 1 (11111111) differs between replicas",
-        ]],
+        &[
+            [
+                REPLICAS_MATCH,
+                "lane-2/journal.db",
+                "Entry 4 of lane 1 (11111111) differs between replicas",
+            ],
+            [SIGNED, "lane-2/journal.db", "is not that lane's"],
+        ],
     );
 }
 
@@ -310,8 +318,26 @@ fn one_cent_more(store: &StoreFixture) -> (Vec<u8>, Vec<u8>) {
     let rows = state.tables().scan(Table::Total, &[], 1).unwrap();
     let (key, value) = rows.into_iter().next().unwrap();
     let mut total: DayTotal = cbor4ii::serde::from_slice(&value).unwrap();
-    total.total += 1;
+    let sales = model::Account::Sales(String::new());
+    let cent = model::Posting::new(sales, model::Account::Checkout, 1);
+    total.postings.add(&cent);
     (key, cbor4ii::serde::to_vec(Vec::new(), &total).unwrap())
+}
+
+#[test]
+fn detects_a_balance_without_postings() {
+    let balance = cbor4ii::serde::to_vec(Vec::new(), &500_i64).unwrap();
+    check(
+        |store| store.write_state(1, Table::Credit, b"gift:GC-1", &balance),
+        &[
+            [
+                BOOKS,
+                "lane-2/store.db",
+                "The gift-card balances add up to 500, but their postings add up to 0.",
+            ],
+            [AGREEMENT, "lane-2/store.db", "Rows that differ: Credit 1."],
+        ],
+    );
 }
 
 #[test]
@@ -488,7 +514,9 @@ fn reports_entries_that_head_office_quarantined() {
             let mut entry = store.forked_last_entry(2);
             // This changes the previous hash, so that the entry belongs to no branch.
             entry.bytes[70] ^= 1;
-            store.send_batch(store.hq_batch_of(&[entry]));
+            let (lane, mut entries) = (entry.lane, [entry]);
+            ledger::sign_entries(store.store, lane, &fixture::key_of(lane), &mut entries);
+            store.send_batch(store.hq_batch_of(&entries));
         },
         &[[
             HQ,

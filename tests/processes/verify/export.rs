@@ -187,12 +187,9 @@ fn the_day_filter_needs_a_receipt_format_and_a_valid_date() {
         let stderr = String::from_utf8(output.stderr).unwrap();
         assert!(stderr.contains(expected), "{stderr}");
     };
-    check(
-        &["--day", "2026-11-27"],
-        "requires --format csv or --format poslog",
-    );
-    check(
-        &["--format", "csv", "--day", "today"],
-        "'today' is not a valid date",
-    );
+    check(&["--day", "2026-11-27"], "requires --format csv");
+    check(&["--from", "2026-11-27"], "require --format journal");
+    let output = export(&store.dir(0), &["--format", "csv", "--day", "today"]);
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(stderr.contains("'today' is not a valid date"), "{stderr}");
 }

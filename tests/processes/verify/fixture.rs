@@ -43,6 +43,11 @@ pub struct StoreFixture {
     pub entries: Vec<Entry>,
 }
 
+/// Returns a lane's key. It is derived from the lane's id.
+pub fn key_of(lane: LaneId) -> ledger::Ed25519LaneKey {
+    ledger::Ed25519LaneKey::from_secret(&[lane.0, lane.0].concat()).unwrap()
+}
+
 fn usd(minor: i64) -> Money {
     Money::from_minor(minor, Currency::USD)
 }
@@ -136,6 +141,7 @@ fn item() -> Item {
         codes: Vec::new(),
         selling: Default::default(),
         archived: false,
+        price_excess: 0,
     }
 }
 
@@ -216,7 +222,7 @@ impl StoreFixture {
 
     /// Creates the entry that follows `head` in the journal of `lane`.
     fn seal(&self, v: u16, lane: usize, head: Head, fact: Fact) -> Entry {
-        Entry::from_body(&EntryBody {
+        let mut entries = [Entry::from_body(&EntryBody {
             v,
             store: self.store,
             lane: self.lane_id(lane),
@@ -227,7 +233,11 @@ impl StoreFixture {
                 counter: 0,
             },
             fact,
-        })
+        })];
+        let lane = self.lane_id(lane);
+        ledger::sign_entries(self.store, lane, &key_of(lane), &mut entries);
+        let [entry] = entries;
+        entry
     }
 
     pub fn record(&mut self, lane: usize, fact: Fact) {
@@ -343,7 +353,7 @@ impl StoreFixture {
     }
 
     fn initial_proposals(&self) -> Vec<Proposal> {
-        let peer = |lane: usize| format!("peer {lane}");
+        let peer = |lane: usize| key_of(self.lane_id(lane)).peer().to_owned();
         let mut commands = vec![Proposal::CreateStore {
             store: self.store,
             name: "Corner shop".to_owned(),
@@ -381,6 +391,7 @@ impl StoreFixture {
             lane: lane.id,
             number,
             name: format!("Lane {number}"),
+            peer: key_of(lane.id).peer().to_owned(),
         };
         let lanes = self.lanes.iter().zip(1..);
         HqBatch {

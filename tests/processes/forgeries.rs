@@ -1,0 +1,189 @@
+//! A thief uses one register's key against a running store, in the name of a register that is switched off.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use ledger::{
+    Ed25519LaneKey, Entry, EntryBody, Fact, Head, Hlc, Incarnation, Outcome, Proposal, sign_entries,
+};
+use mesh::{LaneKey, ListenOn, Mesh, MeshConfig};
+use model::{Event, SaleEvent};
+use providers::{FrameStream, Network, PeerId, StreamClass};
+use serde_bytes::ByteBuf;
+use storage::OfflineJournal;
+use wire::{Frame, Hello, LaneRequest, LaneResponse};
+
+use crate::common::{Lane, Store, TIMEOUT, plain_items, runtime};
+
+fn identity(dir: &Path) -> lane::Identity {
+    let bytes = std::fs::read(dir.join(lane::LANE_FILE)).expect("an identity");
+    lane::Identity::parse(bytes).expect("an identity")
+}
+
+fn head(dir: &Path, lane: ledger::LaneId) -> Head {
+    let heads = OfflineJournal::open(dir).and_then(|journal| journal.heads());
+    heads.expect("a journal")[&lane]
+}
+
+/// Returns a copy of a stopped lane's only receipt, as the next entry of its journal.
+fn forge_receipt(dir: &Path) -> Entry {
+    let lane = identity(dir).lane;
+    let journal = OfflineJournal::open(dir).expect("a journal");
+    let entries = journal.read(lane, 1, 10_000, usize::MAX).expect("entries");
+    let is_sale = |entry: &&Entry| {
+        matches!(
+            entry.event(),
+            Some(Event::Sale(SaleEvent::Completed { .. }))
+        )
+    };
+    let sale = entries.iter().find(is_sale).expect("a sale");
+    let mut body = sale.body().expect("a body");
+    if let Fact::Register {
+        event: Event::Sale(SaleEvent::Completed { receipt, .. }),
+        ..
+    } = &mut body.fact
+    {
+        receipt.id = receipt.id.replace("000001", "000002").into();
+    }
+    let head = head(dir, lane);
+    Entry::from_body(&EntryBody {
+        seq: head.next_seq,
+        prev: head.hash,
+        ..body
+    })
+}
+
+/// A connection to a running lane, made with a stolen key.
+struct Thief {
+    mesh: Arc<Mesh>,
+    stream: FrameStream,
+    hello: Hello,
+}
+
+impl Thief {
+    async fn connect(stolen: &Path, secret: &[u8], addresses: &[String]) -> Thief {
+        let key = LaneKey::from_bytes(secret).expect("a key");
+        let mesh = Mesh::start(key, MeshConfig::new(ListenOn::loopback(0))).await;
+        let mesh = mesh.expect("loopback is available");
+        let known = Vec::from_iter(addresses.iter().filter_map(|it| it.split_once("/p2p/")));
+        let peer = PeerId(known[0].1.to_owned());
+        for (address, _) in known {
+            mesh.add_address(&peer, address);
+        }
+        mesh.set_members([peer.clone()].into());
+        let stream = mesh.open(&peer, StreamClass::Replication).await;
+        let lane = identity(stolen).lane;
+        let hello = Hello {
+            lane,
+            incarnation: Incarnation(7),
+            nonce: 0,
+            timestamp: Hlc::default(),
+            started: Some(head(stolen, lane)),
+            uptime_ms: 0,
+        };
+        let stream = stream.expect("the stolen key is a member's");
+        Thief {
+            mesh,
+            stream,
+            hello,
+        }
+    }
+
+    async fn call(&mut self, request: LaneRequest) -> LaneResponse {
+        let frame = Frame::Request { id: 1, request }.encode().expect("a frame");
+        let sent = self.stream.sink.send(Bytes::from(frame)).await;
+        sent.expect("the stream is open");
+        let frame = tokio::time::timeout(TIMEOUT, self.stream.source.recv()).await;
+        let frame = frame.expect("a response").expect("the stream is open");
+        match Frame::decode(&frame.expect("a frame")) {
+            Ok(Frame::Response { response, .. }) => response,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// Repeats a request until the lane has accepted the thief as the stolen lane's new process.
+    async fn send(&mut self, request: LaneRequest) -> LaneResponse {
+        let since = Instant::now();
+        loop {
+            if let LaneResponse::Hello(answer) = self.call(LaneRequest::Hello(self.hello)).await {
+                self.hello.nonce = answer.nonce;
+            }
+            match self.call(request.clone()).await {
+                failed @ (LaneResponse::Refused { .. } | LaneResponse::NotLeader { .. }) => {
+                    assert!(since.elapsed() < TIMEOUT, "{failed:?}");
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                }
+                response => return response,
+            }
+        }
+    }
+
+    async fn propose(&mut self, payload: Vec<u8>) -> Outcome {
+        match self
+            .send(LaneRequest::Propose(ByteBuf::from(payload)))
+            .await
+        {
+            LaneResponse::Proposed(outcome) => Outcome::decode(&outcome).expect("an outcome"),
+            other => panic!("{other:?}"),
+        }
+    }
+}
+
+#[test]
+fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
+    runtime().block_on(async {
+        let mut store = Store::start(3, false).await;
+        let (victim_dir, stolen_dir) = (store.lane_dir(2), store.lane_dir(3));
+        store.lanes[0].sign_in().await;
+        let invitation = store.lanes[0].client.invite().await.expect("a code");
+        store.lanes[1].sign_in().await;
+        store.lanes[1].sell(&plain_items(1)[0]).await;
+        store.wait_replicated().await;
+        store.lanes[1].stop();
+        store.lanes[2].stop();
+
+        let (victim, stolen) = (identity(&victim_dir), identity(&stolen_dir));
+        let secret = std::fs::read(stolen_dir.join("lane.key")).expect("a key");
+        let key = Ed25519LaneKey::from_secret(&secret).expect("a key");
+        let mut thief = Thief::connect(&stolen_dir, &secret, &invitation.addresses).await;
+        let mut entries = vec![forge_receipt(&victim_dir)];
+        let forged_seq = entries[0].seq;
+        sign_entries(victim.store, victim.lane, &key, &mut entries);
+        let replicate = LaneRequest::Replicate {
+            entries: entries.clone(),
+        };
+        let next = Default::default();
+        assert_eq!(
+            thief.send(replicate).await,
+            LaneResponse::Replicated { next }
+        );
+        assert!(head(&store.lane_dir(1), victim.lane).next_seq <= forged_seq);
+        let ingest = Proposal::Ingest { entries };
+        thief
+            .propose(ingest.encode_signed(victim.store, stolen.lane, &key))
+            .await;
+        let claim = Proposal::Claim {
+            lane: victim.lane,
+            entries: Vec::new(),
+            requests: Vec::new(),
+        };
+        for name in [stolen.lane, victim.lane] {
+            let outcome = thief.propose(claim.encode_signed(victim.store, name, &key));
+            assert!(matches!(outcome.await, Outcome::Refused { .. }));
+        }
+        thief.mesh.shutdown().await;
+        assert_eq!(store.receipt_count().await, 1);
+        let exceptions = store.lanes[0].client.get_json("/v1/exceptions").await;
+        let exceptions = exceptions.expect("a list").to_string();
+        assert!(exceptions.contains("without its signature"), "{exceptions}");
+
+        store.lanes[1] = Lane::start(&victim_dir).await;
+        store.lanes[1].sell(&plain_items(1)[0]).await;
+        store.lanes[1].wait_replicated().await;
+        store.lanes[0].wait_caught_up_with(&store.lanes[1]).await;
+        assert_eq!(store.receipt_count().await, 2);
+        store.assert_verified();
+    });
+}
