@@ -3,8 +3,6 @@
 //! Such a kit is taxed as if it were one line per tax. Its price, discounts and deposit are divided among those
 //! lines in proportion to the components' regular prices.
 
-use std::collections::BTreeMap;
-
 use model::{Cart, Line, LineTotal, LocalTime};
 use money::{Money, apportion};
 
@@ -42,11 +40,11 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
             *total = taxed;
             continue;
         }
-        let mut taxes = BTreeMap::new();
+        let mut taxes = Vec::new();
         add_tax(&mut taxes, part, &taxed);
         total.tax += taxed.tax;
         let (sum, detail) = (&mut total.tax_detail, taxed.tax_detail);
-        sum.split.extend(taxes.into_values());
+        sum.split.extend(taxes);
         sum.exempt |= detail.exempt;
         sum.deposit_taxed |= detail.deposit_taxed;
         sum.coupons_taxed |= detail.coupons_taxed;

@@ -168,7 +168,6 @@ pub(crate) fn price_cart_at(
     totals.promotions.extend(kept);
     kit_taxes::assess_tax(cart, &mut sold, at);
     let mut sold = sold.into_iter().map(|(_, total)| total);
-    let mut taxes: BTreeMap<TaxKey, TaxTotal> = BTreeMap::new();
     for line in &live {
         let total = match &line.detail.returned {
             Some(of) => {
@@ -177,10 +176,9 @@ pub(crate) fn price_cart_at(
             }
             None => sold.next().expect("every sold line was priced"),
         };
-        add_tax(&mut taxes, line, &total);
+        add_tax(&mut totals.taxes, line, &total);
         add_line(&mut totals, line, total);
     }
-    totals.taxes = taxes.into_values().collect();
     totals.total = totals.gross - totals.discount + totals.deposits + totals.tax_added;
     totals
 }
@@ -324,19 +322,29 @@ fn units_that_differ(units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
 }
 
 /// The tax category, its rate, whether the tax is included in prices, and whether the customer is exempt.
-pub(super) type TaxKey = (TaxId, Rate, bool, bool);
+type TaxKey<'a> = (&'a TaxId, Rate, bool, bool);
 
-pub(super) fn add_tax(taxes: &mut BTreeMap<TaxKey, TaxTotal>, line: &Line, total: &LineTotal) {
+fn tax_key(tax: &TaxTotal) -> TaxKey<'_> {
+    (&tax.tax, tax.rate, tax.included, tax.exempt)
+}
+
+/// Adds a line's tax to `taxes`, which stays sorted by [`TaxKey`].
+pub(super) fn add_tax(taxes: &mut Vec<TaxTotal>, line: &Line, total: &LineTotal) {
     let detail = &total.tax_detail;
     if !detail.split.is_empty() {
         for tax in &detail.split {
-            let key = (tax.tax.clone(), tax.rate, tax.included, tax.exempt);
-            add_to_tax(taxes, key, &tax.name, (tax.taxable, tax.amount), &tax.parts);
+            add_to_tax(
+                taxes,
+                tax_key(tax),
+                &tax.name,
+                (tax.taxable, tax.amount),
+                &tax.parts,
+            );
         }
         return;
     }
     let key = (
-        line.tax.id.clone(),
+        &line.tax.id,
         line.tax.rate,
         line.tax.included,
         detail.exempt,
@@ -346,25 +354,29 @@ pub(super) fn add_tax(taxes: &mut BTreeMap<TaxKey, TaxTotal>, line: &Line, total
 }
 
 fn add_to_tax(
-    taxes: &mut BTreeMap<TaxKey, TaxTotal>,
-    key: TaxKey,
+    taxes: &mut Vec<TaxTotal>,
+    key: TaxKey<'_>,
     name: &str,
     (taxable, amount): (Money, Money),
     parts: &[TaxPartTotal],
 ) {
-    let zero = Money::zero(amount.currency());
-    let tax = taxes
-        .entry(key)
-        .or_insert_with_key(|(id, rate, included, exempt)| TaxTotal {
+    let found = taxes.binary_search_by(|tax| tax_key(tax).cmp(&key));
+    let place = found.unwrap_or_else(|place| {
+        let (zero, (id, rate, included, exempt)) = (Money::zero(amount.currency()), key);
+        let tax = TaxTotal {
             tax: id.clone(),
             name: name.to_owned(),
-            rate: *rate,
-            included: *included,
+            rate,
+            included,
             taxable: zero,
             amount: zero,
-            exempt: *exempt,
+            exempt,
             parts: Vec::new(),
-        });
+        };
+        taxes.insert(place, tax);
+        place
+    });
+    let tax = &mut taxes[place];
     tax.taxable += taxable;
     tax.amount += amount;
     for part in parts {
