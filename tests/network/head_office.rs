@@ -159,7 +159,7 @@ fn sent_bytes(host: &Host) -> u64 {
 }
 
 /// Rings up sales of 11 different items, drawn from all over the sample store's catalog.
-async fn sell_baskets(lane: &Lane, sales: usize) {
+async fn sell_baskets(lane: &Lane, sales: std::ops::Range<usize>) {
     let mut files = sample::SAMPLE_FILES.iter();
     let items = files
         .find(|file| file.kind == "items")
@@ -176,7 +176,7 @@ async fn sell_baskets(lane: &Lane, sales: usize) {
             .filter(is_plain)
             .filter_map(|row| row.split(',').next()),
     );
-    for sale in 0..sales {
+    for sale in sales {
         let scans =
             (0..11).map(|line| format!("scan {} / ", ids[(sale * 11 + line) * 7_919 % ids.len()]));
         lane.complete_sale(&(String::from_iter(scans) + "cash"))
@@ -186,7 +186,9 @@ async fn sell_baskets(lane: &Lane, sales: usize) {
 
 #[tokio::test]
 async fn a_backlog_drains_over_a_slow_line_in_few_bytes() {
-    const SALES: usize = 100;
+    // Reconnecting costs 10 to 40 kB of TLS handshakes and retransmissions, depending on which requests the outage
+    // interrupted. The backlog must be large enough that this does not decide the result.
+    const SALES: usize = 400;
     const BYTES_PER_SECOND: f64 = 8_000.0;
     let Some(store) = Store::start(1).await else {
         return;
@@ -195,9 +197,12 @@ async fn a_backlog_drains_over_a_slow_line_in_few_bytes() {
     lane.run_commands("in 101 4071").await;
     store.assert_consistent().await;
     store.cut_wan(0);
-    sell_baskets(lane, SALES).await;
+    // The batch that discovers the outage stays in its closed socket, and the kernel may still deliver it once
+    // the line is back. Limit that duplicate to one sale, or its size would depend on the machine's speed.
+    sell_baskets(lane, 0..1).await;
     lane.wait_for_status("the outage is shown", |status| status.hq.problem.is_some())
         .await;
+    sell_baskets(lane, 1..SALES).await;
 
     for host in [&lane.host, &store.hq_host] {
         tc(
@@ -210,14 +215,14 @@ async fn a_backlog_drains_over_a_slow_line_in_few_bytes() {
         .await;
     let before = sent_bytes(&lane.host);
     let elapsed = store
-        .wait_for_receipts(SALES as u64, Duration::from_secs(60))
+        .wait_for_receipts(SALES as u64, Duration::from_secs(120))
         .await;
     let sent = sent_bytes(&lane.host);
     let used = (sent - before) as f64 / elapsed.as_secs_f64() / BYTES_PER_SECOND;
     let (per_sale, percent) = (sent / SALES as u64, used * 100.0);
     println!("{per_sale} bytes per sale, using {percent:.0}% of the line");
-    // This includes all headers, and TCP retransmissions that vary between runs by about 100 bytes per sale.
-    // The `slow-line` simulation bounds the payload exactly.
-    assert!(per_sale <= 1_000);
+    // This includes all headers, retransmissions, heartbeats and polls. The `slow-line` simulation bounds the
+    // payload exactly.
+    assert!(per_sale <= 950);
     store.assert_consistent().await;
 }
