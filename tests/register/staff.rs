@@ -88,9 +88,12 @@ fn a_request_is_declined_approved_or_withdrawn_across_registers() {
         .key("F6")
         .scan("1")
         .tap("Keep selling")
-        .scan("4225");
+        .wait_until("the request", |model| !model.approval_requests().is_empty());
+    // The new line can appear before the lane has withdrawn the original request.
+    let original = first.view().approvals[0].id.clone();
+    first.scan("4225");
     first.wait_until("the repeated request", |model| {
-        model.lines().len() == 2 && !model.approval_requests().is_empty()
+        model.lines().len() == 2 && model.approval_requests().iter().any(|it| it.id != original)
     });
     let repeated = first.view().approvals.clone();
     second.wait_until("the repeated request", |model| {
