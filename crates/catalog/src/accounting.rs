@@ -81,6 +81,12 @@ pub struct AccountMapping {
 #[serde(try_from = "String")]
 pub struct AccountKey(String);
 
+impl AccountKey {
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
 impl TryFrom<String> for AccountKey {
     type Error = String;
 

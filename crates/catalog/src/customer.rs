@@ -16,6 +16,13 @@ text_id!(
     CustomerId
 );
 
+impl CustomerId {
+    /// Returns whether a new customer may have this number.
+    pub fn is_valid(&self) -> bool {
+        crate::ItemCode::parse_internal(&self.0).is_ok() && !crate::code_contains_card_data(&self.0)
+    }
+}
+
 /// The maximum number of groups, contracts or consents per customer.
 const WORDS_MAX: usize = 20;
 /// The maximum length of a field, in characters.

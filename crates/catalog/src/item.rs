@@ -260,6 +260,12 @@ impl Item {
         }
     }
 
+    /// Returns whether the item has a GTIN. Other items get a checkout tile by default.
+    pub fn has_barcode(&self) -> bool {
+        let is_barcode = |code: &ItemCode| matches!(code, ItemCode::Gtin(_));
+        self.codes.iter().any(is_barcode)
+    }
+
     pub fn set_price(&mut self, price: UnitPrice) {
         (self.price, self.price_excess) = (price.ceiling, price.excess);
     }

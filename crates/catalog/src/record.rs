@@ -64,6 +64,7 @@ pub enum Record {
     Row(Box<crate::RowPatch>),
     /// A partial settings file in TOML, published by head office. Each store merges it like a `Row`.
     SettingsPatch(String),
+    Photo(crate::ItemPhoto),
 }
 
 /// A product recall, which blocks sales of an item or of specific lots. A new recall for an item replaces the

@@ -36,6 +36,7 @@ impl Record {
             Record::Customer(customer) => ("Customer", &customer.id.0),
             Record::Recall(Recall { item, .. }) => ("The recall of item", &item.0),
             Record::Stock { item, .. } => ("The stock of item", &item.0),
+            Record::Photo(photo) => ("The photo of item", &photo.item.0),
             _ => return "The file".to_owned(),
         };
         format!("{kind} {id:.60}")
@@ -49,6 +50,7 @@ impl Record {
         let is_small = match self {
             // The lane that proposes a promotion file checks it, because the syntax depends on the release.
             Record::Promotions(_) => true,
+            Record::Photo(photo) => photo.item.0.len() <= TEXT_BYTES_MAX,
             Record::Settings(_) | Record::SettingsPatch(_) => found.size <= SETTINGS_BYTES_MAX,
             _ => found.longest_text <= TEXT_BYTES_MAX && found.size <= RECORD_BYTES_MAX,
         };
@@ -67,6 +69,7 @@ impl Record {
                 )?;
                 InvalidData::unless(has_few_parts(&item.selling), "it has too many components")
             }
+            Record::Photo(photo) => InvalidData::unless(photo.is_valid(), "it is not a small JPEG"),
             Record::Tax(tax) => InvalidData::unless(
                 has_few_authorities(tax),
                 "it has too many authorities or holidays",

@@ -39,6 +39,12 @@ impl Note {
         self
     }
 
+    /// Returns an argument of the last sentence that has one with this name.
+    pub fn argument(&self, name: &str) -> Option<&str> {
+        let mut sentences = self.0.iter().rev();
+        Some(sentences.find_map(|one| one.with.get(name))?)
+    }
+
     pub fn localize(&self, locale: impl Into<Locale>) -> String {
         let locale = locale.into();
         let sentences = self.0.iter().map(|sentence| {

@@ -156,6 +156,55 @@ fn every_message_is_used() {
     assert!(unused.is_empty(), "unused messages: {unused:?}");
 }
 
+/// The back office looks its messages up at run time, so the compiler cannot check these calls.
+#[test]
+fn back_office_messages_exist_and_get_their_arguments() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let (mut wrong, mut calls) = (Vec::new(), 0);
+    for name in ["office", "office-lane", "office-hq"] {
+        let mut known = shapes(&root.join("office"), Language::English);
+        known.extend(shapes(&root.join(name), Language::English));
+        let mut sources = String::new();
+        read_sources(&root.join(name).join("src"), &mut sources);
+        for (at, opening) in sources.match_indices("t!(") {
+            if sources[..at].ends_with(|c: char| c.is_alphanumeric() || c == '`') {
+                continue;
+            }
+            let arguments = split_arguments(&sources[at + opening.len()..]);
+            let Some(id) = arguments[1].strip_prefix('"') else {
+                continue;
+            };
+            let names = arguments.iter().filter_map(|it| it.split('=').next());
+            let given = BTreeSet::from_iter(names.skip(2).map(|name| name.trim().to_owned()));
+            let id = id.trim_end_matches('"');
+            if !known
+                .get(id)
+                .is_some_and(|it| it.arguments.is_subset(&given))
+            {
+                wrong.push(format!("{name}: {id} with {given:?}"));
+            }
+            calls += 1;
+        }
+    }
+    assert!(calls > 100 && wrong.is_empty(), "{wrong:#?}");
+}
+
+/// Splits the code after a call's opening parenthesis into the call's arguments.
+fn split_arguments(code: &str) -> Vec<&str> {
+    let (mut arguments, mut start, mut depth) = (Vec::new(), 0, 0);
+    for (at, c) in code.char_indices() {
+        depth += i32::from("([{".contains(c)) - i32::from(")]}".contains(c));
+        if depth < 0 || (depth == 0 && c == ',') {
+            arguments.push(code[start..at].trim());
+            start = at + 1;
+        }
+        if depth < 0 {
+            break;
+        }
+    }
+    arguments
+}
+
 /// An index of the paths and string literals in the source code, for fast lookup of each message.
 struct SourceIndex<'s> {
     /// The last two segments of each path.

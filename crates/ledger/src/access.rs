@@ -1,4 +1,4 @@
-//! Employee badges, API tokens, and reporting of failed PIN attempts.
+//! Employee badges, API tokens, back office sessions, and reporting of failed PIN attempts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,6 +13,9 @@ use crate::store::row;
 use crate::{ChangeSet, Entry, ExceptionKind, Revision, StoreView, Table, TableError};
 
 const CREDENTIALS_KEY: &[u8] = b"credentials";
+/// The number of back office sessions that are kept, including revoked ones. Those that expire first are
+/// dropped, which gives the same result in any merge order.
+const BROWSER_SESSIONS_MAX: usize = 256;
 /// An exception is raised when an employee's count of wrong PINs reaches one of these values. Wrong PINs are
 /// counted per day, across all lanes.
 const WRONG_PIN_THRESHOLDS: [u32; 3] = [3, 10, 100];
@@ -40,6 +43,23 @@ pub enum CredentialHolder {
     Program(String),
     /// The store itself, whose recovery code replaces a manager's forgotten PIN.
     Recovery,
+    /// A browser that is signed in to the back office.
+    Browser(BrowserSession),
+    /// The back office accepts phones while this credential exists. It has no secret.
+    PhoneAccess,
+    /// The back office's certificates with their private key. Lanes fetch this secret from each other.
+    OfficeCertificates,
+}
+
+/// A back office session. Sessions sort by their expiry time.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct BrowserSession {
+    pub expires_ms: u64,
+    /// A random number that identifies the session. It is not a secret.
+    pub id: u32,
+    pub employee: EmployeeId,
+    /// The kind of device and browser, such as `iPhone, Safari`.
+    pub device: String,
 }
 
 /// A badge or a token. The secret is long and random, so a fast hash is enough to protect it.
@@ -87,6 +107,12 @@ impl Rules<'_, '_> {
             let mut all = StoreView::new(self.tables).credential_revisions()?;
             if all.get(holder).is_none_or(|(known, _)| known < revision) {
                 all.insert(holder.clone(), (*revision, credential.clone()));
+                let newest_first = all.keys().rev();
+                let mut sessions =
+                    newest_first.filter(|holder| matches!(holder, CredentialHolder::Browser(_)));
+                if let Some(oldest) = sessions.nth(BROWSER_SESSIONS_MAX).cloned() {
+                    all.remove(&oldest);
+                }
                 self.put_row(Table::Book, CREDENTIALS_KEY, &all)?;
             }
         }

@@ -281,6 +281,7 @@ impl Rules<'_, '_> {
                     | Fact::StatusChanged { .. }
                     | Fact::ClockCorrected { .. }
                     | Fact::StockNews(_)
+                    | Fact::Worksheet(_)
                     | Fact::SharesReturned { .. }
                     | Fact::Audit { .. }
                     | Fact::ChangePart(_)
@@ -318,9 +319,14 @@ impl Rules<'_, '_> {
                 by,
                 action: crate::AuditAction::ReviewedAccess(times_ms),
             } => self.record_access_review(entry.lane, by, times_ms),
+            Fact::Audit {
+                action: crate::AuditAction::SubmittedForm(form),
+                ..
+            } => self.put_row(Table::Form, form.as_bytes(), &true),
             Fact::LaneClosed => self.return_shares_at_close(entry.lane, entry.seq),
             Fact::Decided(_)
             | Fact::StockNews(_)
+            | Fact::Worksheet(_)
             | Fact::StatusChanged { .. }
             | Fact::Audit { .. }
             | Fact::SellingResumed { .. } => Ok(()),
@@ -336,6 +342,11 @@ impl Rules<'_, '_> {
                 self.check_offers(entry, receipt)?;
                 self.track_serials(entry, receipt)?;
                 self.record_unknown_codes(receipt)?;
+            }
+            // The new holder is recorded before the old one is released. Otherwise the escrow record would be
+            // deleted in between, and would forget that its supply has shrunk.
+            Event::Sale(SaleEvent::Resumed { open, .. }) => {
+                self.replace_holds(&crate::Holder::Sale(entry.lane), &[], &open.reservations)?
             }
             Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) => {
                 self.record_signature(global, signing)?

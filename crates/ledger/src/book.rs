@@ -52,7 +52,8 @@ fn checksum(id: &Revision) -> u64 {
     u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at])) % CHECKSUMS
 }
 
-fn with_change_set(version: BookVersion, id: &Revision) -> BookVersion {
+/// Returns the version that results from adding a change set to `version`.
+pub fn with_change_set(version: BookVersion, id: &Revision) -> BookVersion {
     let (count, sum) = (version.0 / CHECKSUMS, version.0 % CHECKSUMS);
     BookVersion((count + 1) * CHECKSUMS + (sum + checksum(id)) % CHECKSUMS)
 }
@@ -68,6 +69,10 @@ pub(crate) fn part_key(lane: LaneId, seq: Seq) -> Vec<u8> {
 
 fn scheduled_key(id: &Revision) -> Vec<u8> {
     [b"scheduled/".as_slice(), &encode(id)].concat()
+}
+
+fn canceled_key(id: &Revision) -> Vec<u8> {
+    [b"canceled/".as_slice(), &encode(id)].concat()
 }
 
 fn author_key(id: Revision) -> Vec<u8> {
@@ -112,6 +117,26 @@ impl StoreView<'_> {
         Ok(self.book_head()?.scheduled)
     }
 
+    /// Returns a change set that is waiting for its start time, including the changes in its parts.
+    pub fn scheduled_change_set(&self, id: &Revision) -> Result<Option<ChangeSet>, TableError> {
+        let stored = row::<(LaneId, ChangeSet)>(self.tables, Table::Book, &scheduled_key(id))?;
+        let Some((lane, mut set)) = stored else {
+            return Ok(None);
+        };
+        let mut bytes = Vec::new();
+        for seq in std::mem::take(&mut set.parts) {
+            let part = self.tables.get(Table::ChangePart, &part_key(lane, seq))?;
+            bytes.extend(part.unwrap_or_default());
+        }
+        set.changes
+            .extend(decode::<Vec<RecordChange>>(&bytes).unwrap_or_default());
+        Ok(Some(set))
+    }
+
+    fn is_canceled(&self, id: &Revision) -> Result<bool, TableError> {
+        Ok(id.step > 0 && self.tables.get(Table::Undo, &canceled_key(id))?.is_some())
+    }
+
     /// Returns the author of the change that has this revision, or an empty string if it is unknown.
     pub(crate) fn author_of(&self, revision: Revision) -> Result<String, TableError> {
         Ok(row(self.tables, Table::Meta, &author_key(revision))?.unwrap_or_default())
@@ -136,12 +161,16 @@ impl StoreView<'_> {
                 (now_ms.max(last.map_or(0, |id| id.ms).saturating_add(1)), 0)
             }
         };
-        Ok(Revision {
+        let mut id = Revision {
             ms,
             step,
             lane,
             ..Revision::default()
-        })
+        };
+        while id.step < u32::MAX && self.is_canceled(&id)? {
+            id.step += 1;
+        }
+        Ok(id)
     }
 
     /// Returns the change sets that are in effect but are not part of `version`.
@@ -207,6 +236,16 @@ pub fn apply_edit(
     Ok(Ok(StoreView::new(tables).version()))
 }
 
+/// Applies an entry if it concerns change sets. Head office rebuilds a store's reference data in this way.
+/// Each journal's entries must be passed in order.
+pub fn replay_change(tables: &mut dyn Tables, entry: &Entry) -> Result<(), TableError> {
+    let Ok(body) = entry.body() else {
+        return Ok(());
+    };
+    Rules::new(tables, 0).isolate(|rules| rules.apply_change_fact(entry, &body.fact))?;
+    Ok(())
+}
+
 impl Rules<'_, '_> {
     /// Applies a fact that concerns change sets. Other facts are ignored.
     pub(crate) fn apply_change_fact(
@@ -242,6 +281,15 @@ impl Rules<'_, '_> {
     }
 
     fn receive_change_set(&mut self, lane: LaneId, set: &ChangeSet) -> Result<(), TableError> {
+        if let Some(form) = &set.form {
+            self.record_form(form, set.id)?;
+            if let Some(id) = &form.cancels {
+                self.cancel_change_set(id)?;
+            }
+        }
+        if StoreView::new(self.tables).is_canceled(&set.id)? {
+            return self.take_parts(lane, &set.parts).map(drop);
+        }
         if set.is_scheduled() && !self.update_head(|head| head.due.remove(&set.id))? {
             self.update_head(|head| head.scheduled.insert(set.id))?;
             return self.put_row(Table::Book, &scheduled_key(&set.id), &(lane, set));
@@ -254,7 +302,21 @@ impl Rules<'_, '_> {
         self.take_effect(lane, set)
     }
 
+    /// Keeps a scheduled change set from starting, even if it has not arrived yet.
+    fn cancel_change_set(&mut self, id: &Revision) -> Result<(), TableError> {
+        let key = scheduled_key(id);
+        if let Some((lane, set)) = row::<(LaneId, ChangeSet)>(self.tables, Table::Book, &key)? {
+            self.tables.set(Table::Book, &key, None)?;
+            self.take_parts(lane, &set.parts)?;
+        }
+        self.update_head(|head| (head.scheduled.remove(id), head.due.remove(id)))?;
+        self.put_row(Table::Undo, &canceled_key(id), &true)
+    }
+
     fn start_change_set(&mut self, id: &Revision) -> Result<(), TableError> {
+        if StoreView::new(self.tables).is_canceled(id)? {
+            return Ok(());
+        }
         let key = scheduled_key(id);
         if let Some((lane, set)) = row::<(LaneId, ChangeSet)>(self.tables, Table::Book, &key)? {
             self.tables.set(Table::Book, &key, None)?;
@@ -307,6 +369,7 @@ impl Rules<'_, '_> {
             changes.truncate(changes.len().div_ceil(2));
         }
         let access = self.log_change_set(lane, set, &changes)?;
+        self.record_replaced(set, &changes)?;
         let conflicts = self.merge_changes(set, &changes)?;
         self.import_stock(set, &changes)?;
         self.merge_credentials(set)?;

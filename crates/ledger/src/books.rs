@@ -115,7 +115,41 @@ impl Liabilities {
     }
 }
 
+/// A store's liabilities according to the entries that it has uploaded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StoreLiabilities {
+    pub store: StoreId,
+    pub name: String,
+    pub currency: Currency,
+    pub settings: BookSettings,
+    pub owed: Liabilities,
+}
+
 impl StoreView<'_> {
+    /// Returns the store's liabilities at the end of the day `to`, or now. Returns `None` before the lane has
+    /// joined a store.
+    pub fn store_liabilities(
+        &self,
+        to: Option<BusinessDay>,
+    ) -> Result<Option<StoreLiabilities>, TableError> {
+        let Some(books) = self.books(None, to)? else {
+            return Ok(None);
+        };
+        let mut owed = Liabilities::default();
+        if to.is_some() {
+            (books.days.iter()).for_each(|day| owed.add_changes(&day.changes));
+        } else {
+            owed = self.liabilities()?;
+        }
+        Ok(Some(StoreLiabilities {
+            store: books.store,
+            name: books.name,
+            currency: books.currency,
+            settings: books.settings,
+            owed,
+        }))
+    }
+
     pub fn day_books(&self, day: &BusinessDay) -> Result<DayBooks, TableError> {
         let mut books = DayBooks::new(*day);
         let first = crate::store::day_key(day, model::LaneId([0; 16]));

@@ -95,6 +95,11 @@ fn summarize(set: &ChangeSet, changes: &[&RecordChange]) -> LoggedChangeSet {
         CredentialHolder::Employee(id) => format!("The badge of employee {:.60}", id.0),
         CredentialHolder::Program(name) => format!("The token {name:.60}"),
         CredentialHolder::Recovery => "The recovery code".to_owned(),
+        CredentialHolder::Browser(session) => {
+            format!("Back office session of employee {}", session.employee)
+        }
+        CredentialHolder::PhoneAccess => "Phone access".to_owned(),
+        CredentialHolder::OfficeCertificates => "The back office's certificates".to_owned(),
     });
     let named = employees
         .iter()
@@ -136,6 +141,9 @@ impl AccessState {
                 name: truncate_text(name),
             }),
             CredentialHolder::Recovery => Some(AccessGrant::RecoveryCode),
+            CredentialHolder::Browser(_)
+            | CredentialHolder::PhoneAccess
+            | CredentialHolder::OfficeCertificates => None,
         });
         managers.chain(credentials).collect()
     }

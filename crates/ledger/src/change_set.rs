@@ -89,6 +89,11 @@ impl Revisions {
         self.1.get(field).copied().unwrap_or(self.0)
     }
 
+    /// Returns the fields that have a revision of their own.
+    pub(crate) fn listed_fields(&self) -> impl Iterator<Item = &String> {
+        self.1.keys()
+    }
+
     pub(crate) fn latest(&self) -> Revision {
         self.1.values().copied().fold(self.0, Revision::max)
     }
@@ -154,6 +159,8 @@ pub struct Edit {
     pub starts_ms: Option<u64>,
     /// The reasons why records of a publication had to be omitted.
     pub skipped: Vec<String>,
+    /// Set if the edit comes from the back office.
+    pub form: Option<crate::FormOrigin>,
 }
 
 impl Edit {
@@ -195,6 +202,9 @@ pub struct ChangeSet {
     pub removed_managers: Vec<EmployeeId>,
     /// The exception to raise because records of a publication were omitted.
     pub rejected: Option<Note>,
+    /// Set if the change set comes from the back office.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub form: Option<crate::FormOrigin>,
 }
 
 impl ChangeSet {
@@ -315,6 +325,7 @@ impl StoreView<'_> {
             credentials: credentials.collect(),
             removed_managers,
             rejected,
+            form: edit.form,
         }))
     }
 
@@ -462,6 +473,17 @@ impl StoreView<'_> {
                     }
                 }
             }
+        }
+        if matches!(record, Record::Promotions(_)) {
+            let revision = revisions.of(Record::WHOLE);
+            let stated = edit
+                .stated
+                .iter()
+                .chain(own.into_iter().flat_map(|own| own.iter()));
+            let single = stated.filter(|field| field.starts_with(Record::PROMOTION_PREFIX));
+            revisions
+                .1
+                .extend(single.map(|field| (field.clone(), revision)));
         }
         let is_needed = revisions != Revisions::default();
         Ok(is_needed.then_some(RecordChange { record, revisions }))

@@ -41,6 +41,7 @@ pub(crate) fn rule_kind(record: &Record, field: &str) -> Option<RecordKind> {
         Record::Department(_) => Some(RecordKind::Departments),
         Record::Employee(_) => Some(RecordKind::Employees),
         Record::Recall(_) => Some(RecordKind::Recalls),
+        Record::Photo(_) => None,
         Record::Stock { .. } | Record::Customer(_) | Record::Row(_) | Record::SettingsPatch(_) => {
             None
         }

@@ -174,6 +174,17 @@ impl CustomerRecord {
         }
     }
 
+    /// Makes another customer an alias of this one, and takes the contact details that this one lacks.
+    pub fn absorb(&mut self, alias: &mut CustomerRecord, now_ms: u64) {
+        for field in MERGED_FIELDS {
+            let is_empty = self.fields.get(&field).is_none_or(|it| it.1.is_empty());
+            if let Some((_, text)) = alias.fields.get(&field).filter(|_| is_empty) {
+                self.write(field, text, now_ms);
+            }
+        }
+        alias.make_alias(self.id.clone());
+    }
+
     /// Adds everything that another copy of this record knows.
     pub fn merge(&mut self, other: CustomerRecord) {
         for (field, write) in other.fields {
@@ -328,13 +339,7 @@ impl StoreView<'_> {
             CustomerEvent::CustomersMerged { from, into, .. } => {
                 let mut alias = self.record_or_new(from, own)?;
                 let mut kept = self.record_or_new(into, own)?;
-                for field in MERGED_FIELDS {
-                    let is_empty = kept.fields.get(&field).is_none_or(|it| it.1.is_empty());
-                    if let Some((_, text)) = alias.fields.get(&field).filter(|_| is_empty) {
-                        kept.write(field, text, now_ms);
-                    }
-                }
-                alias.make_alias(into.clone());
+                kept.absorb(&mut alias, now_ms);
                 vec![alias, kept]
             }
             CustomerEvent::CustomerErased { customer, .. } => {

@@ -53,6 +53,8 @@ pub enum Fact {
     SharesReturned { shares: Vec<ShareId> },
     /// Head office's news about transfers of stock and about the chain's stores.
     StockNews(crate::StockNews),
+    /// Progress on a count, delivery or transfer that has not been posted yet.
+    Worksheet(Box<crate::WorksheetRow>),
     /// The machine's clock was wrong. It read `machine_ms` when other machines or a person gave the time as
     /// `now_ms`.
     ClockCorrected { machine_ms: u64, now_ms: u64 },
@@ -106,6 +108,8 @@ pub enum AuditAction {
     ViewedCustomers(Vec<CustomerId>),
     /// A manager reviewed the access changes with these times. See [`crate::AccessChange::at_ms`].
     ReviewedAccess(Vec<u64>),
+    /// A form of the back office was carried out, so no lane may carry it out again.
+    SubmittedForm(String),
 }
 
 /// A value before and after a change. `None` means that the value was absent.

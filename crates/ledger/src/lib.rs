@@ -41,6 +41,7 @@ mod opening_balances;
 mod overlay;
 mod overspending;
 mod post;
+mod promotion_edits;
 mod proposer;
 mod publish;
 mod purchases;
@@ -58,18 +59,19 @@ mod tables;
 mod tentative;
 mod tentative_book;
 mod transfers;
+mod undo;
 mod unknown_codes;
 mod wallet;
 mod witness;
 
-pub use access::{Credential, CredentialHolder, TokenScope};
+pub use access::{BrowserSession, Credential, CredentialHolder, TokenScope};
 pub use apply::apply;
 pub use authenticity::{
     AuthenticatedEntries, authenticate_entries, end_at_signature, sign_entries,
     take_unsigned_tails, thin_signatures,
 };
-pub use book::{apply_edit, book_version};
-pub use books::{DayBooks, Liabilities, StoreBooks};
+pub use book::{apply_edit, book_version, replay_change, with_change_set};
+pub use books::{DayBooks, Liabilities, StoreBooks, StoreLiabilities};
 pub use change_log::{AccessChange, AccessGrant, LoggedChangeSet};
 pub use change_set::{
     CHANGE_PART_BYTES, ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions,
@@ -106,6 +108,9 @@ pub use records::{
 };
 pub use signing::text_to_sign;
 pub use stock::{RECOUNT_WINDOW_MS, StockImport, StockLevel, StockNews, StockVariance};
+pub use stock::{
+    StockTask, StockTaskLine, Worksheet, WorksheetKind, WorksheetLine, WorksheetRow, WorksheetState,
+};
 pub use store::StoreView;
 pub use tables::{
     HASHES_KEPT, HashedTables, MemoryTables, Row, StateHash, Table, TableError, Tables,
@@ -114,6 +119,7 @@ pub use tables::{
 pub use tentative::{Journals, TentativeState, TentativeTables};
 pub use tentative_book::TentativeBook;
 pub use transfers::{ChainBalance, Transfer, gained_balances, is_later_portion};
+pub use undo::{FormOrigin, ReplacedRecord, UndoableChange};
 pub use unknown_codes::UnknownCodeRecord;
 pub use wallet::{Wallet, lease_expiry_ms};
 pub use witness::{Promises, WitnessRecord, WitnessRequest};

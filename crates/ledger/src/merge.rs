@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
 use crate::conflicts::Conflict;
+use crate::promotion_edits::write_key;
 use crate::store::{SETTINGS_KEY, decode, encode, row};
 use crate::{
     ChangeSet, ChangeSource, ExceptionKind, RecordChange, Revision, Revisions, StoreView, Table,
@@ -58,6 +59,7 @@ pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
         Record::Promotions(_) => (Table::Promotions, [].as_slice()),
         Record::Settings(_) => (Table::Settings, SETTINGS_KEY),
         Record::Recall(recall) => (Table::Recall, recall.item.0.as_bytes()),
+        Record::Photo(photo) => (Table::Photo, photo.item.0.as_bytes()),
         Record::Stock { item, .. } => (Table::Stock, item.0.as_bytes()),
         Record::Customer(_) | Record::Row(_) | Record::SettingsPatch(_) => return None,
     };
@@ -108,6 +110,7 @@ impl StoreView<'_> {
             Record::Tax(_) => row(tables, table, &key)?.map(Record::Tax),
             Record::Employee(one) => self.employee_in_effect(&one.id)?.map(Record::Employee),
             Record::Recall(_) => row(tables, table, &key)?.map(Record::Recall),
+            Record::Photo(photo) => Some(Record::Photo(self.photo(&photo.item)?)),
             Record::Promotions(_) => self
                 .promotions_at(BookVersion(u64::MAX))?
                 .map(Record::Promotions),
@@ -120,6 +123,12 @@ impl StoreView<'_> {
             | Record::Row(_)
             | Record::SettingsPatch(_) => None,
         })
+    }
+
+    /// Returns an item's photo, which is empty if it has none.
+    pub fn photo(&self, item: &ItemId) -> Result<catalog::ItemPhoto, TableError> {
+        let stored = row(self.tables, Table::Photo, item.0.as_bytes())?;
+        Ok(stored.unwrap_or_else(|| catalog::ItemPhoto::removed(item.clone())))
     }
 
     /// Returns the records as they would be after applying `changes`.
@@ -164,7 +173,7 @@ impl StoreView<'_> {
     /// Returns the promotion file that was in effect at a price book version.
     pub fn promotions_at(&self, version: BookVersion) -> Result<Option<String>, TableError> {
         let ignored = self.change_sets_since(version)?;
-        for (_, value) in self
+        for (key, value) in self
             .tables
             .scan(Table::Promotions, &[], PROMOTIONS_KEPT)?
             .iter()
@@ -172,10 +181,10 @@ impl StoreView<'_> {
         {
             let (set, text): (Revision, String) = decode(value)?;
             if !ignored.contains(&set) {
-                return Ok(Some(text));
+                return self.with_promotion_edits(Some(text), key, &ignored);
             }
         }
-        Ok(None)
+        self.with_promotion_edits(None, &[], &ignored)
     }
 
     /// Returns the manager who stays in office because concurrent change sets removed all managers. In a
@@ -297,14 +306,11 @@ impl Rules<'_, '_> {
                 prices.drain(..prices.len().saturating_sub(PRICES_KEPT));
             }
             Record::Promotions(text) => {
-                let key = [change.revisions.of(Record::WHOLE), set].map(|of| {
-                    [of.ms, of.step.into(), of.lane.into(), of.publication].map(u64::to_be_bytes)
-                });
-                self.put_row(
-                    Table::Promotions,
-                    key.as_flattened().as_flattened(),
-                    &(set, text),
-                )?;
+                if self.put_promotion_edits(set, change, text)? {
+                    return Ok(());
+                }
+                let key = write_key(change.revisions.of(Record::WHOLE), set);
+                self.put_row(Table::Promotions, &key, &(set, text))?;
                 let rows = self
                     .tables
                     .scan(Table::Promotions, &[], PROMOTIONS_KEPT + 1)?;
@@ -333,6 +339,8 @@ impl Rules<'_, '_> {
                 ..
             }) if lots.is_empty() => self.tables.set(table, &key, None),
             Record::Recall(recall) => self.put_row(table, &key, recall),
+            Record::Photo(photo) if photo.jpeg.is_empty() => self.tables.set(table, &key, None),
+            Record::Photo(photo) => self.put_row(table, &key, photo),
             // The promotions in effect are the last ones in their history.
             Record::Promotions(_)
             | Record::Stock { .. }

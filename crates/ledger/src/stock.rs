@@ -9,6 +9,7 @@ mod counts;
 mod position;
 mod transfers;
 mod value;
+mod worksheets;
 
 use std::collections::BTreeMap;
 
@@ -33,6 +34,9 @@ pub use position::StockLevel;
 use position::{Movement, Place, Stamp};
 pub use transfers::StockNews;
 use value::{Books, Cause};
+pub use worksheets::{
+    StockTask, StockTaskLine, Worksheet, WorksheetKind, WorksheetLine, WorksheetRow, WorksheetState,
+};
 
 /// The number of lot rows read at once.
 const LOT_PAGE_ROWS: usize = 1000;
@@ -179,6 +183,7 @@ impl Rules<'_, '_> {
                 self.apply_stock_event((entry, stamp), event, &mut books)?;
                 self.close_books(books)
             }
+            Fact::Worksheet(new) => self.apply_worksheet_row(entry, hlc, new),
             Fact::StockNews(news) => self.apply_stock_news(news),
             Fact::ClockCorrected { machine_ms, now_ms } => {
                 self.doubt_counts(entry, *machine_ms, *now_ms)

@@ -423,7 +423,7 @@ impl Reference for StoreView<'_> {
     fn badge_holder(&self, code: &str) -> Option<Employee> {
         match self.credential_holder(code).ok()?? {
             crate::CredentialHolder::Employee(id) => self.employee(&id),
-            crate::CredentialHolder::Program(_) | crate::CredentialHolder::Recovery => None,
+            _ => None,
         }
     }
 

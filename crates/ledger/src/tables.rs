@@ -125,6 +125,8 @@ pub enum Table {
     OpeningBalance = 135,
     /// Summaries of change sets, by lane and newest first.
     ChangeLog = 140,
+    /// The photos of items, by item id.
+    Photo = 170,
     /// The latest counts of each item and lot.
     StockCounts = 120,
     /// A ring of pages with the recent movements of each item and lot.
@@ -141,6 +143,12 @@ pub enum Table {
     ChainStore = 126,
     /// The times of each transfer's steps, by number. They show what has changed without decoding the transfers.
     StockTransferTimes = 127,
+    /// The counts, deliveries and transfers that were entered in the back office, and their lines.
+    Worksheet = 128,
+    /// The ids of the back office's submitted forms, other than those that made change sets.
+    Form = 160,
+    /// The back office's change sets by form, the records that they replaced, and cancellations.
+    Undo = 161,
 }
 
 impl Table {
@@ -159,8 +167,10 @@ impl Table {
                 | Table::Promotions
                 | Table::Settings
                 | Table::Recall
+                | Table::Photo
                 | Table::Book
                 | Table::RecordHistory
+                | Table::Undo
         )
     }
 

@@ -37,6 +37,33 @@ pub enum StockOperation {
 }
 
 impl StockOperation {
+    /// Returns the average cost of `before_milli` units after a delivery at `cost` is undone. `milli` is
+    /// negative. The average is kept if nothing remains to carry a cost.
+    pub fn average_after_undo(
+        average: UnitCost,
+        before_milli: i64,
+        cost: UnitCost,
+        milli: i64,
+    ) -> UnitCost {
+        let (before, milli) = (i128::from(before_milli), i128::from(milli));
+        let left = before + milli;
+        if left <= 0 {
+            return average;
+        }
+        let value =
+            (i128::from(average.scaled) * before).saturating_add(i128::from(cost.scaled) * milli);
+        let restored = UnitCost {
+            scaled: 1,
+            ..average
+        }
+        .mul_ratio(value, left);
+        if restored.is_valid() {
+            restored
+        } else {
+            average
+        }
+    }
+
     pub fn permission(&self) -> Permission {
         match self {
             StockOperation::Receive { .. } => Permission::ReceiveStock,
@@ -85,6 +112,9 @@ pub struct ShelfCount {
     pub replaces_ms: u64,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_clock_in_doubt: bool,
+    /// The lane and the Unix millisecond at which the shelf was counted, if the count was posted later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub taken: Option<(LaneId, u64)>,
 }
 
 /// The changes in the value of a store's stock on one business day, at cost and in minor units.
@@ -109,6 +139,17 @@ pub struct StockDayTotals {
 }
 
 impl StockDayTotals {
+    pub fn add(&mut self, more: &StockDayTotals) {
+        self.cost_of_sales = self.cost_of_sales.saturating_add(more.cost_of_sales);
+        self.shrinkage = self.shrinkage.saturating_add(more.shrinkage);
+        self.cost_adjustments = self.cost_adjustments.saturating_add(more.cost_adjustments);
+        self.received = self.received.saturating_add(more.received);
+        self.opening = self.opening.saturating_add(more.opening);
+        self.transferred_in = self.transferred_in.saturating_add(more.transferred_in);
+        self.transferred_out = self.transferred_out.saturating_add(more.transferred_out);
+        self.uncosted_lines = self.uncosted_lines.saturating_add(more.uncosted_lines);
+    }
+
     /// Returns how much the value of the stock grew.
     pub fn inventory_change(&self) -> i64 {
         let gains = [self.received, self.opening, self.transferred_in];

@@ -72,6 +72,23 @@ impl BasketLine {
         self.quantity.pieces().filter(|_| self.price_excess == 0)
     }
 
+    /// Creates a line at the price in the catalog.
+    pub fn for_item(number: u32, item: &catalog::Item, quantity: Quantity) -> BasketLine {
+        BasketLine {
+            brand: item.brand.clone(),
+            floor: item.selling.floor,
+            attributes: item.selling.attributes.clone(),
+            fee: item.selling.fee,
+            ..BasketLine::new(
+                number,
+                item.id.clone(),
+                item.department.clone(),
+                quantity,
+                item.exact_price(),
+            )
+        }
+    }
+
     /// Creates a plain line whose extended price is unit price × quantity.
     pub fn new(
         line: u32,

@@ -25,6 +25,7 @@ mod model;
 mod pool;
 mod purchases;
 mod refund;
+mod replay;
 mod rewards;
 mod solver;
 mod state;
@@ -57,4 +58,5 @@ pub use model::{
     RewardSpec, RewardedUnits, SelectionPolicy, Selector, SetPart, SpreadOver, TaxBasis,
 };
 pub use refund::{ReturnPolicy, reprice};
+pub use replay::{BasketReplay, ReplayTotals, ReplayedPromotion};
 pub use time::{DailyHours, Day, Validity, WallTime, Window};

@@ -236,6 +236,26 @@ impl Schedule {
 }
 
 impl Validity {
+    /// Returns the first and the last day, taking the windows into account.
+    pub fn days(&self) -> (Option<Day>, Option<Day>) {
+        let day = |second: i64| Day(second.div_euclid(SECONDS_PER_DAY));
+        let first = self.windows.iter().map(|window| day(window.from.0)).min();
+        let last = self
+            .windows
+            .iter()
+            .map(|window| day(window.until.0 - 1))
+            .max();
+        (
+            self.from.max(first),
+            self.until.into_iter().chain(last).min(),
+        )
+    }
+
+    /// Returns whether a promotion with this schedule applies at a given time.
+    pub fn includes(&self, at: Instant) -> bool {
+        Schedule::new(self).is_some_and(|schedule| schedule.is_active(at))
+    }
+
     fn is_active_at(&self, local: i64) -> bool {
         let within = |window: &Window| (window.from.0..window.until.0).contains(&local);
         if !self.windows.is_empty() && !self.windows.iter().any(within) {

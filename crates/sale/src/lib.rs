@@ -23,6 +23,7 @@ pub use cart::custom_amounts::{default_tax, look_up_item, untaxed, unused_item_c
 pub use cart::takeover::{reverse_stray_charge, surrender_sale};
 pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_decision};
 pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
+pub use office::clerk::StockClerk;
 pub use office::day::day_to_close;
 pub use office::signing::signing_events;
 pub use office::stock::StockQueries;
@@ -30,7 +31,7 @@ pub use payment::card::handle_card_response;
 pub use payment::offline::handle_offline_charge;
 pub use pricing::limits::unavailable_promotions;
 pub use pricing::price::{
-    build_basket, build_shopper, explain_promotions, price_cart, promotion_hints,
+    build_basket, build_shopper, explain_promotions, past_basket, price_cart, promotion_hints,
 };
 pub use pricing::price_check::{price_check, savings_for_customer};
 pub use pricing::reprice::repriced_total;

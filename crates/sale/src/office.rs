@@ -1,5 +1,6 @@
 //! Work outside a sale: the drawer, the business day, stock, customers and fiscal signatures.
 
+pub(crate) mod clerk;
 pub(crate) mod counting;
 pub(crate) mod customers;
 pub(crate) mod day;

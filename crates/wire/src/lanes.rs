@@ -51,6 +51,8 @@ pub enum LaneRequest {
     Raft(ByteBuf),
     /// Requests the heads of all journals that the peer holds.
     Heads,
+    /// Asks for the lane's health. The response is [`LaneResponse::HqSyncNoted`].
+    Vitals,
     /// Asks the peer to store replicas of these entries and to respond once they are durable.
     Replicate {
         entries: Vec<Entry>,
@@ -101,6 +103,8 @@ pub enum LaneRequest {
     Relay(Box<RelayedRequest>),
     /// Offers records of the customer directory.
     Customers(crate::CustomerOffer),
+    /// A request about back office codes or certificates, opaque here.
+    OfficeAccess(ByteBuf),
 }
 
 /// A request that travels through other lanes, because its sender cannot reach its recipient directly.
@@ -173,6 +177,7 @@ pub enum LaneResponse {
     /// The answer to [`LaneRequest::HqSync`], with the responder's health unless it is still starting.
     HqSyncNoted(Option<LaneVitals>),
     Customers(crate::CustomerOfferReply),
+    OfficeAccess(ByteBuf),
 }
 
 /// A print job that one lane forwards to another because its own printer cannot print it.

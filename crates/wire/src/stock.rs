@@ -42,6 +42,9 @@ pub struct HqStockLevel {
     pub milli: i64,
     /// The average quantity sold per day in recent weeks.
     pub daily_milli: i64,
+    /// The moving average cost, if it is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cost: Option<money::UnitCost>,
 }
 
 /// The response to an [`HqStockRequest`]. Fields that the request did not ask for are empty.

@@ -122,6 +122,8 @@ fn requests() -> Vec<LaneRequest> {
         LaneRequest::ReleaseVote,
         LaneRequest::ReclaimVote { index: 90_000 },
         LaneRequest::Relay(Box::new(relayed())),
+        LaneRequest::Vitals,
+        LaneRequest::OfficeAccess(vec![1, 2].into()),
     ]
 }
 
@@ -247,6 +249,7 @@ fn responses() -> Vec<LaneResponse> {
         LaneResponse::Entries(vec![entry()]),
         LaneResponse::HqSyncNoted(Some(vitals())),
         LaneResponse::Agreed(true),
+        LaneResponse::OfficeAccess(vec![1, 2].into()),
     ];
     responses.extend(verdicts().into_iter().map(hello_response));
     responses

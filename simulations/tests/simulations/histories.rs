@@ -20,3 +20,10 @@ fn a_seed_reproduces_its_history() {
     assert_eq!(transcript(7), transcript(7));
     assert_ne!(transcript(7), transcript(8));
 }
+
+#[test]
+fn an_order_is_not_blamed_for_points_that_a_void_took_back() {
+    if let Err(fault) = Histories::default().run(11165, &mut HistoryCases::new()) {
+        panic!("{fault}");
+    }
+}

@@ -584,6 +584,40 @@ fn fields(record: &Record) -> Fields {
     }
 }
 
+impl RowPatch {
+    /// Returns the row that turns `old` into `new`. It has only the id and the fields that differ. Returns
+    /// `None` unless the record is an item, a department, a tax or an employee.
+    pub fn between(old: Option<&Record>, new: &Record, currency: Currency) -> Option<RowPatch> {
+        let (kind, id_field, id, currency) = match new {
+            Record::Item(item) => (
+                ImportKind::Items,
+                "item_id",
+                &item.id.0,
+                item.price.currency(),
+            ),
+            Record::Department(one) => (
+                ImportKind::Departments,
+                "department_id",
+                &one.id.0,
+                currency,
+            ),
+            Record::Tax(tax) => (ImportKind::Taxes, "tax_id", &tax.id.0, currency),
+            Record::Employee(one) => (ImportKind::Employees, "employee_id", &one.id.0, currency),
+            _ => return None,
+        };
+        let before = old.map(fields).unwrap_or_default();
+        let changed = fields(new).into_iter().filter(|it| !before.contains(it));
+        let cells = changed.chain([(id_field, id.clone())]);
+        Some(RowPatch {
+            kind,
+            row: 0,
+            currency,
+            is_foreign: false,
+            cells: cells.map(|(field, text)| (field.into(), text)).collect(),
+        })
+    }
+}
+
 fn format_milli(milli: i64) -> String {
     let number = format!("{}.{:03}", milli / 1000, milli % 1000);
     number
@@ -603,6 +637,13 @@ fn codes_text(item: &Item, field: &str) -> String {
         all.filter(|(of, _)| *of == field).map(|(_, text)| text),
         ";",
     )
+}
+
+impl Item {
+    /// Returns the columns and cells of a row that imports this item, except for `item_id`.
+    pub fn import_cells(&self) -> Vec<(&'static str, String)> {
+        item_fields(self)
+    }
 }
 
 fn item_fields(item: &Item) -> Fields {

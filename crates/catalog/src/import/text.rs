@@ -94,9 +94,10 @@ pub(super) fn decode_cell(cell: &[u8]) -> String {
     let formula = text
         .strip_prefix("=\"")
         .and_then(|text| text.strip_suffix('"'));
-    let quoted = text
-        .strip_prefix('\'')
-        .filter(|rest| rest.bytes().all(|b| b.is_ascii_digit() || b == b'-'));
+    let quoted = text.strip_prefix('\'').filter(|rest| {
+        rest.bytes().all(|b| b.is_ascii_digit() || b == b'-')
+            || rest.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠'])
+    });
     formula
         .or(quoted)
         .unwrap_or(text)

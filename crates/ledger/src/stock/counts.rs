@@ -59,7 +59,16 @@ fn lane_tags(seen: &[(LaneId, Seq)]) -> Vec<(u64, Seq)> {
 impl Count {
     pub fn on_shelf(count: &ShelfCount, stamp: Stamp, day: BusinessDay) -> Count {
         let mut seen = lane_tags(&count.seen);
-        seen.retain(|(lane, _)| *lane != stamp.lane);
+        let stamp = match count.taken {
+            Some((lane, ms)) => {
+                let own = count.seen.iter().find(|(of, _)| *of == lane);
+                Stamp::from((ms, 0, lane_tag(lane), own.map_or(0, |(_, end)| *end)))
+            }
+            None => {
+                seen.retain(|(lane, _)| *lane != stamp.lane);
+                stamp
+            }
+        };
         Count {
             rank_ms: stamp.ms.max(count.replaces_ms.saturating_add(1)),
             stamp,
@@ -265,6 +274,27 @@ impl StoreView<'_> {
             variance_milli: (variance.cause != Cause::Opening).then_some(milli),
             needs_recount: self.tables.get(Table::Recount, &place.key())?.is_some(),
         }))
+    }
+
+    /// Returns the stock that was expected when a worksheet's line was counted, in thousandths. Returns `None`
+    /// if posting the line would leave the stock unchanged, because it was posted or counted again since.
+    pub fn expected_milli(&self, line: &super::WorksheetLine) -> Result<Option<i64>, TableError> {
+        let place = Place::new(&line.item, line.lot.as_deref());
+        let stamp = Stamp::from((line.at.unix_ms, 0, 0, 0));
+        let mut count = Count::on_shelf(&line.count, stamp, line.at.business_day());
+        let latest = self.counts(place)?.kept.pop();
+        if latest
+            .as_ref()
+            .is_some_and(|latest| latest.rank() >= count.rank())
+        {
+            return Ok(None);
+        }
+        let position = self.position(place)?.unwrap_or_default();
+        self.compare_with_history(place, &position, &mut count)?;
+        let variance = count
+            .offset
+            .saturating_sub(latest.map_or(0, |latest| latest.offset));
+        Ok(Some(count.milli.saturating_sub(variance)))
     }
 
     /// Returns up to `limit` of the items and lots that need a recount.

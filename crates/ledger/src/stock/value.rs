@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{BusinessDay, LocalTime, StockDayTotals};
+use model::{BusinessDay, LocalTime, StockDayTotals, StockOperation};
 use money::UnitCost;
 
 use super::position::{Movement, lane_tag};
@@ -84,6 +84,9 @@ impl Books {
         let before = average.value_minor(before_milli);
         if let Some(cost) = movement.cost.filter(|_| movement.milli > 0) {
             *average = average.average(before_milli, cost, movement.milli);
+        } else if let Some(cost) = movement.cost.filter(|_| movement.cause == Cause::Delivery) {
+            *average =
+                StockOperation::average_after_undo(*average, before_milli, cost, movement.milli);
         }
         let after = average.value_minor(before_milli.saturating_add(movement.milli));
         let change = after.saturating_sub(before);
@@ -145,14 +148,7 @@ impl Rules<'_, '_> {
                 continue;
             }
             let mut totals = StoreView::new(self.tables).stock_day(&day)?;
-            add(&mut totals.cost_of_sales, change.cost_of_sales);
-            add(&mut totals.shrinkage, change.shrinkage);
-            add(&mut totals.cost_adjustments, change.cost_adjustments);
-            add(&mut totals.received, change.received);
-            add(&mut totals.opening, change.opening);
-            add(&mut totals.transferred_in, change.transferred_in);
-            add(&mut totals.transferred_out, change.transferred_out);
-            totals.uncosted_lines = totals.uncosted_lines.saturating_add(change.uncosted_lines);
+            totals.add(&change);
             self.put_row(Table::StockDay, day.to_string().as_bytes(), &totals)?;
         }
         Ok(())

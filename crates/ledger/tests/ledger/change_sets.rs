@@ -158,6 +158,53 @@ fn the_newer_edit_of_a_field_wins_and_other_fields_survive() {
 }
 
 #[test]
+fn disconnected_edits_of_different_promotions_both_survive() {
+    let file = |promotions: &[(&str, u32)]| {
+        let section = |(id, off): &(&str, u32)| {
+            format!("[[promotion]]\nid = '{id}'\npercent_off = {off}\n\n")
+        };
+        format!(
+            "schema = 1\n\n{}",
+            String::from_iter(promotions.iter().map(section))
+        )
+    };
+    let text_at =
+        |lane: &Editor, version| lane.store.view().promotions_at(version).unwrap().unwrap();
+    let text = |lane: &Editor| text_at(lane, lane.store.view().version());
+    let edit = |lane: &mut Editor, now_ms, new: String| {
+        let new = Record::Promotions(new);
+        let fields = Record::Promotions(text(lane)).edited_fields(&new);
+        let stated = fields.into_iter().map(String::from).collect();
+        lane.edit(
+            now_ms,
+            Edit {
+                stated,
+                ..Edit::new("101", vec![new])
+            },
+        )
+        .unwrap()
+    };
+    let [mut a, mut b, _] = lanes(vec![Record::Promotions(file(&[
+        ("tea", 1),
+        ("jam", 1),
+        ("old", 1),
+    ]))]);
+    let pinned = edit(&mut a, 10, file(&[("tea", 2), ("jam", 1)]));
+    edit(
+        &mut b,
+        20,
+        file(&[("tea", 1), ("jam", 3), ("old", 1), ("new", 4)]),
+    );
+    merge(&mut a, &mut b);
+    assert_eq!(text(&b), file(&[("tea", 2), ("jam", 3), ("new", 4)]));
+    assert_eq!(text_at(&b, pinned), file(&[("tea", 2), ("jam", 1)]));
+    // An imported file replaces the edits that came before it.
+    a.change(30, vec![Record::Promotions(file(&[("tea", 9)]))]);
+    merge(&mut a, &mut b);
+    assert_eq!(text(&b), file(&[("tea", 9)]));
+}
+
+#[test]
 fn a_pinned_version_ignores_older_change_sets_that_arrive_later() {
     let promotions = |text: &str| Record::Promotions(text.to_owned());
     let [mut a, mut b, _] = lanes(vec![
@@ -240,6 +287,63 @@ fn a_restart_discards_the_parts_of_an_unfinished_change_set_only() {
     a.write(Fact::ChangeSetDue { id });
     assert_eq!(a.store.view().item_count().unwrap(), 300);
     assert_eq!(a.store.tables.scan(Table::ChangePart, &[], 1).unwrap(), []);
+}
+
+fn from_form(id: &str, cancels: Option<ledger::Revision>, records: Vec<Record>) -> Edit {
+    let form = Some(ledger::FormOrigin {
+        id: id.to_owned(),
+        undoes: None,
+        cancels,
+    });
+    Edit {
+        form,
+        ..Edit::new("101", records)
+    }
+}
+
+#[test]
+fn another_lane_can_undo_a_change_and_later_changes_are_kept() {
+    let [mut a, mut b, _] = lanes(vec![priced("milk", 100), priced("tea", 100)]);
+    let records = ["milk", "tea", "jam"].map(|id| priced(id, 200));
+    a.edit(10, from_form("raise", None, records.into()));
+    a.change(20, vec![priced("tea", 300)]);
+    b.receive(&a);
+    let id = b.store.view().change_set_of_form("raise").unwrap().unwrap();
+    let inverse = b.store.view().inverse_records(id).unwrap();
+    b.change(30, inverse);
+    assert_eq!((price(&b, "milk"), price(&b, "tea")), (100, 300));
+    assert!(b.store.view().item(&"jam".into()).unwrap().archived);
+    assert_eq!(b.store.view().inverse_records(id).unwrap(), []);
+}
+
+#[test]
+fn a_canceled_change_set_never_starts_even_if_it_arrives_later() {
+    let [mut a, mut b, mut c] = lanes(vec![priced("milk", 100)]);
+    let scheduled = |form| Edit {
+        starts_ms: Some(50),
+        ..from_form(form, None, vec![priced("milk", 200)])
+    };
+    a.edit(10, scheduled("first"));
+    b.receive(&a);
+    let id = b.store.view().change_set_of_form("first").unwrap().unwrap();
+    b.edit(20, from_form("cancel", Some(id), vec![]));
+    c.receive(&b);
+    c.receive(&a);
+    a.receive(&b);
+    for lane in [&mut a, &mut c] {
+        lane.write(Fact::ChangeSetDue { id });
+        assert_eq!(price(lane, "milk"), 100);
+    }
+    // The same start time can be used again.
+    a.edit(30, scheduled("second"));
+    let id = a
+        .store
+        .view()
+        .change_set_of_form("second")
+        .unwrap()
+        .unwrap();
+    a.write(Fact::ChangeSetDue { id });
+    assert_eq!(price(&a, "milk"), 200);
 }
 
 #[test]

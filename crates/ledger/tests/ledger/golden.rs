@@ -255,6 +255,7 @@ pub fn records() -> Vec<Record> {
             lots: vec!["L7".to_owned()],
             reason: "glass".to_owned(),
         }),
+        Record::Photo(catalog::ItemPhoto::removed("1".into())),
     ]
 }
 

@@ -1147,6 +1147,7 @@ pub fn facts() -> Vec<Fact> {
         Fact::SharesReturned {
             shares: vec![shares()[0].id],
         },
+        crate::stock::worksheet_line(),
         Fact::StockNews(ledger::StockNews {
             stores: [(crate::stock::NORTH, Some("North".to_owned()))].into(),
             transfers: vec![crate::stock::shipment(crate::stock::NORTH, STORE)],
@@ -1214,6 +1215,7 @@ fn change_facts() -> [Fact; 3] {
             Some(ledger::Credential::new("sample", [].into())),
         )],
         removed_managers: vec!["101".into()],
+        form: None,
         rejected: None,
     };
     [

@@ -72,6 +72,25 @@ pub fn recorded(transfer: StockTransfer) -> Event {
     })
 }
 
+pub fn worksheet_line() -> Fact {
+    let line = ledger::WorksheetLine {
+        sheet: "a".to_owned(),
+        id: "b".to_owned(),
+        item: "milk".into(),
+        lot: None,
+        count: ShelfCount {
+            milli: 9000,
+            taken: Some((LaneId([1; 16]), fixed_time().unix_ms)),
+            ..ShelfCount::default()
+        },
+        cost: None,
+        by: "102".into(),
+        at: fixed_time(),
+        is_removed: false,
+    };
+    Fact::Worksheet(Box::new(ledger::WorksheetRow::Line(line)))
+}
+
 fn fact(event: Event) -> Fact {
     let request = None;
     Fact::Register { event, request }
@@ -141,6 +160,14 @@ fn journals(steps: &str) -> [Journal; 2] {
                 };
                 fact(counted("milk", lot, milli, seen, at))
             }
+            // Posts a count that lane `a` took at minute 60, after its first entry.
+            "post" => {
+                let mut event = counted("milk", lot, milli, vec![(heads[0].0, 2)], at);
+                if let Event::Stock(StockEvent::StockCounted { count, .. }) = &mut event {
+                    count.taken = Some((heads[0].0, fixed_time().unix_ms + 60 * MINUTE_MS));
+                }
+                fact(event)
+            }
             "import" => {
                 let (item, milli) = ("milk".into(), Some(milli));
                 let edit = Edit::new(
@@ -199,6 +226,22 @@ fn check(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool)) {
             "order {order:b}"
         );
     }
+}
+
+#[test]
+fn a_count_that_is_posted_later_counts_once_and_as_of_its_own_moment() {
+    let steps = "a 0 receive 100, b 20 sell 10, a 80 sell 5, b 90 sell 1, b 120 post 87";
+    check(steps, None, (81, Some(-3), false));
+    check(
+        &format!("{steps}, a 130 post 87"),
+        None,
+        (81, Some(-3), false),
+    );
+    check(
+        "a 0 receive 100, a 90 count 95, b 120 post 87",
+        None,
+        (95, Some(8), false),
+    );
 }
 
 #[test]
@@ -344,6 +387,12 @@ fn stock_is_valued_at_its_moving_average_cost() {
         "a 0 receive 1 $1, a 1 sell 4, a 2 receive 10 $1.50",
         Some("1.5"),
         totals(1600, 400, 0, 150, 0),
+    );
+    // A delivery with a mistyped cost is undone.
+    check(
+        "a 0 receive 2 $1, a 1 receive 2 $99, a 2 receive -2 $99",
+        Some("1"),
+        totals(200, 0, 0, 0, 0),
     );
     check("a 0 receive 5, a 1 sell 1", None, totals(0, 0, 0, 0, 1));
 }

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Customer, CustomerField, CustomerId, ItemCode, Permission};
+use catalog::{Customer, CustomerField, CustomerId, Permission};
 use model::{
     CartEvent, CartId, Command, CustomerCommand, CustomerEvent, CustomerSnapshot, Event,
     LimitedResource, Line, Reason, Refusal, Register, Returner, truncate_text,
@@ -272,10 +272,10 @@ fn set_field(customer: &mut Customer, field: CustomerField, text: &str) -> Resul
 /// Validates a customer number, using the same rules as a customer import.
 fn validate_number(text: &str) -> Result<String, Refusal> {
     let text = text.trim();
-    match ItemCode::parse_internal(text) {
-        Ok(_) if !catalog::code_contains_card_data(text) => Ok(truncate_text(text)),
-        _ => Err(Refusal::BadNumber),
-    }
+    let is_valid = CustomerId::from(text).is_valid();
+    is_valid
+        .then(|| truncate_text(text))
+        .ok_or(Refusal::BadNumber)
 }
 
 /// Returns this lane's next unused customer number, such as `K3-12-K7QF`. The lane number and the store's mark

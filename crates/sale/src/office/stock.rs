@@ -236,6 +236,7 @@ fn count(
             seen,
             replaces_ms: stock.latest_count_rank_ms(&item.id, lot.as_deref()),
             is_clock_in_doubt: ctx.queries.is_date_uncertain(),
+            taken: None,
         },
         before_milli: on_hand_milli(&item.id, lot.as_deref(), ctx),
         lot,

@@ -20,6 +20,17 @@ pub(crate) fn decide(
     entered: Option<&[EnteredStockLine]>,
     ctx: &Context<'_>,
 ) -> Decision {
+    let serial = format!("{:04}", register.transfers + 1);
+    decide_numbered(&serial, operator, action, entered, ctx)
+}
+
+pub(super) fn decide_numbered(
+    serial: &str,
+    operator: &Operator<'_>,
+    action: &StockTransferAction,
+    entered: Option<&[EnteredStockLine]>,
+    ctx: &Context<'_>,
+) -> Decision {
     use StockTransferStage::{Received, Requested, Shipped};
     operator.require(Permission::TransferStock, ctx)?;
     let own = ChainStore {
@@ -27,7 +38,7 @@ pub(crate) fn decide(
         name: truncate_text(&ctx.reference.settings().store_name),
     };
     let (mark, lane) = (ctx.store.mark(), ctx.lane_number);
-    let number = format!("T-{mark}-{lane}-{:04}", register.transfers + 1);
+    let number = format!("T-{mark}-{lane}-{serial}");
     let (mut transfer, stage) = match action {
         StockTransferAction::Request { from } => (
             StockTransfer::new(number, find_store(from, ctx)?, own),

@@ -38,6 +38,20 @@ pub fn build_basket(cart: &Cart, currency: Currency) -> Basket {
     basket
 }
 
+/// Rebuilds the promotion engine's input from a receipt, in order to try other promotions on it. A receipt
+/// does not record the customer's tier, so it is assumed to be the lowest.
+pub fn past_basket(receipt: &model::Receipt) -> (Basket, Shopper) {
+    let sold = receipt.lines.iter().filter(|line| is_promotable(line));
+    let mut basket = Basket::new(receipt.change.currency(), sold.map(basket_line).collect());
+    let terms = &receipt.detail.terms;
+    apply_terms(terms, &mut basket);
+    let shopper = |id| known_shopper(id, catalog::Tier::Basic, &terms.customer_snapshot);
+    (
+        basket,
+        receipt.customer.as_ref().map(shopper).unwrap_or_default(),
+    )
+}
+
 /// Returns the GTIN in a scanned code, if it has one.
 fn gtin_of(scanned: &str, currency: Currency) -> Option<Gtin> {
     let rules = CodeRules {
@@ -65,10 +79,18 @@ pub(crate) fn shopper_with(cart: &Cart, customer_snapshot: &CustomerSnapshot) ->
     let Some((id, tier)) = &cart.customer else {
         return Shopper::default();
     };
+    known_shopper(id, *tier, customer_snapshot)
+}
+
+fn known_shopper(
+    id: &catalog::CustomerId,
+    tier: catalog::Tier,
+    customer_snapshot: &CustomerSnapshot,
+) -> Shopper {
     let given = customer_snapshot.history.redemptions.iter();
     Shopper {
         id: Some(id.clone()),
-        tier: Some(*tier),
+        tier: Some(tier),
         groups: customer_snapshot.groups.clone(),
         employee: customer_snapshot.employee,
         contracts: customer_snapshot.contracts.clone(),
