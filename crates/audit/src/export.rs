@@ -27,9 +27,7 @@ use sale::evolve;
 use serde_json::{Value, json};
 use storage::{OfflineJournal, OfflineState};
 
-mod accounting;
 mod books;
-mod liabilities;
 mod poslog;
 mod table;
 

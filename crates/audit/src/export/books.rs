@@ -5,13 +5,12 @@ use std::path::Path;
 use anyhow::{Context, bail, ensure};
 use catalog::Settings;
 use hq::StoreLiabilities;
-use ledger::{Liabilities, StoreBooks, StoreId, StoreView};
+use ledger::{StoreBooks, StoreId, StoreView};
 use model::{BookSettings, BusinessDay};
+use reports::accounting::{AccountingFormat, entries, write_entries, write_liabilities};
 use serde_json::{Value, json};
 use storage::OfflineState;
 
-use super::accounting::{entries, write_entries};
-use super::liabilities::write_liabilities;
 use super::{ExportArgs, ExportCounts, ExportFormat, write_output};
 use crate::verify::head_office::HqReader;
 
@@ -60,20 +59,8 @@ impl Source {
                 return stores.map(|store| hq.read_liabilities(store, to)).collect();
             }
         };
-        let books = self.books(None, None, to)?.remove(0);
-        let mut owed = Liabilities::default();
-        if to.is_some() {
-            (books.days.iter()).for_each(|day| owed.add_changes(&day.changes));
-        } else {
-            owed = StoreView::new(state.tables()).liabilities()?;
-        }
-        Ok(vec![StoreLiabilities {
-            store: books.store,
-            name: books.name,
-            currency: books.currency,
-            settings: books.settings,
-            owed,
-        }])
+        let owed = StoreView::new(state.tables()).store_liabilities(to)?;
+        Ok(vec![owed.context("this lane has not joined a store yet")?])
     }
 }
 
@@ -147,7 +134,12 @@ pub fn export_books(args: &ExportArgs) -> anyhow::Result<Value> {
                 .flat_map(|books| entries(books, include_open, &mut notes)),
         );
         write_output(args, |out| {
-            write_entries(out, &all, args.format)?;
+            let format = match args.format {
+                ExportFormat::Quickbooks => AccountingFormat::Quickbooks,
+                ExportFormat::Xero => AccountingFormat::Xero,
+                _ => AccountingFormat::Journal,
+            };
+            write_entries(out, &all, format)?;
             Ok(counts(all.len()))
         })?
     };
@@ -159,3 +151,6 @@ pub fn export_books(args: &ExportArgs) -> anyhow::Result<Value> {
     }
     Ok(summary)
 }
+
+#[cfg(test)]
+mod tests;

@@ -16,6 +16,7 @@ use model::{
     SigningEvent,
 };
 use money::{Currency, Money};
+use reports::accounting::escape_formula;
 
 use super::{RegisterEvent, TenderCount, UnpaidSale, quantity_without_unit};
 
@@ -239,19 +240,6 @@ impl<W: Write> RowWriter<'_, W> {
             .chain(&line)
             .chain(&paid);
         self.out.write_record(row.map(|cell| escape_formula(cell)))
-    }
-}
-
-/// Adds a leading apostrophe if a cell starts like a formula, so that spreadsheets do not evaluate it.
-/// Numbers are left unchanged. Source: OWASP, CSV Injection.
-pub fn escape_formula(cell: &str) -> String {
-    let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r', '＝', '＋', '－', '＠']);
-    let digits = cell.strip_prefix('-').unwrap_or(cell);
-    let is_number = digits.chars().all(|c| c.is_ascii_digit() || c == '.');
-    if is_formula && !is_number {
-        format!("'{cell}")
-    } else {
-        cell.to_owned()
     }
 }
 

@@ -32,6 +32,7 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
         | Fact::SharesReturned { .. }
         | Fact::ClockCorrected { .. }
         | Fact::StockNews(_)
+        | Fact::Worksheet(_)
         | Fact::Audit { .. }
         | Fact::ChangePart(_)
         | Fact::ChangeSet(_)

@@ -2,12 +2,15 @@
 
 use catalog::Settings;
 use expect_test::expect;
-use ledger::{Liabilities, StoreId};
-use model::{Account, AccountClass, BookSettings, ClosedBooks, Posting, PostingSums};
+use ledger::{DayBooks, Liabilities, StoreId};
+use model::{
+    Account, AccountChanges, AccountClass, AccountUnit, BookSettings, ClosedBooks, Posting,
+    PostingSums,
+};
 use money::Currency;
+use reports::accounting::GeneralLedgerKind;
 
 use super::*;
-use crate::export::liabilities::write_liabilities;
 
 const SETTINGS: &str = r#"
 country = "GB"
@@ -63,7 +66,7 @@ fn books(settings: &str) -> StoreBooks {
     }
 }
 
-fn export(books: &StoreBooks, format: ExportFormat, include_open: bool) -> String {
+fn export(books: &StoreBooks, format: AccountingFormat, include_open: bool) -> String {
     let (mut out, mut notes) = (Vec::new(), Vec::new());
     write_entries(&mut out, &entries(books, include_open, &mut notes), format).unwrap();
     String::from_utf8(out).unwrap() + &notes.join("\n")
@@ -84,7 +87,7 @@ fn exports_a_closed_day_and_a_supplement_in_each_format() {
         0000-20261127-S,2026-11-27,00000000000000000000000000000000,"Mill, Lane",supplement,4000,Sales,sales:Dairy,,4.00,USD
         0000-20261128,2026-11-28,00000000000000000000000000000000,"Mill, Lane",open,1000,Cash in Drawers,cash,1.00,,USD
         0000-20261128,2026-11-28,00000000000000000000000000000000,"Mill, Lane",open,4000,Sales,sales:Dairy,,1.00,USD
-        Mill, Lane has not closed 2026-11-28. Such an entry can still change."#]].assert_eq(&export(&books(""), ExportFormat::Journal, true));
+        Mill, Lane has not closed 2026-11-28. Such an entry can still change."#]].assert_eq(&export(&books(""), AccountingFormat::Journal, true));
     expect![[r#"
         *JournalNo,*JournalDate,*AccountName,Debits,Credits,Description,Memo
         0000-20261127,11/27/2026,Cash in Drawers,31.60,,cash,"Mill, Lane daily sales 0000-20261127"
@@ -96,7 +99,7 @@ fn exports_a_closed_day_and_a_supplement_in_each_format() {
         0000-20261127-S,11/27/2026,Inventory Shrinkage,0.30,,shrinkage,"Mill, Lane late entries 0000-20261127-S"
         0000-20261127-S,11/27/2026,Inventory,,2.80,inventory,"Mill, Lane late entries 0000-20261127-S"
         0000-20261127-S,11/27/2026,Sales,,4.00,sales:Dairy,"Mill, Lane late entries 0000-20261127-S"
-        Mill, Lane has not closed 2026-11-28. Close the store's day, or pass --include-open."#]].assert_eq(&export(&books(""), ExportFormat::Quickbooks, false));
+        Mill, Lane has not closed 2026-11-28. Close the store's day, or pass --include-open."#]].assert_eq(&export(&books(""), AccountingFormat::Quickbooks, false));
     expect![[r#"
         *Narration,*Date,Description,*AccountCode,*TaxRate,*Amount
         "Mill, Lane daily sales 0000-20261127",27/11/2026,cash,1000,No VAT,31.60
@@ -109,7 +112,7 @@ fn exports_a_closed_day_and_a_supplement_in_each_format() {
         "Mill, Lane late entries 0000-20261127-S",27/11/2026,inventory,1400,No VAT,-2.80
         "Mill, Lane late entries 0000-20261127-S",27/11/2026,sales:Dairy,201,No VAT,-4.00
         Mill, Lane has not closed 2026-11-28. Close the store's day, or pass --include-open."#]]
-    .assert_eq(&export(&books(SETTINGS), ExportFormat::Xero, false));
+    .assert_eq(&export(&books(SETTINGS), AccountingFormat::Xero, false));
 }
 
 #[test]
@@ -119,7 +122,7 @@ fn a_copy_that_lacks_receipts_exports_no_supplement() {
     let kinds = entries(&behind, false, &mut Vec::new())
         .into_iter()
         .map(|entry| entry.kind);
-    assert_eq!(Vec::from_iter(kinds), [EntryKind::Closed]);
+    assert_eq!(Vec::from_iter(kinds), [GeneralLedgerKind::Closed]);
 }
 
 #[test]
@@ -128,7 +131,7 @@ fn an_entry_that_does_not_balance_is_not_exported() {
     let one_sided = r#"[{ "account": "cash", "debit": 1 }]"#;
     forged.days[1].changes = serde_json::from_str(one_sided).unwrap();
     let (all, mut out) = (entries(&forged, true, &mut Vec::new()), Vec::new());
-    let error = write_entries(&mut out, &all, ExportFormat::Journal).unwrap_err();
+    let error = write_entries(&mut out, &all, AccountingFormat::Journal).unwrap_err();
     assert!(
         error.to_string().contains("does not balance") && out.is_empty(),
         "{error}"

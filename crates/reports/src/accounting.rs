@@ -3,18 +3,26 @@
 //! The entry of a closed day comes from the books that were recorded when it was closed, so it never changes.
 //! Anything that arrives later for that day is exported as a supplementary entry.
 
-use std::io::Write;
+mod liabilities;
 
-use anyhow::{Context, ensure};
+use std::io::{self, Write};
+
 use ledger::{DayBooks, StoreBooks};
 use model::{AccountChanges, AccountUnit, BusinessDay};
 use money::Money;
 
-use super::ExportFormat;
-use super::table::escape_formula;
+pub use liabilities::{points_value_minor, write_liabilities};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum EntryKind {
+pub enum AccountingFormat {
+    /// Generic CSV.
+    Journal,
+    Quickbooks,
+    Xero,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum GeneralLedgerKind {
     Closed,
     /// The day has not been closed, so the entry can still change.
     Open,
@@ -23,18 +31,18 @@ enum EntryKind {
 
 /// One journal entry.
 pub struct GeneralLedgerEntry<'a> {
-    books: &'a StoreBooks,
-    day: BusinessDay,
-    kind: EntryKind,
+    pub books: &'a StoreBooks,
+    pub day: BusinessDay,
+    pub kind: GeneralLedgerKind,
     changes: AccountChanges,
 }
 
 /// One line of an entry. The amount is positive for a debit.
-struct EntryLine<'a> {
-    number: &'a str,
-    name: &'a str,
-    description: String,
-    amount: Money,
+pub struct GeneralLedgerLine<'a> {
+    pub number: &'a str,
+    pub name: &'a str,
+    pub description: String,
+    pub amount: Money,
 }
 
 /// Returns a store's entries, and adds to `notes` anything that a bookkeeper should know about them.
@@ -64,13 +72,16 @@ pub fn entries<'a>(
             all.extend(has_money(&entry.changes).then_some(entry));
         };
         match closed {
-            None if include_open => add(EntryKind::Open, changes.clone()),
+            None if include_open => add(GeneralLedgerKind::Open, changes.clone()),
             None => {}
             Some(closed) => {
-                add(EntryKind::Closed, closed.changes.clone());
+                add(GeneralLedgerKind::Closed, closed.changes.clone());
                 // A copy that is behind the closing lane would otherwise reverse the receipts that it lacks.
                 if *receipts >= closed.receipts {
-                    add(EntryKind::Supplement, changes.since(&closed.changes));
+                    add(
+                        GeneralLedgerKind::Supplement,
+                        changes.since(&closed.changes),
+                    );
                 }
             }
         }
@@ -93,9 +104,9 @@ pub fn entries<'a>(
 
 impl GeneralLedgerEntry<'_> {
     /// Returns the entry's number, such as `K7QF-20261127`. QuickBooks Online allows 21 characters.
-    fn id(&self) -> String {
+    pub fn id(&self) -> String {
         let day = self.day.to_string().replace('-', "");
-        let suffix = if self.kind == EntryKind::Supplement {
+        let suffix = if self.kind == GeneralLedgerKind::Supplement {
             "-S"
         } else {
             ""
@@ -105,9 +116,9 @@ impl GeneralLedgerEntry<'_> {
 
     fn memo(&self) -> String {
         let subject = match self.kind {
-            EntryKind::Closed => "daily sales",
-            EntryKind::Open => "daily sales (not closed)",
-            EntryKind::Supplement => "late entries",
+            GeneralLedgerKind::Closed => "daily sales",
+            GeneralLedgerKind::Open => "daily sales (not closed)",
+            GeneralLedgerKind::Supplement => "late entries",
         };
         format!("{} {subject} {}", self.books.name, self.id())
     }
@@ -124,15 +135,16 @@ impl GeneralLedgerEntry<'_> {
     }
 
     /// Returns the lines, debits first. Fails if they do not balance.
-    fn lines(&self) -> anyhow::Result<Vec<EntryLine<'_>>> {
+    pub fn lines(&self) -> io::Result<Vec<GeneralLedgerLine<'_>>> {
         let (mut lines, mut sum) = (Vec::new(), 0_i128);
         let changes = self.changes.iter();
         for one in changes.filter(|one| one.account.unit() == AccountUnit::Money) {
             let key = one.account.name();
             let account = self.books.settings.accounting.resolve(key, &one.detail);
-            let (number, name) = account.with_context(|| format!("{key} has no account"))?;
+            let (number, name) =
+                account.ok_or_else(|| io::Error::other(format!("{key} has no account")))?;
             sum += i128::from(one.debit);
-            lines.push(EntryLine {
+            lines.push(GeneralLedgerLine {
                 number,
                 name,
                 description: match one.detail.as_str() {
@@ -143,15 +155,15 @@ impl GeneralLedgerEntry<'_> {
             });
         }
         let id = self.id();
-        ensure!(
-            sum == 0,
-            "the entry {id} does not balance: run `lanemesh verify`"
-        );
+        if sum != 0 {
+            let message = format!("the entry {id} does not balance: run `lanemesh verify`");
+            return Err(io::Error::other(message));
+        }
         lines.sort_by_key(|line| line.amount.is_negative());
         Ok(lines)
     }
 
-    fn row(&self, line: &EntryLine<'_>, format: ExportFormat) -> Vec<String> {
+    fn row(&self, line: &GeneralLedgerLine<'_>, format: AccountingFormat) -> Vec<String> {
         let (debit, credit) = if line.amount.is_negative() {
             (String::new(), (-line.amount).to_string())
         } else {
@@ -160,7 +172,7 @@ impl GeneralLedgerEntry<'_> {
         let (number, name) = (line.number.to_owned(), line.name.to_owned());
         let (books, description) = (self.books, line.description.clone());
         match format {
-            ExportFormat::Quickbooks => {
+            AccountingFormat::Quickbooks => {
                 vec![
                     self.id(),
                     self.local_date(),
@@ -171,7 +183,7 @@ impl GeneralLedgerEntry<'_> {
                     self.memo(),
                 ]
             }
-            ExportFormat::Xero => {
+            AccountingFormat::Xero => {
                 let rate = books.settings.accounting.xero_tax_rate.as_deref();
                 let (rate, amount) = (
                     rate.unwrap_or("Tax Exempt").to_owned(),
@@ -186,11 +198,11 @@ impl GeneralLedgerEntry<'_> {
                     amount,
                 ]
             }
-            _ => {
+            AccountingFormat::Journal => {
                 let status = match self.kind {
-                    EntryKind::Closed => "closed",
-                    EntryKind::Open => "open",
-                    EntryKind::Supplement => "supplement",
+                    GeneralLedgerKind::Closed => "closed",
+                    GeneralLedgerKind::Open => "open",
+                    GeneralLedgerKind::Supplement => "supplement",
                 };
                 let (store, day) = (books.store.to_string(), self.day.to_string());
                 let head = [self.id(), day, store, books.name.clone(), status.to_owned()];
@@ -212,31 +224,45 @@ impl GeneralLedgerEntry<'_> {
 pub fn write_entries(
     out: &mut dyn Write,
     entries: &[GeneralLedgerEntry<'_>],
-    format: ExportFormat,
-) -> anyhow::Result<()> {
+    format: AccountingFormat,
+) -> io::Result<()> {
     let header = match format {
-        ExportFormat::Quickbooks => {
+        AccountingFormat::Quickbooks => {
             "*JournalNo,*JournalDate,*AccountName,Debits,Credits,Description,Memo"
         }
-        ExportFormat::Xero => "*Narration,*Date,Description,*AccountCode,*TaxRate,*Amount",
-        _ => {
+        AccountingFormat::Xero => "*Narration,*Date,Description,*AccountCode,*TaxRate,*Amount",
+        AccountingFormat::Journal => {
             "entry,date,store,store_name,status,account,account_name,description,debit,credit,currency"
         }
     };
     let is_one_currency =
         (entries.windows(2)).all(|two| two[0].books.currency == two[1].books.currency);
-    ensure!(
-        is_one_currency || format == ExportFormat::Journal,
-        "the stores use different currencies, which one import file cannot hold: select a store with --store"
-    );
+    if !is_one_currency && format != AccountingFormat::Journal {
+        return Err(io::Error::other(
+            "the stores use different currencies, which one import file cannot hold: select a store with --store",
+        ));
+    }
     let mut rows = Vec::new();
     for entry in entries {
         rows.extend(entry.lines()?.iter().map(|line| entry.row(line, format)));
     }
-    Ok(write_csv(out, header, &rows)?)
+    write_csv(out, header, &rows)
 }
 
-pub fn write_csv(out: &mut dyn Write, header: &str, rows: &[Vec<String>]) -> std::io::Result<()> {
+/// Adds a leading apostrophe if a cell starts like a formula, so that spreadsheets do not evaluate it.
+/// Numbers are left unchanged. Source: OWASP, CSV Injection.
+pub fn escape_formula(cell: &str) -> String {
+    let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r', '＝', '＋', '－', '＠']);
+    let digits = cell.strip_prefix('-').unwrap_or(cell);
+    let is_number = digits.chars().all(|c| c.is_ascii_digit() || c == '.');
+    if is_formula && !is_number {
+        format!("'{cell}")
+    } else {
+        cell.to_owned()
+    }
+}
+
+fn write_csv(out: &mut dyn Write, header: &str, rows: &[Vec<String>]) -> io::Result<()> {
     let mut table = csv::Writer::from_writer(Vec::new());
     table.write_record(header.split(','))?;
     for row in rows {
@@ -246,6 +272,3 @@ pub fn write_csv(out: &mut dyn Write, header: &str, rows: &[Vec<String>]) -> std
     out.write_all(table.get_ref())?;
     out.flush()
 }
-
-#[cfg(test)]
-mod tests;

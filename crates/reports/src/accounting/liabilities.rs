@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::io::Write;
 
-use hq::StoreLiabilities;
+use ledger::StoreLiabilities;
 use money::{Currency, Money};
 
-use super::accounting::write_csv;
+use super::write_csv;
 
 const HEADER: &str = "store,store_name,currency,gift_cards,store_credit,deposits,bottle_deposits,points,points_value,total";
 
@@ -14,7 +14,8 @@ const HEADER: &str = "store,store_name,currency,gift_cards,store_credit,deposits
 type Figures = [i64; 6];
 const POINTS: usize = 4;
 
-fn points_value_minor(points: i64, store: &StoreLiabilities) -> i64 {
+/// Returns what points are worth in a store, in minor units.
+pub fn points_value_minor(points: i64, store: &StoreLiabilities) -> i64 {
     let value = &store.settings.points;
     // Rounded toward zero, because a fraction of a minor unit cannot be redeemed.
     points.saturating_mul(value.value_minor) / i64::from(value.step.max(1))

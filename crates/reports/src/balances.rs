@@ -1,0 +1,82 @@
+//! The movements of customers' accounts, loyalty points and gift cards.
+
+use model::{Account, BusinessDay, Event, Posting, SaleEvent, StoreId};
+use money::Currency;
+
+use crate::db::{Bindings, Result, key_text};
+use crate::origin::Origin;
+use crate::value::SqlValue;
+use crate::{ReportDb, ReportScope, params};
+
+/// A change to one balance.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct BalanceMovement {
+    pub day: BusinessDay,
+    pub at_ms: u64,
+    pub store: StoreId,
+    /// The receipt's number. It is empty for an opening balance.
+    pub receipt: String,
+    /// The increase of the balance, in minor units or points.
+    pub amount: i64,
+}
+
+/// Identifies an account by a hash, which keeps gift card numbers out of the tables.
+fn key(account: &Account, currency: Option<Currency>) -> Option<i64> {
+    let currency = currency.filter(|_| !matches!(account, Account::Points(_)));
+    let name = format!(
+        "{}/{}",
+        currency.as_ref().map_or("", |it| it.code()),
+        account.balance_key()?
+    );
+    Some(ledger::short_digest(name.as_bytes()).cast_signed())
+}
+
+pub(crate) fn rows(origin: &Origin, event: &Event) -> Vec<Vec<SqlValue>> {
+    let Some(dated) = event.postings() else {
+        return Vec::new();
+    };
+    let receipt = match event {
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => key_text(&receipt.id.to_string()),
+        _ => String::new(),
+    };
+    let debits = dated.postings.iter().flat_map(Posting::debits).enumerate();
+    let rows = debits.filter_map(|(part, (account, debit))| {
+        let key = key(account, dated.currency).filter(|_| debit != 0)?;
+        Some(origin.row(params![
+            part,
+            key,
+            receipt,
+            account.class().balance_of(debit)
+        ]))
+    });
+    rows.collect()
+}
+
+/// Returns all movements of these accounts, oldest first. Transfers between stores are not included, so points
+/// and gift cards add up to their balance only across the whole chain.
+pub fn balance_movements(
+    db: &dyn ReportDb,
+    scope: &ReportScope,
+    accounts: &[Account],
+    currency: Currency,
+) -> Result<Vec<BalanceMovement>> {
+    let mut all = Vec::new();
+    for key in accounts.iter().filter_map(|it| key(it, Some(currency))) {
+        let mut args = Bindings::default();
+        let (scope, key) = (args.scope(scope), args.bind(key));
+        let sql = format!(
+            "SELECT day, at_ms, store, receipt, amount FROM report_balance t WHERE {scope} AND account = {key}"
+        );
+        all.extend(args.query(db, &sql, |row| {
+            Ok(BalanceMovement {
+                day: row.take()?,
+                at_ms: row.take()?,
+                store: row.take()?,
+                receipt: row.take()?,
+                amount: row.take()?,
+            })
+        })?);
+    }
+    all.sort();
+    Ok(all)
+}

@@ -1,0 +1,105 @@
+//! The interface to a database engine, and helpers for building and reading queries.
+
+use crate::value::{FromSqlValue, SqlValue, ToSqlValue};
+use crate::{ReportScope, RowRange};
+
+/// A failure of the database that holds the reports.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("the report database failed: {0}")]
+pub struct ReportError(pub String);
+
+pub(crate) type Result<T> = std::result::Result<T, ReportError>;
+
+/// An open transaction on SQLite or PostgreSQL. Parameters are written `$1`, `$2` and so on.
+pub trait ReportDb {
+    /// Runs a statement once for each list of parameters, and returns all rows. Blocks.
+    fn run(&self, sql: &str, params: Vec<Vec<SqlValue>>) -> Result<Vec<Vec<SqlValue>>>;
+}
+
+/// Reads the columns of a row from left to right.
+pub(crate) struct Columns(std::vec::IntoIter<SqlValue>);
+
+impl Columns {
+    pub fn take<T: FromSqlValue>(&mut self) -> Result<T> {
+        let value = self.0.next().as_ref().and_then(T::from_sql_value);
+        let expected = std::any::type_name::<T>();
+        value.ok_or_else(|| ReportError(format!("a column does not hold a valid {expected}")))
+    }
+}
+
+pub(crate) fn query_each<T>(
+    db: &dyn ReportDb,
+    sql: &str,
+    params: Vec<Vec<SqlValue>>,
+    mut map: impl FnMut(&mut Columns) -> Result<T>,
+) -> Result<Vec<T>> {
+    if params.is_empty() {
+        return Ok(Vec::new());
+    }
+    let rows = db.run(sql, params)?.into_iter();
+    rows.map(|row| map(&mut Columns(row.into_iter()))).collect()
+}
+
+/// Inserts complete rows. `conflict` is an `ON CONFLICT` clause, in which the existing row is `t`, or empty.
+pub(crate) fn insert(
+    db: &dyn ReportDb,
+    table: &str,
+    conflict: &str,
+    rows: Vec<Vec<SqlValue>>,
+) -> Result<()> {
+    let Some(first) = rows.first() else {
+        return Ok(());
+    };
+    let values = Vec::from_iter((1..=first.len()).map(|at| format!("${at}"))).join(", ");
+    db.run(
+        &format!("INSERT INTO {table} AS t VALUES ({values}) {conflict}"),
+        rows,
+    )
+    .map(drop)
+}
+
+/// The parameters of a query under construction.
+#[derive(Default)]
+pub(crate) struct Bindings(pub Vec<SqlValue>);
+
+impl Bindings {
+    /// Adds a parameter and returns its placeholder.
+    pub fn bind(&mut self, value: impl ToSqlValue) -> String {
+        self.0.push(value.to_sql_value());
+        format!("${}", self.0.len())
+    }
+
+    /// Returns the condition that limits the table `t` to a scope.
+    pub fn scope(&mut self, scope: &ReportScope) -> String {
+        match scope {
+            // Listing the stores lets the planner use keys that begin with the store.
+            ReportScope::Chain => "t.store IN (SELECT store FROM store)".to_owned(),
+            ReportScope::Region(name) => format!(
+                "t.store IN (SELECT store FROM store WHERE region = {})",
+                self.bind(name)
+            ),
+            ReportScope::Store(store) => format!("t.store = {}", self.bind(store)),
+        }
+    }
+
+    pub fn range(&mut self, range: RowRange) -> String {
+        let [limit, offset] =
+            [range.limit, range.offset].map(|rows| self.bind(rows.min(RowRange::ALL.limit)));
+        format!("LIMIT {limit} OFFSET {offset}")
+    }
+
+    pub fn query<T>(
+        self,
+        db: &dyn ReportDb,
+        sql: &str,
+        map: impl FnMut(&mut Columns) -> Result<T>,
+    ) -> Result<Vec<T>> {
+        query_each(db, sql, vec![self.0], map)
+    }
+}
+
+/// Makes text from a journal or a request fit in an index, and come back from the database unchanged.
+pub(crate) fn key_text(text: &str) -> String {
+    const KEY_BYTES_MAX: usize = 400;
+    text[..text.floor_char_boundary(KEY_BYTES_MAX)].replace(['\0', '\n'], " ")
+}

@@ -1,0 +1,112 @@
+//! The columns that say which journal entry a row comes from.
+
+use ledger::{Hlc, Seq};
+use model::{BusinessDay, LaneId, LocalTime, StoreId};
+
+use crate::db::{Columns, Result};
+use crate::value::{FromSqlValue, SqlValue, ToSqlValue};
+use crate::{RowSource, params};
+
+/// The position of an entry among all of a store's entries. The encoding sorts in the same order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Stamp {
+    pub hlc: Hlc,
+    pub lane: LaneId,
+    pub seq: Seq,
+}
+
+impl ToSqlValue for Stamp {
+    fn to_sql_value(&self) -> SqlValue {
+        let (ms, counter) = (
+            self.hlc.wall_ms.to_be_bytes(),
+            self.hlc.counter.to_be_bytes(),
+        );
+        SqlValue::Bytes([&ms[..], &counter, &self.lane.0, &self.seq.to_be_bytes()].concat())
+    }
+}
+
+impl FromSqlValue for Stamp {
+    fn from_sql_value(value: &SqlValue) -> Option<Stamp> {
+        let (ms, rest) = value.as_bytes()?.split_first_chunk()?;
+        let (counter, rest) = rest.split_first_chunk()?;
+        let (lane, seq) = rest.split_first_chunk()?;
+        Some(Stamp {
+            hlc: Hlc {
+                wall_ms: u64::from_be_bytes(*ms),
+                counter: u32::from_be_bytes(*counter),
+            },
+            lane: LaneId(*lane),
+            seq: u64::from_be_bytes(seq.try_into().ok()?),
+        })
+    }
+}
+
+/// The first six columns of every table that lists entries.
+#[derive(Clone)]
+pub(crate) struct Origin {
+    pub store: StoreId,
+    pub day: BusinessDay,
+    pub stamp: Stamp,
+    pub at: LocalTime,
+    pub author: String,
+}
+
+impl Origin {
+    pub fn by(&self, author: &str) -> Origin {
+        Origin {
+            author: crate::db::key_text(author),
+            ..*self
+        }
+    }
+
+    /// Returns the origin of something that took effect at another time than it was journaled.
+    pub fn with_time(mut self, wall_ms: u64) -> Origin {
+        self.stamp.hlc = Hlc {
+            wall_ms,
+            counter: 0,
+        };
+        self.at.unix_ms = wall_ms;
+        self.day = self.at.business_day();
+        self
+    }
+
+    pub fn row(&self, rest: Vec<SqlValue>) -> Vec<SqlValue> {
+        let Origin {
+            store,
+            day,
+            stamp,
+            at,
+            author,
+        } = self;
+        let mut row = params![store, day, stamp, at.unix_ms, at.offset_minutes, author];
+        row.extend(rest);
+        row
+    }
+
+    pub fn read(row: &mut Columns) -> Result<Origin> {
+        Ok(Origin {
+            store: row.take()?,
+            day: row.take()?,
+            stamp: row.take()?,
+            at: LocalTime {
+                unix_ms: row.take()?,
+                offset_minutes: row.take()?,
+            },
+            author: row.take()?,
+        })
+    }
+
+    /// Returns the source, without the names that have to be looked up.
+    pub fn to_source(&self) -> RowSource {
+        RowSource {
+            store: self.store,
+            lane: self.stamp.lane,
+            seq: self.stamp.seq,
+            lane_number: 0,
+            day: self.day,
+            at: self.at,
+            by: self.author.clone(),
+            by_name: self.author.clone(),
+        }
+    }
+}

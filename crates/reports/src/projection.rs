@@ -1,0 +1,200 @@
+//! Writes the rows for journal entries.
+//!
+//! Invariant: a journal's cursor moves in the same transaction as its rows, under a lock on the store. Each entry
+//! therefore counts once, however often and by however many processes it is offered.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ledger::{Entry, EntryBody, Fact, Head, RecordChange};
+use model::{LaneId, StoreId};
+
+use crate::db::{Result, insert, query_each};
+use crate::derive::{Derived, JournalState};
+use crate::value::Cbor;
+use crate::{ReportCursor, ReportDb, SCHEMA, costing, params};
+
+/// Decoded entries of one store. Decoding is slow, so it happens before the transaction begins.
+pub struct ReportBatch {
+    store: StoreId,
+    /// An entry has no body if it is invalid. The ledger and head office quarantine such entries.
+    entries: Vec<(Entry, Option<EntryBody>)>,
+}
+
+impl ReportBatch {
+    /// The entries of each journal must be in order.
+    pub fn new(store: StoreId, entries: Vec<Entry>) -> ReportBatch {
+        let decode = |entry: Entry| {
+            let body = entry.body().ok();
+            (entry, body)
+        };
+        ReportBatch {
+            store,
+            entries: entries.into_iter().map(decode).collect(),
+        }
+    }
+
+    /// Adds the entries that continue their journals, and ignores the others. If a journal has changed to another
+    /// branch, this deletes the store's reports instead and returns `false`. The caller then starts over.
+    pub fn apply(&self, db: &dyn ReportDb) -> Result<bool> {
+        let store = self.store;
+        lock(db, store)?;
+        let select = "SELECT lane, next_seq, hash, state FROM report_journal WHERE store = $1";
+        let mut journals =
+            BTreeMap::from_iter(query_each(db, select, vec![params![store]], |row| {
+                let lane: LaneId = row.take()?;
+                let head = Head {
+                    next_seq: row.take()?,
+                    hash: row.take()?,
+                };
+                Ok((lane, (head, row.take::<Cbor<JournalState>>()?.0)))
+            })?);
+        let (mut derived, mut moved) = (Derived::default(), BTreeSet::new());
+        for (entry, body) in &self.entries {
+            let (head, state) = journals.entry(entry.lane).or_default();
+            let is_next = entry.seq == head.next_seq;
+            let is_forked = match body {
+                _ if !is_next => entry.seq == head.next_seq - 1 && entry.hash() != head.hash,
+                Some(body) => {
+                    (body.store, body.lane, body.seq, body.prev)
+                        != (store, entry.lane, entry.seq, head.hash)
+                }
+                None => entry.check_follows(store, head).is_err(),
+            };
+            if is_forked {
+                return clear(db, store).map(|()| false);
+            }
+            if is_next {
+                *head = Head {
+                    next_seq: entry.seq + 1,
+                    hash: entry.hash(),
+                };
+                moved.insert(entry.lane);
+                if let Some(body) = body {
+                    derived.add(state, body, &assemble_parts(db, body)?);
+                }
+            }
+        }
+        let rows = moved.iter().map(|lane| {
+            let (head, state) = &journals[lane];
+            params![
+                store,
+                lane,
+                head.next_seq,
+                head.hash,
+                state.at_ms,
+                Cbor(state)
+            ]
+        });
+        let conflict = "ON CONFLICT (store, lane) DO UPDATE SET next_seq = excluded.next_seq,
+                        hash = excluded.hash, at_ms = excluded.at_ms, state = excluded.state";
+        insert(db, "report_journal", conflict, rows.collect())?;
+        save(db, store, derived).map(|()| true)
+    }
+}
+
+fn lock(db: &dyn ReportDb, store: StoreId) -> Result<()> {
+    insert(
+        db,
+        "report_lock",
+        "ON CONFLICT DO NOTHING",
+        vec![params![store]],
+    )?;
+    db.run(
+        "SELECT store FROM report_lock WHERE store = $1 FOR UPDATE",
+        vec![params![store]],
+    )
+    .map(drop)
+}
+
+/// Keeps the parts of a change set until its last entry, and then returns its changes if any concern stock.
+fn assemble_parts(db: &dyn ReportDb, body: &EntryBody) -> Result<Vec<RecordChange>> {
+    let (store, lane) = (body.store, body.lane);
+    match &body.fact {
+        Fact::ChangePart(bytes) => insert(
+            db,
+            "report_part",
+            "",
+            vec![params![store, lane, body.seq, bytes]],
+        )?,
+        Fact::LaneStarted { .. } => {
+            db.run(
+                "DELETE FROM report_part WHERE store = $1 AND lane = $2",
+                vec![params![store, lane]],
+            )?;
+        }
+        Fact::ChangeSet(set) => {
+            let take = "DELETE FROM report_part WHERE store = $1 AND lane = $2 AND seq = $3 RETURNING bytes";
+            let keys = set.parts.iter().map(|seq| params![store, lane, seq]);
+            let parts: Vec<Vec<u8>> = query_each(db, take, keys.collect(), |row| row.take())?;
+            if set.stock_import.is_some() {
+                // The ledger raises an exception for parts that cannot be decoded.
+                return Ok(cbor4ii::serde::from_slice(&parts.concat()).unwrap_or_default());
+            }
+        }
+        _ => {}
+    }
+    Ok(Vec::new())
+}
+
+fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived) -> Result<()> {
+    costing::save(db, store, derived.movements, &mut derived.rollup)?;
+    derived.rollup.save(db, store)?;
+    let names = derived
+        .names
+        .iter()
+        .map(|((kind, id), (at_ms, name))| params![store, *kind as u8, id, at_ms, name]);
+    let latest =
+        "ON CONFLICT (store, kind, id) DO UPDATE SET at_ms = excluded.at_ms, name = excluded.name
+                  WHERE (excluded.at_ms, excluded.name) > (t.at_ms, t.name)";
+    insert(db, "report_name", latest, names.collect())?;
+    insert(db, "report_receipt", "", derived.receipts)?;
+    insert(db, "report_balance", "", derived.balances)?;
+    insert(db, "report_close", "", derived.closes)?;
+    insert(db, "report_change", "", derived.changes)?;
+    let mark =
+        "UPDATE report_change SET is_unconfirmed = 1 WHERE store = $1 AND substr(stamp, 13) = $2";
+    query_each(db, mark, derived.unconfirmed, |_| Ok(()))?;
+    let ended = "ON CONFLICT (store, lane, subject, from_ms) DO UPDATE
+                 SET until_ms = excluded.until_ms, last_day = excluded.last_day";
+    insert(db, "report_outage", ended, derived.outages)
+}
+
+/// Returns how much of each journal the reports include. A journal that is absent starts at entry 1.
+pub fn cursors(db: &dyn ReportDb, store: StoreId) -> Result<BTreeMap<LaneId, ReportCursor>> {
+    let select = "SELECT lane, next_seq, hash, at_ms FROM report_journal WHERE store = $1";
+    let rows = query_each(db, select, vec![params![store]], |row| {
+        let lane = row.take()?;
+        let head = Head {
+            next_seq: row.take()?,
+            hash: row.take()?,
+        };
+        Ok((
+            lane,
+            ReportCursor {
+                head,
+                at_ms: row.take()?,
+            },
+        ))
+    });
+    rows.map(BTreeMap::from_iter)
+}
+
+/// Returns the names of the tables that hold derived rows.
+pub fn table_names() -> impl Iterator<Item = &'static str> {
+    let names = SCHEMA
+        .lines()
+        .filter_map(|line| line.strip_prefix("CREATE TABLE ")?.strip_suffix(" ("));
+    names.filter(|name| *name != "report_lock")
+}
+
+/// Deletes a store's reports and cursors, so that they are derived again.
+pub fn clear(db: &dyn ReportDb, store: StoreId) -> Result<()> {
+    lock(db, store)?;
+    for table in table_names() {
+        db.run(
+            &format!("DELETE FROM {table} WHERE store = $1"),
+            vec![params![store]],
+        )?;
+    }
+    Ok(())
+}

@@ -1,0 +1,284 @@
+//! Reports that list single entries, newest first.
+
+use catalog::{CustomerId, ItemId};
+use model::ReceiptId;
+use money::Money;
+
+use super::local_names;
+use crate::costing::Movement;
+use crate::db::{Bindings, Columns, Result, key_text};
+use crate::derive::Tag;
+use crate::origin::Origin;
+use crate::rollup::Kind;
+use crate::value::{Cbor, ToSqlValue};
+use crate::{
+    CashCountRow, DayCloseRow, MovementCause, ReceiptCriteria, ReceiptHit, ReportDb, ReportFilter,
+    RowRange, RowSource, StockMovementRow, TrailCriteria, TrailRow,
+};
+
+/// A query on a table `t` that starts with the columns of an [`Origin`].
+struct Listing {
+    args: Bindings,
+    sql: String,
+    order: &'static str,
+}
+
+impl Listing {
+    /// `select` ends where a condition can follow.
+    fn new(select: &str, filter: &ReportFilter) -> Listing {
+        let mut args = Bindings::default();
+        let (scope, first, last) = (
+            args.scope(&filter.scope),
+            args.bind(filter.first),
+            args.bind(filter.last),
+        );
+        let sql = format!("{select} {scope} AND t.day BETWEEN {first} AND {last}");
+        Listing {
+            args,
+            sql,
+            order: "t.day DESC, t.stamp DESC",
+        }
+    }
+
+    /// Adds a condition if there is a value for its `?`.
+    fn and(&mut self, condition: &str, value: Option<impl ToSqlValue>) {
+        if let Some(value) = value {
+            self.sql += &format!(" AND {}", condition.replace('?', &self.args.bind(value)));
+        }
+    }
+
+    /// Keeps SQLite from scanning by day when another index is far more selective.
+    fn avoid_day_index(&mut self, order: &'static str) {
+        self.sql = self.sql.replace("t.day BETWEEN", "t.day || '' BETWEEN");
+        self.order = order;
+    }
+
+    fn fetch<T>(
+        mut self,
+        db: &dyn ReportDb,
+        range: RowRange,
+        source: fn(&mut T) -> &mut RowSource,
+        read: fn(&mut Columns) -> Result<T>,
+    ) -> Result<Vec<T>> {
+        let sql = format!(
+            "{} ORDER BY {} {}",
+            self.sql,
+            self.order,
+            self.args.range(range)
+        );
+        let mut rows = self.args.query(db, &sql, read)?;
+        let keys = |of: &RowSource| ((of.store, of.lane.to_string()), (of.store, of.by.clone()));
+        let (lanes, authors) = rows.iter_mut().map(|row| keys(source(row))).unzip();
+        let numbers = local_names(db, Kind::Lane, lanes)?;
+        let names = local_names(db, Kind::Cashier, authors)?;
+        for source in rows.iter_mut().map(source) {
+            let (lane, author) = keys(source);
+            source.lane_number = numbers
+                .get(&lane)
+                .and_then(|number| number.parse().ok())
+                .unwrap_or(0);
+            source
+                .by_name
+                .clone_from(names.get(&author).unwrap_or(&source.by));
+        }
+        Ok(rows)
+    }
+}
+
+pub fn receipts(
+    db: &dyn ReportDb,
+    filter: &ReportFilter,
+    criteria: &ReceiptCriteria,
+    range: RowRange,
+) -> Result<Vec<ReceiptHit>> {
+    let columns = "r.*, (SELECT min(v.number || '') FROM report_receipt v WHERE v.store = r.store AND v.voids = r.number)";
+    let select = if criteria.item.is_some() {
+        // A cross join makes SQLite start with the item's lines.
+        format!(
+            "SELECT {columns} FROM report_movement t CROSS JOIN report_receipt r
+             WHERE r.store = t.store AND r.day = t.day AND r.stamp = t.stamp AND NOT EXISTS (
+                 SELECT 1 FROM report_movement m
+                 WHERE m.store = t.store AND m.item = t.item AND m.stamp = t.stamp AND m.part < t.part) AND"
+        )
+    } else {
+        format!(
+            "SELECT {} FROM report_receipt t WHERE",
+            columns.replace("r.", "t.")
+        )
+    };
+    let mut list = Listing::new(&select, filter);
+    if let Some(item) = &criteria.item {
+        list.and("t.item = ?", Some(key_text(&item.0)));
+        list.order = "t.stamp DESC";
+    }
+    if criteria.number.is_some() {
+        list.avoid_day_index("t.stamp DESC");
+    }
+    list.and("number = ?", criteria.number.as_ref());
+    list.and(
+        "abs(total) = ?",
+        criteria.total_minor.map(i64::saturating_abs),
+    );
+    list.and("t.author = ?", criteria.cashier.as_ref().map(|id| &id.0));
+    list.and("customer = ?", criteria.customer.as_ref().map(|id| &id.0));
+    list.and("class = ?", criteria.class);
+    list.and("currency = ?", filter.currency);
+    for (tag, value) in [
+        (Tag::Card, &criteria.last_four),
+        (Tag::Department, &criteria.department),
+        (Tag::Hour, &criteria.hour.map(|hour| format!("{hour:02}"))),
+        (Tag::Lane, &criteria.lane.map(|lane| lane.to_string())),
+        (Tag::Promotion, &criteria.promotion),
+        (Tag::Tender, &criteria.tender),
+    ] {
+        // The engines have no other exact substring test in common.
+        list.and(
+            "replace(tags, ?, '') <> tags",
+            value.as_ref().map(|value| format!("\n{}", tag.line(value))),
+        );
+    }
+    list.fetch(db, range, |row| &mut row.source, read_receipt)
+}
+
+fn read_receipt(row: &mut Columns) -> Result<ReceiptHit> {
+    let source = Origin::read(row)?.to_source();
+    let (number, class, customer): (String, _, Option<String>) =
+        (row.take()?, row.take()?, row.take()?);
+    let (lines, currency, total) = (row.take()?, row.take()?, row.take()?);
+    let (tags, _voids): (String, Option<String>) = (row.take()?, row.take()?);
+    let tenders = tags
+        .lines()
+        .filter_map(|tag| tag.strip_prefix(char::from(Tag::Tender as u8)));
+    Ok(ReceiptHit {
+        source,
+        number: number.into(),
+        class,
+        customer: customer.map(CustomerId),
+        lines,
+        total: Money::from_minor(total, currency),
+        tenders: tenders.map(str::to_owned).collect(),
+        voided_by: row.take::<Option<String>>()?.map(ReceiptId::from),
+    })
+}
+
+pub fn cash_counts(
+    db: &dyn ReportDb,
+    filter: &ReportFilter,
+    range: RowRange,
+) -> Result<Vec<CashCountRow>> {
+    let read = |row: &mut Columns| {
+        let (source, _is_store) = (Origin::read(row)?.to_source(), row.take::<bool>()?);
+        let Cbor::<(Money, Money)>((expected, counted)) = row.take()?;
+        let over_short = Money::from_minor(
+            counted.minor().saturating_sub(expected.minor()),
+            expected.currency(),
+        );
+        Ok(CashCountRow {
+            source,
+            expected,
+            counted,
+            over_short,
+        })
+    };
+    let list = Listing::new(
+        "SELECT * FROM report_close t WHERE is_store = 0 AND",
+        filter,
+    );
+    list.fetch(db, range, |row| &mut row.source, read)
+}
+
+/// Lists each closed day once. If partitioned lanes both closed it, the earlier close counts.
+pub fn day_closes(
+    db: &dyn ReportDb,
+    filter: &ReportFilter,
+    range: RowRange,
+) -> Result<Vec<DayCloseRow>> {
+    let read = |row: &mut Columns| {
+        let (source, _is_store) = (Origin::read(row)?.to_source(), row.take::<bool>()?);
+        let Cbor((receipts, total_minor, over_short_minor, unclosed_lanes)) = row.take()?;
+        Ok(DayCloseRow {
+            source,
+            receipts,
+            total_minor,
+            over_short_minor,
+            unclosed_lanes,
+        })
+    };
+    let select = "SELECT * FROM report_close t WHERE is_store = 1 AND NOT EXISTS (
+                      SELECT 1 FROM report_close c
+                      WHERE c.store = t.store AND c.is_store = 1 AND c.day = t.day AND c.stamp < t.stamp) AND";
+    Listing::new(select, filter).fetch(db, range, |row| &mut row.source, read)
+}
+
+/// Lists stock movements. Sales and returns are included only if an item is given.
+pub fn stock_movements(
+    db: &dyn ReportDb,
+    filter: &ReportFilter,
+    item: Option<&ItemId>,
+    cause: Option<MovementCause>,
+    range: RowRange,
+) -> Result<Vec<StockMovementRow>> {
+    let (causes, order) = match item {
+        Some(_) => ("cause >= 0", "stamp DESC, part DESC"),
+        None => ("cause > 1", "day DESC, stamp DESC, part DESC"),
+    };
+    let select = format!("SELECT * FROM report_movement t WHERE {causes} AND");
+    let mut list = Listing {
+        order,
+        ..Listing::new(&select, filter)
+    };
+    list.and("item = ?", item.map(|item| key_text(&item.0)));
+    // With a plain equality, SQLite would substitute the value and no longer match the partial index.
+    list.and("cause + 0 = ?", cause);
+    let read = |row: &mut Columns| {
+        let moved = Movement::read(row)?;
+        Ok(StockMovementRow {
+            source: moved.origin.to_source(),
+            value: moved.value(),
+            item: ItemId(moved.item),
+            cause: moved.cause.unwrap_or(MovementCause::Sale),
+            milli: moved.milli,
+            on_hand_milli: moved.on_hand,
+            unit_cost: moved.unit_cost,
+            previous_cost: moved.previous,
+            reference: moved.reference,
+        })
+    };
+    list.fetch(db, range, |row| &mut row.source, read)
+}
+
+pub fn audit_trail(
+    db: &dyn ReportDb,
+    filter: &ReportFilter,
+    criteria: &TrailCriteria,
+    range: RowRange,
+) -> Result<Vec<TrailRow>> {
+    let mut list = Listing::new("SELECT * FROM report_change t WHERE", filter);
+    list.order = "day DESC, stamp DESC, part DESC";
+    list.and("author = ?", criteria.by.as_ref());
+    if criteria
+        .subject
+        .as_ref()
+        .is_some_and(|words| words.contains(' '))
+    {
+        list.avoid_day_index("stamp DESC, part DESC");
+    }
+    // `!` follows the space, so the range holds the subject alone or with more words.
+    list.and("what >= ? AND what < ? || '!'", criteria.subject.as_ref());
+    let text = "lower(what || ' ' || coalesce(old_value, '') || ' ' || coalesce(new_value, ''))";
+    list.and(
+        &format!("replace({text}, ?, '') <> {text}"),
+        criteria.text.as_ref().map(|text| text.to_ascii_lowercase()),
+    );
+    let read = |row: &mut Columns| {
+        let (source, _part) = (Origin::read(row)?.to_source(), row.take::<u64>()?);
+        Ok(TrailRow {
+            source,
+            what: row.take()?,
+            before: row.take()?,
+            after: row.take()?,
+            is_unconfirmed: row.take()?,
+        })
+    };
+    list.fetch(db, range, |row| &mut row.source, read)
+}

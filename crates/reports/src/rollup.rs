@@ -1,0 +1,208 @@
+//! Totals by day, month and year. Rows only ever have amounts added to them, so the order does not matter.
+
+use std::collections::BTreeMap;
+
+use jiff::civil::Date;
+use model::{BusinessDay, StoreId};
+use money::Currency;
+
+use crate::db::{Columns, Result, insert, key_text};
+use crate::value::SqlValue;
+use crate::{ReportDb, params};
+
+/// The most that one line or receipt adds to a total. It keeps a corrupt amount from overflowing a column.
+const AMOUNT_MAX: i64 = 100_000_000_000_000;
+
+/// The meaning of a total's id. The numbers are stored, so new kinds go at the end.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    Item,
+    Store,
+    Hour,
+    Lane,
+    Cashier,
+    Department,
+    Tender,
+    /// The id is `<rate in millionths> <whether exempt> <name>`, and `net` is the taxable amount.
+    Tax,
+    /// Like `Tax`.
+    Authority,
+    Promotion,
+    /// The id is `<action> <cashier>`, and `quantity` counts the actions.
+    Action,
+}
+
+macro_rules! measures {
+    ($($name:ident),*) => {
+        /// The summed columns of `report_total`. See [`crate::SalesRow`].
+        #[derive(Clone, Copy, Default, PartialEq)]
+        pub(crate) struct Measures { $(pub $name: i64),* }
+
+        impl Measures {
+            pub const NAMES: &[&str] = &[$(stringify!($name)),*];
+
+            pub fn add(&mut self, other: &Measures) {
+                $(self.$name = self.$name.saturating_add(other.$name);)*
+            }
+
+            pub fn map(self, map: impl Fn(i64) -> i64) -> Measures {
+                Measures { $($name: map(self.$name)),* }
+            }
+
+            pub fn read(row: &mut Columns) -> Result<Measures> {
+                Ok(Measures { $($name: row.take()?),* })
+            }
+
+            fn values(&self) -> impl Iterator<Item = SqlValue> {
+                [$(self.$name),*].into_iter().map(SqlValue::Integer)
+            }
+        }
+    };
+}
+measures!(
+    receipts, quantity, net, discounts, returned, included, tax, total, cost, costed
+);
+
+/// The length of a period.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Span {
+    Day,
+    Month,
+    Year,
+}
+
+impl Span {
+    const ALL: [Span; 3] = [Span::Day, Span::Month, Span::Year];
+
+    fn bounds(self, date: Date) -> (Date, Date) {
+        match self {
+            Span::Day => (date, date),
+            Span::Month => (date.first_of_month(), date.last_of_month()),
+            Span::Year => (date.first_of_year(), date.last_of_year()),
+        }
+    }
+
+    /// Encodes the period that contains `date` as the span's digit, followed by its first day as `YYYYMMDD`.
+    pub fn period(self, date: Date) -> i64 {
+        let (first, _) = self.bounds(date);
+        let year = self as i64 * 10_000 + i64::from(first.year().max(0));
+        year * 10_000 + i64::from(first.month()) * 100 + i64::from(first.day())
+    }
+}
+
+pub(crate) fn period_start(period: i64) -> Date {
+    let (year, month, day) = (period / 10_000 % 10_000, period / 100 % 100, period % 100);
+    Date::new(year as i16, month as i8, day as i8).unwrap_or_default()
+}
+
+pub(crate) fn to_date(day: BusinessDay) -> Date {
+    day.to_string().parse().unwrap_or_default()
+}
+
+/// Covers the days with as few periods as possible, and returns them as at most five inclusive ranges.
+pub(crate) fn cover(first: Date, last: Date, longest: Span) -> Vec<(i64, i64)> {
+    if first > last {
+        return Vec::new();
+    }
+    let shorter = match longest {
+        Span::Day => return vec![(longest.period(first), longest.period(last))],
+        Span::Month => Span::Day,
+        Span::Year => Span::Month,
+    };
+    let whole = || {
+        let before = longest.bounds(first.yesterday().ok()?).1;
+        let after = longest.bounds(last.tomorrow().ok()?).0;
+        let (from, to) = (before.tomorrow().ok()?, after.yesterday().ok()?);
+        let middle = vec![(longest.period(from), longest.period(to))];
+        (from <= to).then(|| {
+            [
+                cover(first, before, shorter),
+                middle,
+                cover(after, last, shorter),
+            ]
+            .concat()
+        })
+    };
+    whole().unwrap_or_else(|| cover(first, last, shorter))
+}
+
+type TotalsById = BTreeMap<(String, Option<Currency>), Measures>;
+
+/// Amounts that have yet to be added to one store's totals.
+#[derive(Default)]
+pub(crate) struct Rollup(BTreeMap<(Kind, BusinessDay), TotalsById>);
+
+impl Rollup {
+    pub fn add(
+        &mut self,
+        day: BusinessDay,
+        currency: Option<Currency>,
+        kind: Kind,
+        id: &str,
+        more: Measures,
+    ) {
+        let totals = self.0.entry((kind, day)).or_default();
+        let total = totals.entry((key_text(id), currency)).or_default();
+        total.add(&more.map(|amount| amount.clamp(-AMOUNT_MAX, AMOUNT_MAX)));
+    }
+
+    pub fn save(self, db: &dyn ReportDb, store: StoreId) -> Result<()> {
+        let mut all: BTreeMap<_, Measures> = BTreeMap::new();
+        for ((kind, day), totals) in &self.0 {
+            for period in Span::ALL.map(|span| span.period(to_date(*day))) {
+                for (key, more) in totals {
+                    all.entry((*kind as u8, period, key)).or_default().add(more);
+                }
+            }
+        }
+        let rows = all
+            .into_iter()
+            .map(|((kind, period, (id, currency)), more)| {
+                let currency = currency.as_ref().map_or("", Currency::code);
+                let mut row = params![store, kind, period, id, currency];
+                row.extend(more.values());
+                row
+            });
+        let sums = Measures::NAMES
+            .iter()
+            .map(|name| format!("{name} = t.{name} + excluded.{name}"));
+        let sums = Vec::from_iter(sums).join(", ");
+        let conflict =
+            format!("ON CONFLICT (store, kind, period, id, currency) DO UPDATE SET {sums}");
+        insert(db, "report_total", &conflict, rows.collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use jiff::ToSpan;
+
+    use super::*;
+
+    #[test]
+    fn periods_cover_each_day_once() {
+        let days = Vec::from_iter(Date::constant(2027, 11, 30).series(1.day()).take(460));
+        let ends = [0, 1, 2, 31, 32, 33, 91, 92, 396, 397, 398, 428, 440];
+        for (first, last) in ends
+            .iter()
+            .flat_map(|first| ends.map(|last| (days[*first], days[last])))
+        {
+            let ranges = cover(first, last, Span::Year);
+            assert!(ranges.len() <= 5);
+            for day in &days {
+                let count = |span: Span| {
+                    ranges
+                        .iter()
+                        .filter(|(from, to)| (*from..=*to).contains(&span.period(*day)))
+                        .count()
+                };
+                let times: usize = Span::ALL.map(count).iter().sum();
+                assert_eq!(
+                    times,
+                    usize::from((first..=last).contains(day)),
+                    "{day} in {first}..{last}"
+                );
+            }
+        }
+    }
+}

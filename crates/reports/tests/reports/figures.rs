@@ -1,0 +1,391 @@
+//! Compares the figures with Z reports, the ledger and sums that are worked out by hand.
+
+use std::collections::BTreeMap;
+
+use catalog::Record;
+use ledger::{DayTotal, Edit, Fact, Proposal};
+use model::{
+    Event, LaneCondition, ModeKind, PeerLink, PriceCheck, Refusal, Register, SaleEvent, Tally,
+    Totals,
+};
+use money::{Currency, UnitCost};
+use reports::{
+    OutageSubject, ReceiptClass, ReceiptCriteria, ReportFilter, RowRange, SalesGroup, SalesRow,
+    TrailCriteria,
+};
+use testkit::scenario::{self, ScenarioTarget};
+
+use crate::journals::{self, DAY, TestStore, usd};
+use crate::register::Lane;
+use crate::shop::{SCOPE, Shop, TempReports};
+
+impl ScenarioTarget for Shop {
+    fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
+        self.lane.submit(text)
+    }
+
+    fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal> {
+        self.lane.price_check(code)
+    }
+
+    fn register(&self) -> Register {
+        self.lane.register.clone()
+    }
+
+    fn totals(&self) -> Option<Totals> {
+        self.lane.register.cart.as_ref().map(|_| self.lane.totals())
+    }
+
+    fn invariant_violation(&self) -> Option<String> {
+        None
+    }
+}
+
+/// Returns a store that has played every scenario of the register's tests that is in dollars.
+fn all_scenarios() -> Shop {
+    let mut shop = Shop::new();
+    let scripts = scenario::load_all()
+        .into_iter()
+        .flat_map(|(_, scripts)| scripts);
+    for (number, script) in scripts
+        .filter(|script| script.settings.currency == Currency::USD)
+        .enumerate()
+    {
+        shop.lane = Lane::new();
+        shop.lane.reference.settings = script.settings.clone();
+        scenario::run(&script, &mut shop);
+        shop.flush(number % 3);
+    }
+    shop
+}
+
+#[test]
+fn every_scenario_agrees_with_the_z_report_and_the_day_total() {
+    let shop = all_scenarios();
+    let (mut z, mut day, mut paid) = (Tally::default(), DayTotal::zero(Currency::USD), 0);
+    for event in shop.entries.iter().filter_map(ledger::Entry::event) {
+        z.add(&event);
+        day.add_event(&event).unwrap();
+        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+            paid += receipt.totals.total.minor();
+        }
+    }
+    assert!(z.receipts.count > 100 && z.voids.count > 0 && z.tax_included > 0 && z.prepaid != 0);
+    let (file, day) = (TempReports::of(&shop.entries), day.figures());
+    let total = file.query(|db, all| reports::sales_total(db, all, Currency::USD));
+    assert_eq!((total.receipts, total.total), (day.receipts, usd(paid)));
+    let tax = day.tax_added + day.tax_included;
+    for group in [
+        SalesGroup::Day,
+        SalesGroup::Hour,
+        SalesGroup::Lane,
+        SalesGroup::Cashier,
+        SalesGroup::Department,
+        SalesGroup::Item,
+    ] {
+        let rows = file.query(|db, all| reports::sales(db, all, group));
+        assert!(
+            rows.iter().all(|row| !row.key.is_empty()),
+            "the lines explain every amount: {rows:?}"
+        );
+        let sum = |field: fn(&SalesRow) -> money::Money| {
+            rows.iter().map(|row| field(row).minor()).sum::<i64>()
+        };
+        let found = [
+            sum(|row| row.net),
+            sum(|row| row.gross),
+            sum(|row| row.discounts),
+            sum(|row| row.tax),
+        ];
+        assert_eq!(
+            found,
+            [
+                day.gross - day.discount - day.tax_included,
+                z.sales().gross,
+                z.sales().discounts,
+                tax
+            ],
+            "{group:?}"
+        );
+    }
+    let tenders = file
+        .query(reports::tenders)
+        .into_iter()
+        .map(|row| (row.kind, row.amount.minor()));
+    let nonzero = |(_, amount): &(String, i64)| *amount != 0;
+    assert_eq!(
+        BTreeMap::from_iter(tenders.filter(nonzero)),
+        day.tenders.into_iter().filter(nonzero).collect()
+    );
+    for rows in [
+        file.query(reports::taxes_by_rate),
+        file.query(reports::taxes_by_authority),
+    ] {
+        assert_eq!(rows.iter().map(|row| row.tax.minor()).sum::<i64>(), tax);
+    }
+    check_controls(&file, &z);
+}
+
+fn check_controls(file: &TempReports, z: &Tally) {
+    let offers = BTreeMap::from_iter(
+        file.query(reports::promotions)
+            .into_iter()
+            .map(|row| (row.id, row.discount)),
+    );
+    for (id, sum) in &z.promotions {
+        assert_eq!(offers[id], usd(sum.amount), "{id}");
+    }
+    let loss = file.query(reports::loss_prevention)[0].store_counts;
+    assert_eq!(
+        [
+            loss.voided_lines,
+            loss.voided_sales,
+            loss.voided_receipts,
+            loss.no_sales
+        ],
+        [z.voided_lines, z.voided_sales, z.voids.count, z.no_sales]
+    );
+    let counts = file.query(|db, all| reports::cash_counts(db, all, RowRange::ALL));
+    assert_eq!(
+        counts.iter().map(|row| row.over_short.minor()).sum::<i64>(),
+        z.counts["USD"].over_short()
+    );
+}
+
+#[test]
+fn cost_equals_the_ledgers_and_a_missing_cost_gives_no_margin() {
+    let (shop, mut store) = (Shop::busy(), TestStore::with_lanes("abc"));
+    let file = TempReports::of(&shop.entries);
+    store.apply(&Proposal::Ingest {
+        entries: shop.entries,
+    });
+    let days = file.query(|db, all| reports::sales(db, all, SalesGroup::Day));
+    // Two rolls at 0.40, less a return at 0.5333. Later, one at 0.5667.
+    assert_eq!(
+        Vec::from_iter(days.iter().map(|day| day.cost.minor())),
+        [27, 57]
+    );
+    for day in days {
+        assert_eq!(
+            day.cost.minor(),
+            store
+                .view()
+                .stock_day(&day.key.parse().unwrap())
+                .unwrap()
+                .cost_of_sales
+        );
+    }
+    let items = file.query(|db, all| reports::sales(db, all, SalesGroup::Item));
+    let item = |id| items.iter().find(|row| row.key == id).unwrap();
+    assert_eq!(
+        (item("book").net, item("book").margin_permille()),
+        (usd(1000), None)
+    );
+    assert_eq!(
+        (item("roll").uncosted_net(), item("roll").margin_permille()),
+        (usd(100), Some(580))
+    );
+}
+
+#[test]
+fn an_import_in_several_parts_sets_costs() {
+    let (mut shop, store) = (Shop::new(), TestStore::with_lanes("a"));
+    let ids = (0..600)
+        .map(|number| format!("item-{number}"))
+        .chain(["roll".to_owned()]);
+    let cost = UnitCost::parse("0.25", Currency::USD);
+    let records = ids.flat_map(|id| {
+        [
+            Record::Item(journals::item(&id, 100, &[])),
+            Record::Stock {
+                item: id.as_str().into(),
+                milli: Some(5000),
+                cost,
+            },
+        ]
+    });
+    let mut set = store
+        .view()
+        .prepare_change_set(Edit::new("103", records.collect()), 1, 1)
+        .unwrap()
+        .unwrap();
+    for (seq, part) in (1..).zip(set.split_off_parts()) {
+        shop.write(0, part);
+        set.parts.push(seq);
+    }
+    assert!(set.parts.len() > 1);
+    shop.write(0, Fact::ChangeSet(Box::new(set)));
+    shop.run(1, 101, "scan roll / cash");
+    let file = TempReports::of(&shop.entries[..1]);
+    file.file.apply(&shop.entries).unwrap();
+    assert_eq!(
+        file.query(|db, all| reports::sales_total(db, all, Currency::USD))
+            .margin_permille(),
+        Some(750)
+    );
+}
+
+#[test]
+fn salvaged_invalid_and_foreign_receipts_are_not_added() {
+    let mut shop = Shop::new();
+    let entry = shop.journals[1].sell(DAY, &[("roll", 1000, 700)]);
+    let cart = model::CartId {
+        lane: entry.lane,
+        number: 1,
+    };
+    shop.write(0, Fact::Salvaged { entry });
+    let euro: Currency = "EUR".parse().unwrap();
+    let mut mixed = journals::receipt(cart, DAY, &[("roll", 1000, 900)]);
+    mixed.change = money::Money::zero(euro);
+    shop.write(0, journals::completed_fact(mixed));
+    shop.run(0, 101, "scan roll / cash");
+    let mut foreign = shop.journals[2].sell(DAY, &[("roll", 1000, 300)]);
+    while let Some(at) = foreign.bytes.windows(3).position(|code| code == b"USD") {
+        foreign.bytes[at..at + 3].copy_from_slice(b"EUR");
+    }
+    shop.entries.push(foreign);
+    let rows =
+        TempReports::of(&shop.entries).query(|db, all| reports::sales(db, all, SalesGroup::Total));
+    assert_eq!(
+        Vec::from_iter(rows.iter().map(|row| (row.currency(), row.net.minor()))),
+        [(euro, 300), (Currency::USD, 100)]
+    );
+}
+
+#[test]
+fn searches_find_receipts_and_their_entries() {
+    let shop = Shop::busy();
+    let file = TempReports::of(&shop.entries);
+    let check = |set: fn(&mut ReceiptCriteria), expected: &str| {
+        let mut criteria = ReceiptCriteria::default();
+        set(&mut criteria);
+        let hits = file.query(|db, all| reports::receipts(db, all, &criteria, RowRange::ALL));
+        assert_eq!(
+            String::from_iter(hits.iter().map(|hit| &hit.number[7..])),
+            expected,
+            "{criteria:?}"
+        );
+        hits
+    };
+    check(|by| by.item = Some("roll".into()), "754321");
+    check(|by| by.total_minor = Some(100), "5431");
+    check(|by| by.cashier = Some("101".into()), "721");
+    check(|by| by.tender = Some("card".into()), "52");
+    check(|by| by.tender = Some("car".into()), "");
+    check(|by| by.last_four = Some("0119".into()), "52");
+    check(|by| by.class = Some(ReceiptClass::Refund), "5");
+    check(|by| (by.lane, by.hour) = (Some(3), Some(5)), "7654321");
+    check(|by| by.hour = Some(6), "");
+    let hit = check(|by| by.number = Some("3-000003".into()), "3").remove(0);
+    assert_eq!(
+        (hit.voided_by, &*hit.source.by_name),
+        (Some("3-000004".into()), "Barbara")
+    );
+    let entry = shop
+        .entries
+        .iter()
+        .find(|entry| (entry.lane, entry.seq) == (hit.source.lane, hit.source.seq));
+    assert!(
+        matches!(entry.unwrap().event(), Some(Event::Sale(SaleEvent::Completed { receipt, .. })) if receipt.id == hit.number)
+    );
+}
+
+#[test]
+fn lists_history_by_item_period_and_cashier() {
+    let file = TempReports::of(&Shop::busy().entries);
+    let criteria = TrailCriteria {
+        subject: Some("item roll".to_owned()),
+        ..TrailCriteria::default()
+    };
+    let trail = file.query(|db, all| reports::audit_trail(db, all, &criteria, RowRange::ALL));
+    assert_eq!(
+        Vec::from_iter(trail.iter().map(|row| (&*row.what, row.is_unconfirmed))),
+        [("item roll price", true)]
+    );
+    let moves = file.query(|db, all| reports::stock_movements(db, all, None, None, RowRange::ALL));
+    assert_eq!(
+        Vec::from_iter(moves.iter().map(|row| row.milli / 1000)),
+        [6, -7, 4, 11]
+    );
+    let weeks = file.query(|db, all| reports::sales(db, all, SalesGroup::Week));
+    assert_eq!(
+        Vec::from_iter(weeks.iter().map(|row| &row.key)),
+        ["2026-11-23", "2027-01-04"]
+    );
+    let days = ReportFilter::new(
+        &SCOPE,
+        "2026-11-25".parse().unwrap(),
+        "2026-11-28".parse().unwrap(),
+    );
+    let sold = file.query(|db, _| reports::daily_quantities(db, &days, &["roll".into()]));
+    assert_eq!(Vec::from_iter(sold.into_values()), [[0, 0, 2000, 0]]);
+    assert_eq!(
+        file.query(|db, all| reports::day_closes(db, all, RowRange::ALL))
+            .len(),
+        1
+    );
+    let row = file.query(reports::loss_prevention).remove(1);
+    assert_eq!(
+        [
+            row.counts.voids(),
+            row.counts.refunds,
+            row.counts.no_sales,
+            row.store_counts.receipts
+        ],
+        [1, 1, 1, 7]
+    );
+    assert_eq!(row.refunded, Some(usd(200)));
+}
+
+#[test]
+fn an_outage_is_listed_once_with_its_sales() {
+    let mut shop = Shop::busy();
+    // Lane 3 is cut off. It loses lane 1, which is not lane 1's outage.
+    for (mode, link) in [
+        (ModeKind::Offline, PeerLink::Unreachable),
+        (ModeKind::Connected, PeerLink::Reachable),
+    ] {
+        shop.observe(2, LaneCondition::Peer { lane: 1, link });
+        shop.observe(2, LaneCondition::Mode { mode });
+        shop.observe(0, LaneCondition::Peer { lane: 3, link });
+        shop.run(2, 101, "scan roll / cash");
+    }
+    shop.observe(0, LaneCondition::HeadOffice { reachable: false });
+    shop.run(1, 101, "scan book / cash");
+    let rows =
+        TempReports::of(&shop.entries).query(|db, all| reports::outages(db, all, RowRange::ALL));
+    let found = Vec::from_iter(
+        rows.iter()
+            .map(|row| (row.subject, row.until_ms.is_some(), row.receipts, row.total)),
+    );
+    assert_eq!(
+        found,
+        [
+            (OutageSubject::HeadOffice, false, 1, Some(usd(1070))),
+            (OutageSubject::Lane(3), true, 1, Some(usd(100))),
+            (OutageSubject::HeadOffice, true, 3, Some(usd(1270)))
+        ]
+    );
+}
+
+#[test]
+fn a_page_of_items_is_a_slice_of_the_whole_ranking() {
+    let file = TempReports::of(&Shop::busy().entries);
+    for (last, items) in [("2026-11-26", 0), ("2027-01-05", 3), ("2027-01-06", 4)] {
+        let days = ReportFilter::new(&SCOPE, "2026-02-10".parse().unwrap(), last.parse().unwrap());
+        let list = |range| {
+            file.query(|db, _| reports::item_sales(db, &days, reports::SalesRanking::Net, range))
+        };
+        let (all, page) = (
+            list(RowRange::ALL),
+            list(RowRange {
+                offset: 1,
+                limit: 2,
+            }),
+        );
+        assert_eq!(
+            (all.len(), &page[..]),
+            (items, all.get(1..3).unwrap_or_default())
+        );
+    }
+}
