@@ -20,8 +20,9 @@ pub use code::{EnrollmentCode, EnrollmentCodeError};
 pub use link::HttpHqLink;
 pub use operator::{OperatorClient, OperatorError};
 pub use server::{
-    EnrollmentCodeRequest, HqConfig, IssuedEnrollmentCode, PublicationUpload, PublishResponse,
-    RegionRequest, RegionResponse, RevocationRequest, RunningHq, ServeError, serve,
+    AddedUser, EnrollmentCodeRequest, HqConfig, HqPages, HqPeer, HqServices, IssuedEnrollmentCode,
+    PublicationUpload, PublishResponse, RegionRequest, RegionResponse, RevocationRequest,
+    RunningHq, ServeError, serve,
 };
 pub use signature::{RequestLine, RequestSigner};
 pub use tls::{CertificateFingerprint, TlsError, TlsMode};

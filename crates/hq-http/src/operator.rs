@@ -78,6 +78,15 @@ impl OperatorClient {
         client.map_err(|error| unreadable(ADDRESS_FILE, &error))
     }
 
+    /// Returns a link that opens the back office on head office's own machine, signed in for 12 hours. The
+    /// client must have the admin token.
+    pub async fn office_link(&self) -> Result<String, OperatorError> {
+        let request = self.request(Method::POST, "/v1/sessions/admin");
+        let session: hq::IssuedHqToken = self.json(request).await?;
+        let (url, token) = (self.address.url(), session.secret);
+        Ok(format!("{url}/sign-in/link?token={token}"))
+    }
+
     /// Starts an authenticated request, to be passed to [`OperatorClient::send`] or [`OperatorClient::json`].
     pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
         let url = format!("{}/{}", self.address.url(), path.trim_start_matches('/'));

@@ -16,6 +16,7 @@ mod health;
 mod journals;
 mod limits;
 mod metrics;
+mod pages;
 mod problem;
 mod publishing;
 mod routes;
@@ -47,8 +48,10 @@ use wire::MESSAGE_BYTES_MAX;
 use crate::HqAddress;
 use crate::signals::Signals;
 use crate::token::Token;
+pub use access::AddedUser;
 use caller::Caller;
 pub use enrollment::{EnrollmentCodeRequest, IssuedEnrollmentCode, RevocationRequest};
+pub use pages::{HqPages, HqPeer, HqServices};
 pub(crate) use problem::{Problem, ProblemBody};
 pub use publishing::{PublicationUpload, PublishResponse, RegionRequest, RegionResponse};
 use routes::Routes;
@@ -97,7 +100,7 @@ fn all_routes(state: &AppState) -> Routes {
 }
 
 /// Returns the router, and the periodic tasks for the caller to spawn.
-fn application(state: &AppState) -> (Router, Vec<BoxFuture<'static, ()>>) {
+fn application(state: &AppState, pages: Option<HqPages>) -> (Router, Vec<BoxFuture<'static, ()>>) {
     let routes = all_routes(state);
     let description = Bytes::from(routes.description.finish().to_string());
     let description = ([(CONTENT_TYPE, "application/json")], description);
@@ -110,13 +113,13 @@ fn application(state: &AppState) -> (Router, Vec<BoxFuture<'static, ()>>) {
     let router = routes
         .router
         .route(DESCRIPTION_PATH, get(description))
-        .fallback(unknown_path)
         .layer(from_fn_with_state(
             state.clone(),
             signed::withhold_if_revoked,
         ))
         .layer(DefaultBodyLimit::max(MESSAGE_BYTES_MAX))
         .layer(map_response(problem::convert_rejection))
+        .fallback_service(pages::fallback(state, pages, unknown_path))
         .layer(from_fn_with_state(state.clone(), limits::admit))
         .layer(from_fn_with_state(state.clone(), metrics::observe))
         .with_state(state.clone());

@@ -18,6 +18,9 @@ CREATE TABLE stock_level (
     unit BYTEA NOT NULL,
     milli BIGINT NOT NULL,
     daily_milli BIGINT NOT NULL,
+    -- The average cost in ten-thousandths, and its currency. The currency is empty if the cost is not known.
+    cost BIGINT NOT NULL,
+    currency TEXT NOT NULL,
     reported_ms BIGINT NOT NULL,
     PRIMARY KEY (store, item)
 );

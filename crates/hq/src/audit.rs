@@ -42,6 +42,13 @@ pub fn record(
 }
 
 impl HeadOffice {
+    /// Returns the number of the last record, which is also the number of records.
+    pub async fn audit_length(&self) -> Result<u64, HqError> {
+        let sql = "SELECT coalesce(max(number), 0) FROM audit_head";
+        self.read(move |tx| tx.query_one(sql, params![], |row| row.get(0)))
+            .await
+    }
+
     /// Returns up to `limit` records that follow the record numbered `after`, oldest first.
     pub async fn audit_log(&self, after: u64, limit: usize) -> Result<Paged<AuditRecord>, HqError> {
         let rows = self.read(move |tx| {

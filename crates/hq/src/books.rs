@@ -2,13 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{DayBooks, DayTotal, Fact, Liabilities, StoreBooks, StoreId};
+use ledger::{DayBooks, DayTotal, Fact, Liabilities, StoreBooks, StoreId, StoreLiabilities};
 use model::{
     AccountClass, BookSettings, BusinessDay, ClosedBooks, DrawerEvent, Event, StockDayTotals,
 };
 use money::Currency;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 use crate::ingest::NewEntry;
 use crate::sharing::settlement::transfer_postings;
@@ -17,16 +15,6 @@ use crate::{HeadOffice, HqError, OfflineHq};
 
 /// The number of trading days in one page of books.
 const BOOK_DAYS_MAX: usize = 92;
-
-/// A store's liabilities according to the entries that it has uploaded.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct StoreLiabilities {
-    pub store: StoreId,
-    pub name: String,
-    pub currency: Currency,
-    pub settings: BookSettings,
-    pub owed: Liabilities,
-}
 
 /// Records the books of the days that `entries` close. If a day is closed twice, the first close is kept.
 pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {

@@ -6,6 +6,7 @@
 //!
 //! Every write locks the counter first, so changes become visible in the order of their numbers.
 
+mod editing;
 mod published;
 mod purchases;
 
@@ -18,6 +19,7 @@ use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCus
 
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError};
+pub use editing::ChainCustomer;
 pub(crate) use published::PublishedCustomers;
 pub(crate) use purchases::record;
 

@@ -9,6 +9,7 @@ mod days;
 mod facts;
 mod outbox;
 mod record;
+mod standing;
 mod status;
 
 pub use alerts::{ALERT_CHECK_INTERVAL, AlertCause, ChainAlert};
@@ -17,6 +18,7 @@ pub use outbox::{
     AlertChannel, AlertDelivery, AlertDestination, AlertNotice, DestinationSummary, NoticeBody,
 };
 pub(crate) use record::{contact, heartbeat, record, recount};
+pub use standing::StoreStanding;
 pub use status::{LaneContactState, LaneHealth, StoreCondition, StoreHealthSummary, StoreOutage};
 
 const MINUTE_MS: u64 = 60_000;

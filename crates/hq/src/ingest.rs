@@ -404,6 +404,7 @@ impl<'a> Ingestion<'a> {
                 report((lane, seq), reason);
             }
             crate::customers::record(self.tx, store, &new)?;
+            crate::store_records::record(self.tx, store, &new)?;
             feeds::record(self.tx, store, &new)?;
             health::record(self.tx, store, &new, now_ms)?;
         }

@@ -33,20 +33,21 @@ mod offline;
 mod operators;
 mod paging;
 mod publishing;
+mod reporting;
 mod segments;
 mod sharing;
 mod signals;
 pub mod sql;
 mod sqlite;
 mod stock;
+mod store_records;
 mod tables;
 mod workers;
 
 pub use access::{AccessScope, HqToken, HqTokenRequest, IssuedHqToken};
 pub use audit::AuditRecord;
-pub use books::StoreLiabilities;
 pub use copies::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};
-pub use customers::CUSTOMER_REMOVALS_MAX;
+pub use customers::{CUSTOMER_REMOVALS_MAX, ChainCustomer};
 pub use enrollment::{EnrollmentOffer, LaneKeySummary, OwnCertificate, hash_enrollment_secret};
 pub use error::HqError;
 pub use feeds::{Feed, FeedCursor, FeedPage};
@@ -54,7 +55,7 @@ pub use health::{
     ALERT_CHECK_INTERVAL, AlertCause, AlertChannel, AlertDelivery, AlertDestination, AlertNotice,
     ChainAlert, Completeness, DayFinding, DayFindingKind, DayVerdict, DaysQuery,
     DestinationSummary, LaneContactState, LaneHealth, NoticeBody, StoreCondition,
-    StoreHealthSummary, StoreOutage,
+    StoreHealthSummary, StoreOutage, StoreStanding,
 };
 pub use ingest::PreparedBatch;
 pub use journal_keys::JournalKeys;
@@ -63,18 +64,23 @@ pub use journals::{
     StoreSummary, StoredEntry, TotalRow, TotalsFilter,
 };
 pub use keyring::KeyStanding;
+pub use ledger::StoreLiabilities;
 pub use migrations::{MIGRATIONS, migrate};
 pub use office::{HeadOffice, HqConnections, HqWorker, HqWorkerHandles, OpenedHq};
 pub use offline::OfflineHq;
-pub use operators::{OperatorAccount, OperatorCredentials, OperatorPassword, OperatorRole};
+pub use operators::{
+    ADMIN_SESSION_NAME, OperatorAccount, OperatorCredentials, OperatorPassword, OperatorRole,
+};
 pub use paging::{Paged, page_limit};
 pub use publishing::{
-    PUBLICATION_RECORDS_MAX, PUBLICATIONS_LOST_MAX, PreviewFinding, PublicationPreview,
-    PublicationProgress, PublicationPurpose, PublicationSummary, PublishOutcome, PublishRequest,
-    PublishScope, RowOutcome, RowResult, SubmittedKind, SubmittedRows, WithdrawalOutcome,
+    DraftPart, DraftState, ListedPublication, PUBLICATION_RECORDS_MAX, PUBLICATIONS_LOST_MAX,
+    PreviewFinding, PublicationDraft, PublicationPreview, PublicationProgress, PublicationPurpose,
+    PublicationSummary, PublishOutcome, PublishRequest, PublishScope, RowOutcome, RowResult,
+    SubmittedKind, SubmittedRows, UpcomingPublication, WithdrawalOutcome,
 };
 pub use sharing::settlement::{SettledBalance, StoreSettlement};
 pub use sharing::{GIFT_CARD_LOOKUPS_MAX, RECEIPT_LOOKUPS_MAX};
 pub use signals::{RaisedSignals, SeenSignals};
-pub use stock::AllocationRequest;
+pub use stock::{AllocationRequest, SummedStock};
+pub use store_records::{ChangePosition, ScopeStore};
 pub use tables::{SchemaTable, citus_statements, schema_tables};

@@ -21,6 +21,9 @@ pub const MIGRATIONS: &[&str] = &[concat!(
     include_str!("../schema/feeds.sql"),
     include_str!("../schema/health.sql"),
     include_str!("../schema/copies.sql"),
+    include_str!("../../reports/schema.sql"),
+    include_str!("../schema/reports.sql"),
+    include_str!("../schema/office.sql"),
 )];
 
 /// Atomically applies the migrations that the database lacks. Fails if a later release has migrated it.

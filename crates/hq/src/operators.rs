@@ -17,6 +17,9 @@ use crate::access::{Secret, check_name, check_region, issue, optional_region};
 use crate::sql::{Cbor, SqlRow, params};
 use crate::{AccessScope, HeadOffice, HqError, HqToken, IssuedHqToken, Paged, audit};
 
+/// The name of a session that was started with the admin token. No account can have it.
+pub const ADMIN_SESSION_NAME: &str = "Administrator";
+
 const PASSWORD_CHARS_MIN: usize = 12;
 const PASSWORD_CHARS_MAX: usize = 256;
 const SESSION_MS: u64 = 12 * 60 * 60 * 1000;
@@ -80,9 +83,13 @@ pub struct OperatorAccount {
 pub struct OperatorPassword(String);
 
 impl OperatorPassword {
+    pub fn has_valid_length(password: &str) -> bool {
+        (PASSWORD_CHARS_MIN..=PASSWORD_CHARS_MAX).contains(&password.chars().count())
+    }
+
     /// Hashes a new password with a random salt. This takes 19 MiB and tens of milliseconds.
     pub fn new(password: &str, salt: [u8; 16]) -> Result<OperatorPassword, HqError> {
-        if !(PASSWORD_CHARS_MIN..=PASSWORD_CHARS_MAX).contains(&password.chars().count()) {
+        if !OperatorPassword::has_valid_length(password) {
             return Err(HqError::Invalid(format!(
                 "a password must have {PASSWORD_CHARS_MIN} to {PASSWORD_CHARS_MAX} characters"
             )));
@@ -191,6 +198,29 @@ impl HeadOffice {
         Ok(Paged::from_rows(rows.await?, limit, |last| {
             last.name.clone()
         }))
+    }
+
+    /// Starts a session with every scope, after the caller has checked the admin token.
+    pub async fn start_admin_session(
+        &self,
+        actor: &str,
+        random: [u8; 32],
+        now_ms: u64,
+    ) -> Result<IssuedHqToken, HqError> {
+        let secret = Secret::generate(random);
+        let token = HqToken {
+            id: secret.id.clone(),
+            name: ADMIN_SESSION_NAME.to_owned(),
+            is_session: true,
+            scopes: OperatorRole::Admin.scopes(),
+            region: None,
+            created_by: actor.to_owned(),
+            created_ms: now_ms,
+            expires_ms: now_ms + SESSION_MS,
+            revoked_ms: None,
+        };
+        self.write(move |tx| issue(tx, &secret, token.clone(), "user.sign-in"))
+            .await
     }
 
     /// Counts and audits a sign-in attempt, and returns the credentials to check. Returns `None` if the account

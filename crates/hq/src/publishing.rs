@@ -5,12 +5,14 @@
 
 mod dated;
 mod delivery;
+mod drafts;
 mod item_keys;
 mod log;
 mod patch;
 mod preview;
 mod rows;
 mod state;
+mod views;
 mod withdrawal;
 
 use std::collections::BTreeSet;
@@ -23,6 +25,7 @@ use serde::{Deserialize, Serialize};
 
 pub use delivery::PUBLICATIONS_LOST_MAX;
 use delivery::StorePosition;
+pub use drafts::{DraftPart, DraftState, PublicationDraft};
 use log::{PublicationLock, first_after, latest_number};
 pub use log::{PublicationPurpose, PublicationSummary};
 use patch::{FieldPatch, PatchKey, Patches};
@@ -30,6 +33,8 @@ pub use preview::{PreviewFinding, PublicationPreview};
 pub use rows::{RowResult, SubmittedKind, SubmittedRows};
 pub use state::PublishScope;
 use state::{Buckets, TargetStore, pack, unpack};
+pub(crate) use views::stores_with_promotions;
+pub use views::{ListedPublication, UpcomingPublication};
 pub use withdrawal::WithdrawalOutcome;
 
 use crate::customers::PublishedCustomers;
@@ -188,6 +193,33 @@ impl PublishRequest {
                           published: use a new key";
             Err(HqError::Conflict(reason.to_owned()))
         })
+    }
+
+    /// Returns the size that is compared with the approval limit. A promotion file exceeds every limit, because
+    /// it can change every price.
+    fn approval_size(&self) -> u64 {
+        if self
+            .records
+            .iter()
+            .any(|it| matches!(it, Record::Promotions(_)))
+        {
+            return u64::MAX;
+        }
+        self.records.len() as u64
+    }
+
+    /// Keeps operators from avoiding an approval by using the API. Programs are not limited.
+    fn check_approval_limit(&self, tx: &Tx<'_>, size: u64) -> Result<(), HqError> {
+        if self.actor.starts_with("user:")
+            && let Some(limit) = drafts::approval_limit(tx)?
+            && size > limit
+        {
+            return Err(HqError::Forbidden(format!(
+                "a change to promotions or to more than {limit} records needs a second person's \
+                 approval: make it in the back office"
+            )));
+        }
+        Ok(())
     }
 
     fn commit(
@@ -353,6 +385,7 @@ impl HeadOffice {
         if let Some(problem) = request.problem() {
             return Err(HqError::BadPublication(problem));
         }
+        let size = request.approval_size();
         let customers = PublishedCustomers::take(&mut request)?;
         if request.dry_run {
             self.read(move |tx| {
@@ -362,8 +395,11 @@ impl HeadOffice {
             })
             .await
         } else {
-            self.write(move |tx| request.commit(tx, &customers, now_ms))
-                .await
+            self.write(move |tx| {
+                request.check_approval_limit(tx, size)?;
+                request.commit(tx, &customers, now_ms)
+            })
+            .await
         }
     }
 

@@ -3,8 +3,8 @@
 //! Invariant: a database found damaged at startup is quarantined, never overwritten.
 
 use providers::SharedDisk;
-use rusqlite::types::{Assign, ValueRef};
-use rusqlite::{Connection, ToSql, params_from_iter};
+use reports::sqlite::{query_each, translate};
+use rusqlite::{Connection, params_from_iter};
 use storage::{
     Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, QuarantinedFile,
     ReadOnlyDatabase, open_database, skip_verification, transact,
@@ -81,13 +81,6 @@ impl Sqlite {
     }
 }
 
-/// Translates from PostgreSQL's dialect. Row locks are dropped, because there is only one writer.
-fn translate(sql: &str) -> String {
-    sql.replace('$', "?")
-        .replace("BYTEA", "BLOB")
-        .replace("FOR UPDATE", "")
-}
-
 impl SqlConnection for Sqlite {
     fn transact(
         &self,
@@ -130,18 +123,8 @@ impl SqlConnection for Sqlite {
     }
 
     fn query_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>, HqError> {
-        self.run(|connection| {
-            let mut statement = connection.prepare_cached(&translate(sql))?;
-            let (columns, mut found) = (statement.column_count(), Vec::new());
-            for params in params {
-                let mut rows = statement.query(params_from_iter(params))?;
-                while let Some(row) = rows.next()? {
-                    let values = (0..columns).map(|column| read_value(row, column));
-                    found.push(SqlRow(values.collect::<Result<_, _>>()?));
-                }
-            }
-            Ok(found)
-        })
+        let rows = self.run(|connection| query_each(connection, sql, params))?;
+        Ok(rows.into_iter().map(SqlRow).collect())
     }
 
     fn insert_rows(
@@ -153,25 +136,5 @@ impl SqlConnection for Sqlite {
         let (names, values) = (columns.join(", "), vec!["?"; columns.len()].join(", "));
         let insert = format!("INSERT INTO {table} ({names}) VALUES ({values})");
         self.execute_each(&insert, rows).map(|_| ())
-    }
-}
-
-fn read_value(row: &rusqlite::Row<'_>, column: usize) -> rusqlite::Result<SqlValue> {
-    Ok(match row.get_ref(column)? {
-        ValueRef::Null => SqlValue::Null,
-        ValueRef::Integer(_) | ValueRef::Real(_) => SqlValue::Integer(row.get(column)?),
-        ValueRef::Text(_) => SqlValue::Text(row.get(column)?),
-        ValueRef::Blob(bytes) => SqlValue::Bytes(bytes.to_vec()),
-    })
-}
-
-impl ToSql for SqlValue {
-    fn to_sql(&self, to: Assign) -> rusqlite::Result<()> {
-        match self {
-            SqlValue::Null => rusqlite::types::Null.to_sql(to),
-            SqlValue::Integer(number) => number.to_sql(to),
-            SqlValue::Text(text) => text.to_sql(to),
-            SqlValue::Bytes(bytes) => bytes.to_sql(to),
-        }
     }
 }

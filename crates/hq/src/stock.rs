@@ -4,6 +4,7 @@
 //! transfer's shipment only from the sender, and its receipt only from the receiver.
 
 mod allocation;
+mod summary;
 
 use ledger::StoreId;
 use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer};
@@ -14,6 +15,7 @@ use wire::{
 use crate::sql::{Cbor, SqlRow, Tx, params};
 use crate::{HeadOffice, HqError, Paged};
 pub use allocation::AllocationRequest;
+pub use summary::SummedStock;
 
 /// The maximum number of other stores in the list sent to a store. Those in its own region come first.
 const STORES_MAX: usize = 2000;
@@ -106,9 +108,9 @@ fn save_report(
     report: &HqStockReport,
     now_ms: u64,
 ) -> Result<HqStockResponse, HqError> {
-    let sql = "INSERT INTO stock_level (store, item, unit, milli, daily_milli, reported_ms)
-               VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (store, item) DO UPDATE
-               SET unit = $3, milli = $4, daily_milli = $5, reported_ms = $6";
+    let sql = "INSERT INTO stock_level (store, item, unit, milli, daily_milli, reported_ms, cost, currency)
+               VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT (store, item) DO UPDATE
+               SET unit = $3, milli = $4, daily_milli = $5, reported_ms = $6, cost = $7, currency = $8";
     let levels = report
         .levels
         .iter()
@@ -120,7 +122,10 @@ fn save_report(
             Cbor(it.unit),
             it.milli,
             it.daily_milli,
-            now_ms
+            now_ms,
+            it.cost.map_or(0, |cost| cost.scaled),
+            it.cost
+                .map_or(String::new(), |cost| cost.currency.to_string())
         ]
     });
     tx.execute_each(sql, levels.collect())?;

@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use tokio::sync::{Mutex, mpsc, oneshot};
+use tokio::sync::{Mutex, Semaphore, mpsc, oneshot};
 use wire::HqAck;
 
 use crate::ingest::{self, Upload};
@@ -21,6 +21,8 @@ const QUEUE_CAPACITY: usize = 256;
 const GROUP_WEIGHT_MAX: usize = 8_000;
 /// The maximum number of attempts at a transaction that keeps deadlocking.
 const ATTEMPTS_MAX: usize = 5;
+/// The number of readers that reports may occupy. The others stay free to authenticate uploads.
+const LENT_READERS_MAX: usize = 2;
 
 type Reply<T> = oneshot::Sender<Result<T, HqError>>;
 
@@ -59,6 +61,7 @@ pub(crate) struct Queues {
     reads: mpsc::Sender<Box<dyn Call>>,
     writes: mpsc::Sender<Job>,
     uploads: mpsc::Sender<Job>,
+    lendable: Arc<Semaphore>,
 }
 
 impl Queues {
@@ -67,6 +70,20 @@ impl Queues {
         body: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
     ) -> Result<T, HqError> {
         submit(&self.reads, |reply| pending_call(body, reply)).await
+    }
+
+    /// Runs `body` on a reader and `meanwhile` on this thread, and blocks until both have ended.
+    pub fn lend_reader(
+        &self,
+        body: impl Fn(&Tx<'_>) -> Result<(), HqError> + Send + 'static,
+        meanwhile: impl FnOnce(),
+    ) -> Result<(), HqError> {
+        let _permit = futures::executor::block_on(self.lendable.acquire());
+        let (reply, response) = oneshot::channel();
+        let sent = self.reads.blocking_send(pending_call(body, reply));
+        sent.map_err(|_| HqError::Closed)?;
+        meanwhile();
+        response.blocking_recv().map_err(|_| HqError::Closed)?
     }
 
     pub async fn write<T: Send + 'static>(
@@ -139,6 +156,7 @@ pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
         reads,
         writes,
         uploads,
+        lendable: Arc::new(Semaphore::new(LENT_READERS_MAX)),
     };
     (queues, workers)
 }

@@ -56,6 +56,8 @@ pub(crate) fn routes(routes: &mut Routes) {
         "Signs an operator in for 12 hours.",
         sign_in,
     );
+    let summary = "Exchanges the admin token for a session of 12 hours.";
+    routes.post("/v1/sessions/admin", Admin, summary, admin_session);
     let summary = "Revokes the token that this request carries.";
     routes.delete("/v1/sessions/current", Read, summary, sign_out);
     routes.post(
@@ -84,11 +86,11 @@ struct NewUser {
 }
 
 #[derive(Serialize, JsonSchema)]
-struct AddedUser {
+pub struct AddedUser {
     /// The Base32 secret for the operator's authenticator app. Head office does not show it again.
-    totp_secret: String,
+    pub totp_secret: String,
     /// The same secret as an `otpauth:` URI.
-    totp_uri: String,
+    pub totp_uri: String,
 }
 
 async fn add_user(
@@ -97,6 +99,16 @@ async fn add_user(
     Json(NewUser { account, password }): Json<NewUser>,
 ) -> Result<Json<AddedUser>, Problem> {
     caller.require_chain()?;
+    let added = create_user(&state, caller.actor(), account, password);
+    added.await.map(Json)
+}
+
+pub(super) async fn create_user(
+    state: &AppState,
+    actor: &str,
+    account: OperatorAccount,
+    password: String,
+) -> Result<AddedUser, Problem> {
     let (salt, secret) = (random_bytes()?, random_bytes()?);
     let turn = state.hashing.wait_for_turn().await?;
     let credentials = OperatorCredentials {
@@ -107,12 +119,12 @@ async fn add_user(
     let name = &account.name;
     let totp_uri = format!("otpauth://totp/Lanemesh:{name}?secret={totp_secret}&issuer=Lanemesh");
     let hq = &state.hq;
-    hq.add_operator(caller.actor(), account, credentials, now_ms())
+    hq.add_operator(actor, account, credentials, now_ms())
         .await?;
-    Ok(Json(AddedUser {
+    Ok(AddedUser {
         totp_secret,
         totp_uri,
-    }))
+    })
 }
 
 async fn users(
@@ -138,21 +150,42 @@ async fn remove_user(
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SignIn {
-    name: String,
-    password: String,
+pub(super) struct SignIn {
+    pub(super) name: String,
+    pub(super) password: String,
     /// The six digits that the operator's authenticator app shows.
-    code: String,
+    pub(super) code: String,
 }
 
 async fn sign_in(
     State(state): State<AppState>,
-    Json(SignIn {
+    Json(request): Json<SignIn>,
+) -> Result<Json<IssuedHqToken>, Problem> {
+    start_session(&state, request).await.map(Json)
+}
+
+async fn admin_session(
+    State(state): State<AppState>,
+    caller: Caller,
+) -> Result<Json<IssuedHqToken>, Problem> {
+    // An operator could otherwise approve their own changes under this second name.
+    if caller.token.is_some() {
+        let message = "This request needs the admin token: sign in with your password instead.";
+        return Err(Problem::new(StatusCode::FORBIDDEN, message));
+    }
+    let hq = &state.hq;
+    let session = hq.start_admin_session(caller.actor(), random_bytes()?, now_ms());
+    Ok(Json(session.await?))
+}
+
+pub(super) async fn start_session(
+    state: &AppState,
+    SignIn {
         name,
         password,
         code,
-    }): Json<SignIn>,
-) -> Result<Json<IssuedHqToken>, Problem> {
+    }: SignIn,
+) -> Result<IssuedHqToken, Problem> {
     // One message for every cause reveals neither which accounts exist nor which factor was right.
     let refused = || {
         let message = "The name, password or code is wrong, or there were too many attempts. Try \
@@ -171,7 +204,7 @@ async fn sign_in(
     let step = totp::verify(&credentials.totp_secret, &code, now_ms()).ok_or_else(refused)?;
     let hq = &state.hq;
     let session = hq.finish_sign_in(name, credentials, step, random_bytes()?, now_ms());
-    session.await?.map(Json).ok_or_else(refused)
+    session.await?.ok_or_else(refused)
 }
 
 /// Runs `work` on a blocking thread, which keeps the turn even if the client disconnects.

@@ -21,7 +21,7 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-use super::AppState;
+use super::{AppState, HqPeer};
 
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The size of a connection's buffer, which also limits the size of a request's headers.
@@ -245,8 +245,13 @@ impl Acceptor {
     async fn serve(&self, stream: TcpStream, connection: &Connection) {
         // This only reduces latency, so a failure does not matter.
         let _ = stream.set_nodelay(true);
+        let Ok(address) = stream.peer_addr() else {
+            return;
+        };
+        let is_tls = self.tls.is_some();
+        let peer = HqPeer { address, is_tls };
         let Some(tls) = &self.tls else {
-            return self.serve_http(Box::new(stream), connection).await;
+            return self.serve_http(Box::new(stream), peer, connection).await;
         };
         let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, Box::pin(tls.accept(stream)));
         let result = tokio::select! {
@@ -254,17 +259,18 @@ impl Acceptor {
             result = handshake => result,
         };
         match result {
-            Ok(Ok(stream)) => self.serve_http(Box::new(stream), connection).await,
+            Ok(Ok(stream)) => self.serve_http(Box::new(stream), peer, connection).await,
             Ok(Err(error)) => tracing::debug!("a TLS handshake failed: {error}"),
             Err(_) => tracing::debug!("a TLS handshake timed out"),
         }
     }
 
-    async fn serve_http(&self, stream: Box<dyn Stream>, connection: &Connection) {
+    async fn serve_http(&self, stream: Box<dyn Stream>, peer: HqPeer, connection: &Connection) {
         let router = TowerToHyperService::new(self.router.clone());
         let connection = connection.clone();
         let service = service_fn(move |mut request: hyper::Request<Incoming>| {
             request.extensions_mut().insert(connection.clone());
+            request.extensions_mut().insert(peer);
             router.call(request)
         });
         let mut served = Box::pin(

@@ -201,17 +201,28 @@ async fn save(
         region,
         password,
     } = request;
-    validate(&channel, password.is_some())
+    let settings = AlertDestination { channel, region };
+    let secret = save_destination(&state.hq, caller.actor(), &name, settings, password).await?;
+    Ok(Json(SavedDestination { secret }))
+}
+
+pub(super) async fn save_destination(
+    hq: &HeadOffice,
+    actor: &str,
+    name: &str,
+    settings: AlertDestination,
+    password: Option<String>,
+) -> Result<Option<String>, Problem> {
+    validate(&settings.channel, password.is_some())
         .map_err(|reason| Problem::bad_request(format!("nothing was saved: {reason}")))?;
-    let secret = match channel {
+    let secret = match settings.channel {
         AlertChannel::Webhook { .. } => Some(webhook_secret(random_bytes()?)),
         AlertChannel::Email { .. } => None,
     };
     let stored = secret.clone().or(password).unwrap_or_default();
-    let (hq, settings) = (&state.hq, AlertDestination { channel, region });
-    hq.save_alert_destination(caller.actor(), &name, settings, stored, now_ms())
+    hq.save_alert_destination(actor, name, settings, stored, now_ms())
         .await?;
-    Ok(Json(SavedDestination { secret }))
+    Ok(secret)
 }
 
 async fn remove(

@@ -22,6 +22,8 @@ use super::{
 
 /// How often small segments are merged.
 const COMPACTION_INTERVAL: Duration = Duration::from_secs(60);
+/// The pause after the reports have caught up with the journals.
+const REPORTS_INTERVAL: Duration = Duration::from_secs(1);
 /// The memory for batches that have been unpacked but not yet committed, in bytes before compression. The
 /// limit on request bodies does not cover this, because a batch can expand a thousandfold.
 const UNPACKED_BYTES_MAX: usize = 24 * 1024 * 1024;
@@ -48,6 +50,9 @@ pub(crate) fn routes(routes: &mut Routes) {
         summary,
         entries,
     );
+    routes.every("reports", REPORTS_INTERVAL, |state: AppState| async move {
+        state.hq.project_reports().await
+    });
     routes.every(
         "compaction",
         COMPACTION_INTERVAL,

@@ -27,6 +27,15 @@ pub(crate) struct Problem {
 }
 
 impl Problem {
+    /// Converts the problem for a caller that is not an HTTP client.
+    pub(crate) fn into_error(self) -> HqError {
+        match self.status {
+            StatusCode::UNAUTHORIZED => HqError::Unauthenticated(self.message),
+            status if status.is_client_error() => HqError::Invalid(self.message),
+            _ => HqError::Unavailable(self.message),
+        }
+    }
+
     pub(crate) fn new(status: StatusCode, message: impl Into<String>) -> Problem {
         let message = message.into();
         Problem { status, message }

@@ -16,7 +16,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use super::access::HashingQueue;
 use super::connections::{Acceptor, fit_open_file_limit};
 use super::metrics::Metrics;
-use super::{AppState, application};
+use super::{AppState, HqPages, application};
 use crate::signals::Signals;
 use crate::tls::ServerTls;
 use crate::token::{self, Token};
@@ -43,6 +43,8 @@ pub struct HqConfig {
     pub connections_max: usize,
     /// How long a connection may take to send a request's headers, including idle time before them.
     pub header_timeout: Duration,
+    /// The web pages to serve beside the API.
+    pub pages: Option<HqPages>,
 }
 
 impl HqConfig {
@@ -58,6 +60,7 @@ impl HqConfig {
             connections_max: HqConfig::CONNECTIONS_MAX_DEFAULT,
             // This is longer than the interval between heartbeats, so that a quiet store keeps its connection.
             header_timeout: Duration::from_secs(40),
+            pages: None,
         }
     }
 }
@@ -174,7 +177,7 @@ async fn start_server(config: HqConfig) -> Result<RunningHq, ServeError> {
         hashing: Arc::new(HashingQueue::new()),
         running: stopped,
     };
-    let (router, tasks) = application(&state);
+    let (router, tasks) = application(&state, config.pages);
     let acceptor = Acceptor {
         state,
         router,

@@ -127,6 +127,7 @@ async fn a_warehouse_is_divided_by_days_of_supply_and_only_once() {
             unit: Unit::Each,
             milli: units * 1000,
             daily_milli: daily * 1000,
+            cost: None,
         }];
         let report = HqStockReport {
             token: 7,

@@ -90,7 +90,16 @@ impl StoreFacts {
         day: BusinessDay,
         now_ms: u64,
     ) -> Result<DayVerdict, HqError> {
-        let rows = day_rows(tx, self.store, day, day)?;
+        self.verdict_from(tx, day, day_rows(tx, self.store, day, day)?, now_ms)
+    }
+
+    pub(super) fn verdict_from(
+        &self,
+        tx: &Tx<'_>,
+        day: BusinessDay,
+        rows: Vec<LaneDayRow>,
+        now_ms: u64,
+    ) -> Result<DayVerdict, HqError> {
         let mut reasons = Vec::new();
         for lane in &self.lanes {
             if let Some(row) = rows.iter().find(|row| row.lane == lane.lane) {

@@ -60,6 +60,7 @@ pub(super) struct HeldLane {
 
 /// A row of the `lane_day` table.
 pub(super) struct LaneDayRow {
+    pub day: BusinessDay,
     pub lane: LaneId,
     pub first_seq: Seq,
     pub last_seq: Seq,
@@ -108,7 +109,7 @@ pub(super) fn day_rows(
 ) -> Result<Vec<LaneDayRow>, HqError> {
     tx.query(
         "SELECT lane, first_seq, last_seq, last_ms, last_sale_ms, receipts,
-             unreported, wrong_report, is_open, is_trading
+             unreported, wrong_report, is_open, is_trading, day
          FROM lane_day WHERE store = $1 AND day >= $2 AND day <= $3",
         params![store, from, to],
         |row| {
@@ -123,6 +124,7 @@ pub(super) fn day_rows(
                 wrong_report: row.get(7)?,
                 is_open: row.get(8)?,
                 is_trading: row.get(9)?,
+                day: row.get(10)?,
             })
         },
     )

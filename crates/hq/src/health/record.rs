@@ -205,6 +205,7 @@ pub(crate) fn recount(
 ) -> Result<(), HqError> {
     for delete in [
         "DELETE FROM lane_day WHERE store = $1 AND lane = $2",
+        "DELETE FROM change_entry WHERE store = $1 AND lane = $2",
         "DELETE FROM lane_power WHERE store = $1 AND lane = $2",
     ] {
         tx.execute(delete, params![store, lane])?;
@@ -220,7 +221,9 @@ pub(crate) fn recount(
             let (seq, body) = (entry.seq, entry.body().ok()?);
             Some(NewEntry { lane, seq, body })
         });
-        record(tx, store, &Vec::from_iter(readable), now_ms)?;
+        let readable = Vec::from_iter(readable);
+        crate::store_records::record(tx, store, &readable)?;
+        record(tx, store, &readable, now_ms)?;
     }
 }
 

@@ -91,7 +91,7 @@ impl StoreFacts {
         }
     }
 
-    fn health(&self, tx: &Tx<'_>, now_ms: u64) -> Result<StoreHealthSummary, HqError> {
+    pub(super) fn health(&self, tx: &Tx<'_>, now_ms: u64) -> Result<StoreHealthSummary, HqError> {
         let mut sales = self.recent.iter().map(|row| row.last_sale_ms);
         let activity = if self.last_seen_ms == 0 {
             StoreCondition::New
@@ -170,6 +170,16 @@ impl HeadOffice {
             Ok(Paged::from_rows(rows, limit, |last| last.store.to_string()))
         })
         .await
+    }
+
+    /// Returns the state of each of a store's lanes.
+    pub async fn health_of_lanes(
+        &self,
+        store: StoreId,
+        now_ms: u64,
+    ) -> Result<Vec<LaneHealth>, HqError> {
+        let read = self.read(move |tx| StoreFacts::read(tx, store, now_ms)?.health(tx, now_ms));
+        Ok(read.await?.lanes)
     }
 
     /// Lists a store's past outages, newest first. A silence that began while the store was closed counts only

@@ -184,7 +184,7 @@ fn next_manifest(
 }
 
 /// Returns what a publication changes in one store.
-fn changes_for(
+pub(super) fn changes_for(
     tx: &Tx<'_>,
     store: &TargetStore,
     summary: &PublicationSummary,
@@ -196,7 +196,7 @@ fn changes_for(
     let overrides = buckets.combine(tx, overriding)?;
     super::dated::remove_overridden(&mut changes, &overrides);
     let current = match summary.purpose {
-        PublicationPurpose::Change => None,
+        PublicationPurpose::Change | PublicationPurpose::Restoration { .. } => None,
         _ => Some(buckets.combine(tx, inherited)?),
     };
     let mut own = Patches::new();

@@ -24,6 +24,8 @@ pub enum PublicationPurpose {
     },
     /// It restores the values that an earlier publication replaced.
     Withdrawal { of: u64 },
+    /// It follows a withdrawal, and restores values that the stores had chosen themselves.
+    Restoration { of: u64 },
     /// It sends current values to a store that changed its region, or that missed them because head office
     /// was restored from a backup.
     CatchUp,

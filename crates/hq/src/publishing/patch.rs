@@ -275,6 +275,7 @@ fn whole_id(record: &Record) -> String {
         Record::Tax(tax) => format!("tax {}", tax.id),
         Record::Employee(one) => format!("employee {}", one.id),
         Record::Recall(recall) => format!("recall {}", recall.item),
+        Record::Photo(photo) => format!("photo {}", photo.item),
         Record::Stock { item, .. } => format!("stock {item}"),
         // Settings come first, because they set the currency.
         _ => String::new(),

@@ -181,6 +181,25 @@ fn large_change(old: &FieldPatch, new: &FieldPatch) -> Option<(UnitPrice, UnitPr
     })
 }
 
+/// Finds the large price changes among `records`, given the values that they replace.
+pub(super) fn large_changes(
+    records: &[Record],
+    replaced: &[Record],
+) -> Result<PreviewFinding, HqError> {
+    let replaced = replaced.iter().map(FieldPatch::from_record);
+    let (replaced, mut found) = (
+        replaced.collect::<Result<Patches, _>>()?,
+        PreviewFinding::default(),
+    );
+    for record in records {
+        let (key, patch) = FieldPatch::from_record(record)?;
+        if let Some((old, new)) = replaced.get(&key).and_then(|old| large_change(old, &patch)) {
+            found.add(&format!("{}: {old} to {new}", key.1));
+        }
+    }
+    Ok(found)
+}
+
 impl PublicationPreview {
     fn count(&mut self, (section, id): &PatchKey, patch: &FieldPatch, found: &RecordDifference) {
         let id = super::dated::record_id(id);

@@ -34,7 +34,7 @@ impl HeadOffice {
         let actor = actor.to_owned();
         self.write(move |tx| {
             let mut lock = PublicationLock::acquire(tx)?;
-            let outcome = withdraw(&mut lock, number, &actor, now_ms)?;
+            let outcome = super::drafts::withdraw(&mut lock, number, &actor, now_ms)?;
             let detail = format!("publication {number}");
             crate::audit::record(tx, &actor, "withdraw", &detail, now_ms)?;
             Ok(outcome)
@@ -67,7 +67,9 @@ pub(super) fn withdraw(
                 withdraw(lock, started, actor, now_ms)
             });
         }
-        PublicationPurpose::Withdrawal { .. } | PublicationPurpose::CatchUp => {
+        PublicationPurpose::Withdrawal { .. }
+        | PublicationPurpose::Restoration { .. }
+        | PublicationPurpose::CatchUp => {
             return Err(HqError::Conflict(format!(
                 "publication {number} only repeats other publications, so it cannot be \
                  withdrawn: publish the values that you want"
