@@ -84,6 +84,21 @@ impl TileCatalog {
     pub const FAVORITES: &str = "favorites";
     /// The maximum number of tiles per department, and of favorites.
     pub const TILES_MAX: usize = 96;
+
+    /// Returns the tiles of a department that no manager has arranged: its items without a barcode. Items whose
+    /// names start with the same word are one kind, and the first of each kind precedes the second of any.
+    pub fn default_tiles<'a>(items: impl Iterator<Item = &'a Item>) -> Vec<catalog::ItemId> {
+        let (mut kinds, mut tiles) = (std::collections::BTreeMap::new(), Vec::new());
+        for item in items.filter(|item| !item.archived && !item.has_barcode()) {
+            let kind = item.description.split([' ', ',']).next();
+            let alike: &mut usize = kinds.entry(kind).or_default();
+            tiles.push((*alike, &item.id));
+            *alike += 1;
+        }
+        tiles.sort_by_key(|(place, _)| *place);
+        tiles.truncate(Self::TILES_MAX);
+        tiles.into_iter().map(|(_, id)| id.clone()).collect()
+    }
 }
 
 /// A department with its tiles, and the defaults for its new items and custom amounts.

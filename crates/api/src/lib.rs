@@ -3,7 +3,9 @@
 //! The window exchanges these types over channels, and the HTTP API as JSON. This crate does no I/O.
 
 mod address;
+mod back_office;
 mod devices;
+pub mod images;
 mod items;
 mod lane;
 mod outages;
@@ -18,6 +20,7 @@ mod tenders;
 mod view;
 
 pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
+pub use back_office::{BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest};
 pub use devices::{
     AdyenSetup, DeviceCandidate, DeviceChange, DeviceKind, DeviceReply, DeviceRequest,
     DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterSetup, ScaleSetup, TerminalSetup,

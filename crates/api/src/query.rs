@@ -117,6 +117,10 @@ pub enum Query {
     Devices {
         request: crate::DeviceRequest,
     },
+    /// Opens the back office, pairs a browser with it, or approves a change that was made there.
+    BackOffice {
+        request: crate::BackOfficeRequest,
+    },
     /// Requests approval for a command. `reason` is used if the command has no reason of its own.
     AskApproval {
         command: Box<Command>,
@@ -273,6 +277,7 @@ pub enum QueryReply {
     /// A message that says where the print jobs will be printed.
     Redirected(String),
     Devices(crate::DeviceReply),
+    BackOffice(crate::BackOfficeReply),
     ApprovalRequested(Box<ApprovalRequest>),
     Approved,
     Declined,

@@ -144,11 +144,16 @@ const BARCODE_CHARS_MAX: usize = 20;
 
 /// Renders an employee badge as a printable PDF file.
 pub fn render_badge_pdf(holder: &str, code: &str) -> Vec<u8> {
+    crate::pdf::render(&badge_document(holder, code), holder)
+}
+
+/// Returns an employee badge with its barcode.
+pub fn badge_document(holder: &str, code: &str) -> Document {
     let mut doc = Document::new(catalog::Locale::default());
     doc.push_text(crate::Align::Center, Emphasis::Bold, holder);
     doc.push(Block::Barcode(code.to_owned()));
     doc.push(Block::Qr(code.to_owned()));
-    crate::pdf::render(&doc, holder)
+    doc
 }
 
 fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Document> {

@@ -76,7 +76,7 @@ fn count_to_f32(count: u32) -> f32 {
 }
 
 /// Renders a PDF file with the given title.
-pub(crate) fn render(document: &Document, title: &str) -> Vec<u8> {
+pub fn render(document: &Document, title: &str) -> Vec<u8> {
     let mut ids = (1..).map(Ref::new);
     let mut next = || ids.next().expect("the range of object ids is unbounded");
     let (catalog, tree, info, plain, bold) = (next(), next(), next(), next(), next());

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Locale, TaxId};
+use catalog::{Locale, Settings, TaxId};
 use model::{
     CardApproval, CardPayment, Line, Receipt, ReturnBasis, Returner, Signature, TaxTotal, Tender,
     Totals,
@@ -36,6 +36,21 @@ pub struct ReceiptStyle {
     pub qr: String,
     pub locale: Locale,
     pub kind: PrintKind,
+}
+
+/// Builds the receipt style from the store's settings.
+pub fn receipt_style(settings: Settings, kind: PrintKind) -> ReceiptStyle {
+    let logo = &settings.receipt_logo;
+    // The logo was validated before the settings took effect.
+    let logo = (!logo.is_empty()).then(|| Bitmap::from_base64(logo));
+    ReceiptStyle {
+        locale: settings.locale(),
+        address: settings.receipt_header(),
+        footer: settings.receipt_footer,
+        logo: logo.and_then(Result::ok),
+        qr: settings.receipt_qr,
+        kind,
+    }
 }
 
 /// The letters that link each line to its row in the tax table.

@@ -132,6 +132,30 @@ impl LaneClient {
         self.get(&format!("/v1/outages?days={days}"))
     }
 
+    /// Returns an address that signs a browser on this machine in to the back office. Requires a manager.
+    pub fn office_link(&self) -> Pending<'static, String> {
+        fetch(self.request(Method::POST, "/v1/office/links"))
+    }
+
+    /// Does what the window's Back office screen does. Requires a manager.
+    pub fn office_access(
+        &self,
+        request: &api::BackOfficeRequest,
+    ) -> Pending<'static, api::BackOfficeReply> {
+        let post = self.request(Method::POST, "/v1/office/access");
+        fetch(post.json(request))
+    }
+
+    /// Pairs the browser that shows this code, or approves its change. Requires a manager.
+    pub fn confirm_office_code(
+        &self,
+        code: &str,
+        new_pin: Option<Pin>,
+    ) -> Pending<'static, api::BackOfficeReply> {
+        let code = code.to_owned();
+        self.office_access(&api::BackOfficeRequest::Confirm { code, new_pin })
+    }
+
     /// Fetches a path and returns the JSON response.
     pub fn get_json(&self, path: &str) -> Pending<'static, serde_json::Value> {
         self.get(path)

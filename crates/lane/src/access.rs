@@ -125,7 +125,7 @@ impl Lane {
             .map_or(Ok(()), Err)
     }
 
-    async fn set_credential(
+    pub(crate) async fn set_credential(
         &self,
         manager: EmployeeId,
         holder: CredentialHolder,
@@ -319,7 +319,10 @@ impl Lane {
         let random = &self.shared.providers.random;
         let secret = match &holder {
             CredentialHolder::Recovery => return self.issue_recovery_code(&manager.0).await,
-            CredentialHolder::Program(_) => {
+            CredentialHolder::PhoneAccess | CredentialHolder::OfficeCertificates => {
+                return Err(unavailable("This credential has no random secret."));
+            }
+            CredentialHolder::Program(_) | CredentialHolder::Browser(_) => {
                 format!("{:032x}", u128::from_be_bytes(random.next_id()))
             }
             CredentialHolder::Employee(id) => {
@@ -378,6 +381,7 @@ fn required_scope(record: &Record) -> TokenScope {
         | Record::Department(_)
         | Record::Tax(_)
         | Record::Recall(_)
+        | Record::Photo(_)
         | Record::Stock { .. }
         | Record::Row(_) => TokenScope::Catalog,
         Record::Customer(_) => TokenScope::Customers,

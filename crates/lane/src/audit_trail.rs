@@ -58,12 +58,19 @@ pub fn change_set_changes(
             CredentialHolder::Employee(id) => format!("employee {id} badge"),
             CredentialHolder::Program(name) => format!("token {name}"),
             CredentialHolder::Recovery => "recovery code".to_owned(),
+            CredentialHolder::Browser(session) => format!("employee {} device", session.employee),
+            CredentialHolder::PhoneAccess => "phone access".to_owned(),
+            CredentialHolder::OfficeCertificates => "back office certificates".to_owned(),
         };
         let all = store.credentials()?;
         let [before, after] = [all.get(holder), credential.as_ref()].map(|one| {
             one.map(|one| match holder {
-                CredentialHolder::Employee(_) | CredentialHolder::Recovery => WITHHELD.to_owned(),
+                CredentialHolder::Employee(_)
+                | CredentialHolder::Recovery
+                | CredentialHolder::OfficeCertificates => WITHHELD.to_owned(),
                 CredentialHolder::Program(_) => json!(one.scopes).to_string(),
+                CredentialHolder::Browser(session) => session.device.clone(),
+                CredentialHolder::PhoneAccess => "on".to_owned(),
             })
         });
         changes.push(audited_change(what, before.as_deref(), after.as_deref()));
@@ -71,7 +78,7 @@ pub fn change_set_changes(
     Ok(changes)
 }
 
-fn record_changes(
+pub(crate) fn record_changes(
     records: &[Record],
     store: &StoreView<'_>,
 ) -> Result<Vec<AuditedChange>, TableError> {
@@ -106,6 +113,12 @@ fn record_changes(
                 if let Some((old, milli)) = store.tracked_stock_milli(item)?.zip(*milli) {
                     diff.compare_record("stock in thousandths of", &item.0, Some(&old), &milli);
                 }
+            }
+            Record::Photo(new) => {
+                let [old, now] = [&store.photo(&new.item)?, new].map(|photo| {
+                    json!((!photo.jpeg.is_empty()).then(|| format!("{} B", photo.jpeg.len())))
+                });
+                diff.compare_values(&format!("item {} photo", new.item), &old, &now);
             }
             Record::Row(_) | Record::SettingsPatch(_) => {}
             Record::Settings(new) => {

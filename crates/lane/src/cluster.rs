@@ -117,6 +117,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         stock_lookups: crate::stock::StockLookups::default(),
         hq_reports: watch::Sender::default(),
         health: Arc::default(),
+        office_access: Arc::default(),
     };
     core.refresh_head_office();
     Ok(Participant {

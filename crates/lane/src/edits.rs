@@ -101,6 +101,12 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
         {
             return Ok(Ok(None));
         }
+        if let Some(form) = &edit.form
+            && store.change_set_of_form(&form.id)?.is_some()
+        {
+            return Ok(Ok(None));
+        }
+        crate::office::access::revoke_leavers(&mut edit, &store)?;
         crate::sample_data::adopt_edited_items(&mut edit.records, &store);
         let customers = match store.records_for_edit(&edit, core.identity.store, now_ms)? {
             Ok(customers) => customers,

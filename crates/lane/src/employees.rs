@@ -46,6 +46,17 @@ impl Lane {
         author: &EmployeeId,
         edit: EmployeeEdit,
     ) -> Result<EmployeeSummary, LaneProblem> {
+        let (employee, change) = self.prepare_employee(author, edit)?;
+        self.edit(change).await.map_err(unavailable)?;
+        Ok(employee.into())
+    }
+
+    /// Checks an employee's new details, and returns them with the edit that saves them.
+    pub(crate) fn prepare_employee(
+        &self,
+        author: &EmployeeId,
+        edit: EmployeeEdit,
+    ) -> Result<(Employee, Edit), LaneProblem> {
         let refuse = |refusal| Err(self.refusal_problem(refusal));
         let name: String = edit.name.trim().chars().take(NAME_CHARS_MAX).collect();
         if name.is_empty() {
@@ -80,8 +91,7 @@ impl Lane {
         if employee.left && badges.map_err(unavailable)?.contains_key(&badge) {
             change.credentials.push((badge, None));
         }
-        self.edit(change).await.map_err(unavailable)?;
-        Ok(employee.into())
+        Ok((employee, change))
     }
 
     /// Returns an unused id. It starts with this lane's number, so that lanes that cannot reach each other do
@@ -94,7 +104,7 @@ impl Lane {
         EmployeeId(id.expect("there are more candidates than employees"))
     }
 
-    fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {
+    pub(crate) fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {
         pin.check_new().map_err(|why| self.refusal_problem(why))?;
         Ok((self.shared.pin_hasher)(
             pin,

@@ -18,7 +18,6 @@ use sale::Context;
 
 use crate::Lane;
 use crate::replies::unavailable;
-use crate::tiles::has_no_barcode;
 
 /// The maximum number of unknown barcodes in one response.
 const UNKNOWN_CODES_MAX: usize = 200;
@@ -310,7 +309,7 @@ fn zero_tax(id: &catalog::TaxId, ctx: &Context<'_>) -> Result<TaxCategory, Refus
 fn add_tile(item: &Item, edit: &mut Edit, ctx: &Context<'_>) {
     let mut settings = ctx.reference.settings().as_ref().clone();
     if let Some(tiles) = settings.tiles.get_mut(&item.department)
-        && has_no_barcode(item)
+        && !item.has_barcode()
         && tiles.len() < api::TileCatalog::TILES_MAX
     {
         tiles.push(item.id.clone());

@@ -18,6 +18,7 @@ mod identity;
 mod idle_lock;
 mod item_edits;
 pub mod messages;
+pub mod office;
 mod opening_balances;
 mod outages;
 mod payment_types;
@@ -172,6 +173,7 @@ struct Core {
     hq_reports: watch::Sender<sync::PeerSyncReports>,
     health: Arc<head_office::health::HealthCollector>,
     stock_lookups: stock::StockLookups,
+    office_access: Arc<office::access::OfficeAccess>,
 }
 
 impl Core {
@@ -195,6 +197,8 @@ struct Shared {
     pin_hasher: PinHash,
     /// Held while the recovery code is being used, so that it works only once.
     recovery_turn: tokio::sync::Mutex<()>,
+    /// Held while a form of the back office is carried out, so that a double click counts once.
+    form_turn: tokio::sync::Mutex<()>,
     peripherals: Peripherals,
     view: watch::Receiver<Arc<LaneView>>,
     guesses: guesses::GuessLimit,

@@ -151,6 +151,7 @@ impl Lane {
             Query::AccessChanges { read } => self.review_access_changes(read).await?,
             Query::UnknownCodes => self.unknown_codes()?,
             Query::StockList { list } => QueryReply::StockList(self.stock_list(list).await?),
+            Query::BackOffice { request } => self.back_office_query(request).await?,
             Query::Invite => self.invitation().await?,
             Query::Enroll { code } => {
                 let manager = self.require_role(Role::Manager)?.employee;

@@ -159,8 +159,7 @@ impl Lane {
             sources: sources(&core, &parts),
         };
         let started = register::start(register_parts, &parts.release, parts.supports).await?;
-        let register = started.handle.clone();
-        let mut tasks = Tasks::default();
+        let (register, mut tasks) = (started.handle.clone(), Tasks::default());
         let approvals = start_register_tasks(&core, &register, &mut tasks);
         let peripherals = peripherals::start(&core, &parts, &register, &mirror, &mut tasks);
         let cluster_deps = ClusterDeps {
@@ -189,6 +188,7 @@ impl Lane {
             items: ItemSearch::default(),
             idle_lock,
             pin_hasher: parts.pin_hash,
+            form_turn: tokio::sync::Mutex::default(),
             recovery_turn: Default::default(),
             approvals,
             peripherals,

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use api::{DepartmentTiles, ItemMatch, LaneProblem, QueryReply, TileCatalog};
-use catalog::{DepartmentId, Item, ItemCode, ItemId, Permission, Record, Reference, TaxId};
+use catalog::{DepartmentId, Item, ItemId, Permission, Record, Reference, TaxId};
 use ledger::{Edit, StoreView};
 
 use crate::register::search::{PAGE_SIZE, to_item_match};
@@ -23,39 +23,26 @@ const CATALOG_PAGES_MAX: usize = 20;
 struct Survey {
     taxes: BTreeMap<TaxId, usize>,
     ages: BTreeMap<Option<u8>, usize>,
-    /// The number of tiles so far whose names start with each word.
-    kinds: BTreeMap<String, usize>,
-    /// The default tiles, each with its position among the items of its kind.
-    tiles: Vec<(usize, ItemId)>,
+    without_barcode: Vec<Item>,
 }
 
 impl Survey {
     fn add(&mut self, item: Item) {
         *self.taxes.entry(item.tax.clone()).or_default() += 1;
         *self.ages.entry(item.age_min).or_default() += 1;
-        if has_no_barcode(&item) {
-            let kind = item.description.split([' ', ',']).next().unwrap_or("");
-            let alike = self.kinds.entry(kind.to_owned()).or_default();
-            self.tiles.push((*alike, item.id));
-            *alike += 1;
+        if !item.has_barcode() {
+            self.without_barcode.push(item);
         }
     }
 
-    /// Returns the default tiles. The first item of each kind comes before the second of any kind.
-    fn default_tiles(&mut self) -> Vec<ItemId> {
-        self.tiles.sort_by_key(|(place, _)| *place);
-        self.tiles.drain(..).map(|(_, item)| item).collect()
+    fn default_tiles(&self) -> Vec<ItemId> {
+        TileCatalog::default_tiles(self.without_barcode.iter())
     }
 }
 
 fn most_common<T>(counts: BTreeMap<T, usize>) -> Option<T> {
     let most = counts.into_iter().max_by_key(|(_, count)| *count);
     most.map(|(value, _)| value)
-}
-
-pub(crate) fn has_no_barcode(item: &Item) -> bool {
-    let is_barcode = |code: &ItemCode| matches!(code, ItemCode::Gtin(_));
-    !item.codes.iter().any(is_barcode)
 }
 
 fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
@@ -71,7 +58,7 @@ impl Lane {
             let store = StoreView::new(tables);
             let settings = store.settings();
             let departments = store.departments()?.into_iter().map(|department| {
-                let mut survey = surveys.remove(&department.id).unwrap_or_default();
+                let survey = surveys.remove(&department.id).unwrap_or_default();
                 let arranged = settings.tiles.get(&department.id).cloned();
                 DepartmentTiles {
                     tiles: to_tiles(&arranged.unwrap_or_else(|| survey.default_tiles()), &store),

@@ -15,6 +15,7 @@
 //! - `driver`: the task that owns the swarm and handles dialing, liveness and shutdown.
 //! - `mesh`: the handle that implements `providers::Network`.
 //! - `mdns`, `fixed`: `providers::Discovery` by multicast and from a static list.
+//! - `host_name`: answers multicast queries for the store's name.
 //! - `printers`: finds network printers by multicast.
 //!
 //! `gate` opens streams itself because the `libp2p-stream` crate has three problems:
@@ -30,6 +31,7 @@ mod error;
 mod fixed;
 mod frame;
 mod gate;
+mod host_name;
 mod key;
 mod listen;
 mod mdns;
@@ -38,6 +40,7 @@ mod printers;
 
 pub use error::MeshError;
 pub use fixed::StaticDiscovery;
+pub use host_name::{answer_host_name, lan_address};
 pub use key::LaneKey;
 pub use listen::{ListenOn, MeshConfig, Transports};
 pub use mdns::MdnsDiscovery;

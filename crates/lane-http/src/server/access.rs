@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use api::LaneProblem;
+use api::{BackOfficeReply, BackOfficeRequest, LaneProblem};
 use axum::Json;
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::StatusCode;
@@ -45,6 +45,18 @@ pub(super) fn routes() -> Vec<Route> {
             "Enrolls the store with head office, or changes head office's address. This needs a \
              manager: no token is sufficient.",
             enroll,
+        ),
+        Route::post(
+            "/v1/office/access",
+            "Answers the code that a browser shows, or turns phone access to the back office on or off. \
+             This needs a manager: no token is sufficient.",
+            office_access,
+        ),
+        Route::post(
+            "/v1/office/links",
+            "Returns an address that signs a browser on this machine in to the back office. This needs a \
+             manager: no token is sufficient.",
+            office_link,
         ),
     ]
 }
@@ -120,6 +132,23 @@ async fn enroll(
 ) -> Result<Json<String>, ApiError> {
     let url = local.lane.enroll_as(&author, &request.code).await;
     url.map(Json).map_err(to_api_error)
+}
+
+async fn office_access(
+    State(local): Shared,
+    Author(author): Author,
+    Json(request): Json<BackOfficeRequest>,
+) -> Result<Json<BackOfficeReply>, ApiError> {
+    let reply = local.lane.back_office_request(&author, request).await;
+    reply.map(Json).map_err(to_api_error)
+}
+
+async fn office_link(
+    State(local): Shared,
+    Author(author): Author,
+) -> Result<Json<String>, ApiError> {
+    let link = local.lane.office_link(&author).await;
+    link.map(Json).map_err(to_api_error)
 }
 
 /// A manager's request to issue or revoke a badge or a token.

@@ -228,6 +228,9 @@ impl RpcHandlers {
                 let answer = self.core.consensus.handle_request(class, request).await;
                 LaneResponse::Raft(ByteBuf::from(answer.to_vec()))
             }
+            LaneRequest::Vitals => {
+                LaneResponse::HqSyncNoted(crate::head_office::health::vitals(&self.core))
+            }
             LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
             LaneRequest::Entries { lane, from } => self.entries(lane, from),
             LaneRequest::HqSync(report) => {
@@ -261,6 +264,9 @@ impl RpcHandlers {
             LaneRequest::Customers(offer) => {
                 let received = Box::pin(crate::customers::gossip::receive(&self.core, offer));
                 received.await.map_or_else(refused, LaneResponse::Customers)
+            }
+            LaneRequest::OfficeAccess(call) => {
+                crate::office::access::answer_peer(&self.core, &call).unwrap_or_else(refused)
             }
             LaneRequest::ReleaseVote => Box::pin(self.release_vote(lane)).await,
             LaneRequest::ReclaimVote { index } => {

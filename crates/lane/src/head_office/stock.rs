@@ -82,7 +82,7 @@ pub(crate) async fn refresh_stores(register: &RegisterHandle, link: &dyn HqLink)
 /// The rows that head office has acknowledged.
 #[derive(Default)]
 struct Reported {
-    levels: BTreeMap<ItemId, (i64, i64)>,
+    levels: BTreeMap<ItemId, (i64, i64, Option<money::UnitCost>)>,
     days: BTreeMap<BusinessDay, StockDayTotals>,
     /// The times of each transfer's steps.
     transfers: BTreeMap<String, [Option<u64>; 3]>,
@@ -134,7 +134,7 @@ impl Reporter {
         let levels = report.levels.into_iter();
         reported
             .levels
-            .extend(levels.map(|it| (it.item, (it.milli, it.daily_milli))));
+            .extend(levels.map(|it| (it.item, (it.milli, it.daily_milli, it.cost))));
         reported.days.extend(report.days);
         let transfers = report.transfers.iter();
         reported
@@ -157,12 +157,13 @@ impl Reporter {
                 for (item, level) in page.iter().filter(|(_, level)| level.is_stocked) {
                     let (milli, daily_milli) =
                         (level.milli.unwrap_or(0), level.daily_sales_milli(now_ms));
-                    if self.reported.levels.get(item) != Some(&(milli, daily_milli)) {
+                    if self.reported.levels.get(item) != Some(&(milli, daily_milli, level.cost)) {
                         levels.extend(store.item(item).map(|item| HqStockLevel {
                             item: item.id,
                             unit: item.sold_by,
                             milli,
                             daily_milli,
+                            cost: level.cost,
                         }));
                     }
                 }

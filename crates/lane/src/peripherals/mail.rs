@@ -240,6 +240,16 @@ impl Lane {
             return Err(self.refusal_problem(model::Refusal::CardData));
         }
         self.require_role(Role::Cashier)?;
+        self.queue_email(receipt, to, PrintKind::Original).await
+    }
+
+    /// Like [`Lane::email_receipt`], for a caller that is already authorized. A reprint has no bearer codes.
+    pub(crate) async fn queue_email(
+        &self,
+        receipt: &str,
+        to: &str,
+        kind: PrintKind,
+    ) -> Result<String, LaneProblem> {
         let (sold, settings) = self
             .find_receipt(receipt)
             .await
@@ -271,11 +281,11 @@ impl Lane {
         let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
         let customer = sold.receipt.customer.clone();
         let sender_name = settings.store_name.clone();
-        let document = receipt_document(
-            &self.for_customer(sold.receipt),
-            settings,
-            PrintKind::Original,
-        );
+        let receipt = match kind {
+            PrintKind::Original => self.for_customer(sold.receipt),
+            PrintKind::Reprint => model::MaskCodes::masked(sold.receipt),
+        };
+        let document = receipt_document(&receipt, settings, kind);
         let [text, html] = [DocumentFormat::Text, DocumentFormat::Html].map(|format| {
             String::from_utf8_lossy(&format.render(&document, &subject)).into_owned()
         });

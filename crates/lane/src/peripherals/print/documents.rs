@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use catalog::{EmployeeId, Reference, Settings};
+pub use devices::receipt_style;
 use devices::{
-    Bitmap, Document, DocumentTitle, PrintKind, ReceiptAttachment, ReceiptStyle, RefundSlip,
-    ReportHeader, ReportKind, ReportNames,
+    Document, DocumentTitle, PrintKind, ReceiptAttachment, ReceiptStyle, RefundSlip, ReportHeader,
+    ReportKind, ReportNames,
 };
 use i18n::printout;
 use ledger::{StoreView, TableError};
@@ -233,21 +234,6 @@ pub fn attachment_document(
     let document = attachment.build_document(receipt, style)?;
     let title = DocumentTitle::Attachment(attachment, &receipt.id).localize(style.locale);
     Some((title, document))
-}
-
-/// Builds the receipt style from the store's settings.
-pub fn receipt_style(settings: Settings, kind: PrintKind) -> ReceiptStyle {
-    let logo = &settings.receipt_logo;
-    // The logo was validated before the settings took effect.
-    let logo = (!logo.is_empty()).then(|| Bitmap::from_base64(logo));
-    ReceiptStyle {
-        locale: settings.locale(),
-        address: settings.receipt_header(),
-        footer: settings.receipt_footer,
-        logo: logo.and_then(Result::ok),
-        qr: settings.receipt_qr,
-        kind,
-    }
 }
 
 /// Whether printing for this event must wait until the signing device returns a signature or fails.

@@ -1,0 +1,530 @@
+//! Back office sessions, and approval of sensitive changes at a register.
+//!
+//! A session is a credential in a change set, so every lane that holds the entry honors it without a quorum.
+//! It carries no role: the employee's current record is checked on every request.
+
+mod codes;
+mod network;
+mod peers;
+mod register;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use api::{BackOfficeStatus, BrowserRequest, LaneProblem};
+use catalog::{EmployeeId, Record, Reference, Role, Settings};
+use ledger::{BrowserSession, Credential, CredentialHolder, Edit, StoreView, TableError};
+use model::{Pin, Refusal};
+use serde::{Deserialize, Serialize};
+
+pub use network::PhoneAccessPlan;
+pub(crate) use peers::answer_peer;
+
+use super::{OfficeCaller, OfficeFault};
+use crate::Lane;
+use crate::guesses::GuessLimit;
+use crate::register::authority::{Authority, NO_MANAGER_AUTHOR};
+use crate::replies::unavailable;
+use codes::{Answer, Codes, Progress};
+
+/// The lifetime of a session.
+pub const OFFICE_SESSION_MS: u64 = 30 * 24 * 60 * 60 * 1000;
+/// How often a request that waits for the back office process checks on it.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const KIOSK_IDLE_MAX: Duration = Duration::from_secs(5 * 60);
+
+/// The state of back office access that is lost when the lane stops.
+#[derive(Default)]
+pub(crate) struct OfficeAccess {
+    state: Mutex<State>,
+    guesses: tokio::sync::Mutex<GuessLimit>,
+}
+
+#[derive(Default)]
+struct State {
+    codes: Codes,
+    kiosk: Option<Kiosk>,
+    local_url: Option<String>,
+    phone_url: Option<String>,
+}
+
+/// The session of the browser on this register's screen.
+#[derive(Clone)]
+struct Kiosk {
+    employee: EmployeeId,
+    /// The hash of the link, and then of the token that it was redeemed for. They differ because other users
+    /// of the machine can read the link in the browser's command line.
+    secret: blake3::Hash,
+    is_redeemed: bool,
+    used_at: Duration,
+}
+
+impl OfficeAccess {
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// An employee who is signed in to the back office.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct OfficeUser {
+    pub id: EmployeeId,
+    pub name: String,
+    pub role: Role,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct PairedDevice {
+    pub session: BrowserSession,
+    pub employee_name: String,
+    /// Whether this is the device that asked.
+    pub is_current: bool,
+}
+
+/// The reason why a request that needs someone at a register cannot proceed.
+#[derive(Debug, Serialize, Deserialize)]
+pub enum ApprovalStop {
+    /// The browser must show this code and repeat the request.
+    Waiting {
+        code: String,
+        summary: String,
+    },
+    Declined,
+    Expired,
+    /// Too many codes are open.
+    TooMany,
+    /// A PIN must be typed in the register's window, which the browser is covering.
+    NeedsWindow,
+    Problem(LaneProblem),
+}
+
+impl From<LaneProblem> for ApprovalStop {
+    fn from(problem: LaneProblem) -> ApprovalStop {
+        ApprovalStop::Problem(problem)
+    }
+}
+
+impl From<ApprovalStop> for OfficeFault {
+    fn from(stop: ApprovalStop) -> OfficeFault {
+        match stop {
+            ApprovalStop::Problem(problem) => problem.into(),
+            stop => OfficeFault::Unapproved(stop),
+        }
+    }
+}
+
+/// A request from the back office process. Those that need a session carry its token.
+#[derive(Serialize, Deserialize)]
+pub enum AccessCall {
+    /// Reports where the process listens, and asks whether it should accept phones.
+    Listening {
+        local_url: String,
+        phone_url: Option<String>,
+    },
+    ReplaceCertificates(String),
+    /// Opens or polls the pairing of the browser that knows `secret`.
+    Pair {
+        secret: String,
+        device: String,
+        address: String,
+    },
+    RedeemLink(String),
+    Authenticate {
+        token: String,
+    },
+    /// Reports input in the browser on this register's screen.
+    KioskActivity {
+        token: String,
+    },
+    Devices {
+        token: String,
+    },
+    Revoke {
+        token: String,
+        session: u32,
+    },
+    SignOut {
+        token: String,
+    },
+}
+
+#[derive(Serialize, Deserialize)]
+pub enum AccessReply {
+    Done,
+    /// Phone access is on.
+    Plan(PhoneAccessPlan),
+    SignedIn {
+        token: String,
+        is_kiosk: bool,
+    },
+    Stopped(ApprovalStop),
+    User(OfficeUser),
+    /// The token or link is unknown, expired or revoked.
+    Unknown,
+    Devices(Vec<PairedDevice>, BackOfficeStatus),
+}
+
+/// Revokes the sessions of the employees whom an edit removes or rehires, so that none of them works again.
+pub(crate) fn revoke_leavers(edit: &mut Edit, store: &StoreView<'_>) -> Result<(), TableError> {
+    for record in &edit.records {
+        if let Record::Employee(new) = record
+            && store
+                .employee(&new.id)
+                .is_some_and(|old| old.left != new.left)
+        {
+            for holder in store.credentials()?.into_keys() {
+                if matches!(&holder, CredentialHolder::Browser(one) if one.employee == new.id) {
+                    edit.credentials.push((holder, None));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+fn sensitive_changes(records: &[Record], store: &StoreView<'_>) -> Result<Vec<String>, TableError> {
+    let mut lines = Vec::new();
+    for record in records {
+        let (prefix, subject, sensitive) = match record {
+            Record::Employee(new) => {
+                let name = store.employee(&new.id).unwrap_or_else(|| new.clone()).name;
+                (
+                    format!("employee {} ", new.id),
+                    format!("{name}, "),
+                    record.clone(),
+                )
+            }
+            Record::Settings(new) => {
+                let settings = Settings {
+                    permissions: new.permissions.clone(),
+                    role_limits: new.role_limits.clone(),
+                    lock_after_minutes: new.lock_after_minutes,
+                    drawer_per_cashier: new.drawer_per_cashier,
+                    custom_amount_max_minor: new.custom_amount_max_minor,
+                    voucher_limit_minor: new.voucher_limit_minor,
+                    bottle_return_limit_minor: new.bottle_return_limit_minor,
+                    self_checkout_lanes: new.self_checkout_lanes.clone(),
+                    unreceipted_returns: new.unreceipted_returns.clone(),
+                    offline: new.offline.clone(),
+                    offline_cards: new.offline_cards.clone(),
+                    // Lanes send the mail password to this server.
+                    mail: new.mail.clone(),
+                    ..Settings::clone(&store.settings())
+                };
+                (
+                    "setting ".to_owned(),
+                    String::new(),
+                    Record::Settings(settings),
+                )
+            }
+            _ => continue,
+        };
+        for change in crate::audit_trail::record_changes(&[sensitive], store)? {
+            let what = change
+                .what
+                .trim_start_matches(&prefix)
+                .replace(['_', '-'], " ");
+            let [before, after] =
+                [change.before, change.after].map(|it| it.unwrap_or("–".to_owned()));
+            lines.push(format!("{subject}{what}: {before} › {after}"));
+        }
+    }
+    Ok(lines)
+}
+
+impl Lane {
+    fn access_state(&self) -> MutexGuard<'_, State> {
+        self.shared.core.office_access.lock()
+    }
+
+    fn credentials(&self) -> Result<BTreeMap<CredentialHolder, Credential>, LaneProblem> {
+        let all = self.read_tentative(|tables| StoreView::new(tables).credentials());
+        all.map_err(unavailable)
+    }
+
+    fn new_office_secret(&self) -> String {
+        let random = self.providers().random.next_id();
+        format!("{:032x}", u128::from_be_bytes(random))
+    }
+
+    /// Returns the employee who has this session token, unless the session has ended or they have left.
+    pub fn office_user(&self, token: &str) -> Result<Option<OfficeUser>, LaneProblem> {
+        let employee = match self.kiosk_with(token) {
+            Some(kiosk) => Some(kiosk.employee),
+            None => self.session_with(token)?.map(|session| session.employee),
+        };
+        employee.map_or(Ok(None), |id| self.active_user(&id))
+    }
+
+    fn signed_in_user(&self, token: &str) -> Result<OfficeUser, LaneProblem> {
+        let user = self.office_user(token)?;
+        user.ok_or_else(|| self.refusal_problem(Refusal::NotSignedIn))
+    }
+
+    fn require_managing_user(&self, user: &OfficeUser) -> Result<(), LaneProblem> {
+        let needs = Role::Manager;
+        if user.role < needs {
+            return Err(self.refusal_problem(Refusal::NotAllowed { needs }));
+        }
+        Ok(())
+    }
+
+    fn active_user(&self, id: &EmployeeId) -> Result<Option<OfficeUser>, LaneProblem> {
+        let found = self.read_tentative(|tables| {
+            // As with the command line, whoever has the machine manages a store that has no manager yet.
+            if id.0 == NO_MANAGER_AUTHOR && !Authority::new(tables).has_managers()? {
+                return Ok(Some((self.identity().lane_name.clone(), Role::Manager)));
+            }
+            let employee = StoreView::new(tables).employee(id).filter(|one| !one.left);
+            Ok(employee.map(|one| (one.name, one.role)))
+        });
+        let (found, id) = (found.map_err(unavailable)?, id.clone());
+        Ok(found.map(|(name, role)| OfficeUser { id, name, role }))
+    }
+
+    fn live_session(&self, holder: CredentialHolder) -> Option<BrowserSession> {
+        let now_ms = self.shared.core.clock.wall_ms();
+        match holder {
+            CredentialHolder::Browser(session) if now_ms < session.expires_ms => Some(session),
+            _ => None,
+        }
+    }
+
+    fn session_with(&self, token: &str) -> Result<Option<BrowserSession>, LaneProblem> {
+        let holder = self.read_tentative(|tables| StoreView::new(tables).credential_holder(token));
+        let holder = holder.map_err(unavailable)?;
+        Ok(holder.and_then(|holder| self.live_session(holder)))
+    }
+
+    fn kiosk(&self) -> Option<Kiosk> {
+        let now = self.shared.core.clock.monotonic_time();
+        let is_locked = self.shared.register.state.borrow().register.locked;
+        let kiosk = &mut self.access_state().kiosk;
+        kiosk.take_if(|kiosk| is_locked || now >= kiosk.used_at + KIOSK_IDLE_MAX);
+        kiosk.clone()
+    }
+
+    fn kiosk_with(&self, token: &str) -> Option<Kiosk> {
+        let hash = blake3::hash(token.as_bytes());
+        self.kiosk()
+            .filter(|kiosk| kiosk.is_redeemed && kiosk.secret == hash)
+    }
+
+    async fn open_session(
+        &self,
+        employee: EmployeeId,
+        device: String,
+    ) -> Result<String, LaneProblem> {
+        let session = CredentialHolder::Browser(BrowserSession {
+            expires_ms: self.shared.core.clock.wall_ms() + OFFICE_SESSION_MS,
+            id: self.providers().random.next_u64() as u32,
+            employee: employee.clone(),
+            device,
+        });
+        let token = self.new_office_secret();
+        let credential = Credential::new(&token, BTreeSet::new());
+        self.set_credential(employee, session, Some(credential))
+            .await?;
+        Ok(token)
+    }
+
+    /// Answers the back office process.
+    pub async fn office_access(&self, call: AccessCall) -> Result<AccessReply, LaneProblem> {
+        match call {
+            AccessCall::Listening {
+                local_url,
+                phone_url,
+            } => {
+                self.access_state().local_url = Some(local_url);
+                self.access_state().phone_url = phone_url;
+                let plan = self.phone_access_plan().await?;
+                return Ok(plan.map_or(AccessReply::Done, AccessReply::Plan));
+            }
+            AccessCall::ReplaceCertificates(text) => self.replace_certificates(&text).await?,
+            AccessCall::Pair {
+                secret,
+                device,
+                address,
+            } => return self.pair(&secret, device, address).await,
+            AccessCall::RedeemLink(link) => return self.redeem_link(link),
+            AccessCall::Authenticate { token } => {
+                let user = self.office_user(&token)?;
+                return Ok(user.map_or(AccessReply::Unknown, AccessReply::User));
+            }
+            AccessCall::KioskActivity { token } => {
+                if self.kiosk_with(&token).is_some()
+                    && let Some(kiosk) = &mut self.access_state().kiosk
+                {
+                    kiosk.used_at = self.shared.core.clock.monotonic_time();
+                    self.shared.idle_lock.record_activity();
+                }
+            }
+            AccessCall::Devices { token } => {
+                let devices = self.paired_devices(&token)?;
+                return Ok(AccessReply::Devices(devices, self.office_status()?));
+            }
+            AccessCall::Revoke { token, session } => {
+                self.end_session(&token, Some(session)).await?
+            }
+            AccessCall::SignOut { token } if self.kiosk_with(&token).is_some() => {
+                self.close_office_kiosk()
+            }
+            AccessCall::SignOut { token } => self.end_session(&token, None).await?,
+        }
+        Ok(AccessReply::Done)
+    }
+
+    async fn pair(
+        &self,
+        secret: &str,
+        device: String,
+        address: String,
+    ) -> Result<AccessReply, LaneProblem> {
+        let request = BrowserRequest::Pairing {
+            device: device.clone(),
+            address,
+        };
+        Ok(match self.poll_code(&secret, request) {
+            Ok((employee, _)) => AccessReply::SignedIn {
+                token: self.open_session(employee, device).await?,
+                is_kiosk: false,
+            },
+            Err(stop) => AccessReply::Stopped(stop),
+        })
+    }
+
+    fn redeem_link(&self, mut token: String) -> Result<AccessReply, LaneProblem> {
+        if let Some(kiosk) = &mut self.access_state().kiosk
+            && kiosk.secret == blake3::hash(token.as_bytes())
+        {
+            token = self.new_office_secret();
+            (kiosk.secret, kiosk.is_redeemed) = (blake3::hash(token.as_bytes()), true);
+        }
+        let is_kiosk = self.kiosk_with(&token).is_some();
+        Ok(match self.office_user(&token)? {
+            Some(_) => AccessReply::SignedIn { token, is_kiosk },
+            None => AccessReply::Unknown,
+        })
+    }
+
+    /// Lists a user's own sessions, or everyone's for a manager, newest first.
+    fn paired_devices(&self, token: &str) -> Result<Vec<PairedDevice>, LaneProblem> {
+        let (user, current) = (self.signed_in_user(token)?, self.session_with(token)?);
+        let holders = self.credentials()?.into_keys().rev();
+        let mut devices = Vec::new();
+        for session in holders.filter_map(|holder| self.live_session(holder)) {
+            if (user.role == Role::Manager || session.employee == user.id)
+                && let Some(owner) = self.active_user(&session.employee)?
+            {
+                devices.push(PairedDevice {
+                    is_current: current.as_ref() == Some(&session),
+                    employee_name: owner.name,
+                    session,
+                });
+            }
+        }
+        Ok(devices)
+    }
+
+    /// Revokes the session with this id, or the token's own session.
+    async fn end_session(&self, token: &str, id: Option<u32>) -> Result<(), LaneProblem> {
+        let user = self.signed_in_user(token)?;
+        for device in self.paired_devices(token)? {
+            if id.map_or(device.is_current, |id| id == device.session.id) {
+                let holder = CredentialHolder::Browser(device.session);
+                self.set_credential(user.id.clone(), holder, None).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the employee who confirmed a request, and the PIN that they typed.
+    fn poll_code(
+        &self,
+        secret: &impl Serialize,
+        request: BrowserRequest,
+    ) -> Result<(EmployeeId, Option<Pin>), ApprovalStop> {
+        let key = cbor4ii::serde::to_vec(Vec::new(), secret).map_err(unavailable)?;
+        let summary = match &request {
+            BrowserRequest::Pairing { .. } => String::new(),
+            BrowserRequest::Change { summary, .. } => summary.clone(),
+        };
+        let now = self.shared.core.clock.monotonic_time();
+        let (key, random) = (blake3::hash(&key), self.providers().random.next_u64());
+        match self.access_state().codes.poll(key, request, now, random) {
+            Progress::Answered(Answer::Confirmed { by, pin }) => Ok((by, pin)),
+            Progress::Answered(Answer::Declined) => Err(ApprovalStop::Declined),
+            Progress::Waiting(code) => Err(ApprovalStop::Waiting { code, summary }),
+            Progress::Expired => Err(ApprovalStop::Expired),
+            Progress::TooMany => Err(ApprovalStop::TooMany),
+        }
+    }
+
+    /// Succeeds after a manager at a register has read `summary` and approved it. The approval holds only
+    /// for the same session, form and `content`. A manager on the register's own screen needs no approval.
+    pub(crate) fn require_office_approval(
+        &self,
+        token: &str,
+        form: &str,
+        summary: &str,
+        content: &impl Serialize,
+    ) -> Result<(), ApprovalStop> {
+        if self.kiosk_with(token).is_some() {
+            return Ok(self.require_managing_user(&self.signed_in_user(token)?)?);
+        }
+        let request = self.change_request(token, summary, false)?;
+        self.poll_code(&(token, form, content), request).map(drop)
+    }
+
+    /// Like [`Lane::require_office_approval`], but also asks for a new PIN at the register.
+    pub(crate) fn require_office_pin(
+        &self,
+        token: &str,
+        form: &str,
+        summary: &str,
+        content: &impl Serialize,
+    ) -> Result<Pin, ApprovalStop> {
+        if self.kiosk_with(token).is_some() {
+            return Err(ApprovalStop::NeedsWindow);
+        }
+        let request = self.change_request(token, summary, true)?;
+        let (_, pin) = self.poll_code(&(token, form, content), request)?;
+        pin.ok_or(ApprovalStop::Declined)
+    }
+
+    /// Requires approval if the records change an employee or what a role may do. The register shows the same
+    /// differences as the audit trail.
+    pub(super) fn require_approval_if_sensitive(
+        &self,
+        caller: &OfficeCaller,
+        records: &[Record],
+    ) -> Result<(), OfficeFault> {
+        // A patch has no differences to show until it is merged.
+        if records
+            .iter()
+            .any(|it| matches!(it, Record::SettingsPatch(_) | Record::Row(_)))
+        {
+            return Err(OfficeFault::Forbidden);
+        }
+        let lines =
+            self.read_tentative(|tables| sensitive_changes(records, &StoreView::new(tables)))?;
+        if !lines.is_empty() {
+            self.require_office_approval(&caller.token, &caller.form, &lines.join("\n"), &records)?;
+        }
+        Ok(())
+    }
+
+    fn change_request(
+        &self,
+        token: &str,
+        summary: &str,
+        needs_pin: bool,
+    ) -> Result<BrowserRequest, LaneProblem> {
+        Ok(BrowserRequest::Change {
+            author: self.signed_in_user(token)?.name,
+            summary: summary.to_owned(),
+            needs_pin,
+        })
+    }
+}

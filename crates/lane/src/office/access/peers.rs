@@ -1,0 +1,68 @@
+//! The requests between lanes that let a code be typed at any register, and that share the certificates.
+
+use std::time::Duration;
+
+use api::BrowserRequest;
+use futures::future::join_all;
+use providers::{PeerId, StreamClass};
+use serde::{Deserialize, Serialize};
+use wire::{LaneRequest, LaneResponse};
+
+use super::codes::Answer;
+use crate::Core;
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) enum PeerCall {
+    /// Looks up a code. With an answer, the sender has checked that the employee may give it.
+    Code(String, Option<Answer>),
+    Certificates,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum PeerReply {
+    Request(BrowserRequest),
+    Certificates(String),
+}
+
+fn answer(core: &Core, call: PeerCall) -> Option<PeerReply> {
+    match call {
+        PeerCall::Code(code, answer) => {
+            let now = core.clock.monotonic_time();
+            let request = core.office_access.lock().codes.enter(&code, answer, now);
+            request.map(PeerReply::Request)
+        }
+        PeerCall::Certificates => super::network::stored(core).map(PeerReply::Certificates),
+    }
+}
+
+/// Handles [`LaneRequest::OfficeAccess`].
+pub(crate) fn answer_peer(core: &Core, call: &[u8]) -> Result<LaneResponse, wire::WireError> {
+    let reply = wire::encode(&answer(core, wire::decode(call)?))?;
+    Ok(LaneResponse::OfficeAccess(reply.into()))
+}
+
+/// Asks a lane, which may be this one. Returns `None` if it has no answer or cannot be reached.
+pub(super) async fn ask(core: &Core, peer: &PeerId, call: PeerCall) -> Option<PeerReply> {
+    if *peer == core.network.local_peer() {
+        return answer(core, call);
+    }
+    let request = LaneRequest::OfficeAccess(wire::encode(&call).ok()?.into());
+    let response = (core.rpc).call(peer, StreamClass::Replication, request, REQUEST_TIMEOUT);
+    match response.await.ok()? {
+        LaneResponse::OfficeAccess(reply) => wire::decode(&reply).ok()?,
+        _ => None,
+    }
+}
+
+/// Asks this lane and all connected members, and returns the answers.
+pub(super) async fn ask_all(core: &Core, call: &PeerCall) -> Vec<(PeerId, PeerReply)> {
+    let mut peers = &core.network.connected_peers() & &core.address_book.members();
+    peers.insert(core.network.local_peer());
+    let replies = peers.into_iter().map(|peer| async move {
+        let reply = ask(core, &peer, call.clone()).await?;
+        Some((peer, reply))
+    });
+    join_all(replies).await.into_iter().flatten().collect()
+}

@@ -1,0 +1,149 @@
+//! Answers the employee who types a code, turns phone access on or opens the back office at a register.
+
+use std::time::Duration;
+
+use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest, LaneProblem, QueryReply};
+use catalog::Role;
+use model::Refusal;
+
+use super::codes::Answer;
+use super::peers::{self, PeerCall, PeerReply};
+use super::{Kiosk, OfficeUser};
+use crate::Lane;
+use crate::replies::unavailable;
+
+/// How long a link waits for the back office process to start.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
+/// The device name of a session that a link signs in to.
+const LINK_DEVICE: &str = "lanemesh office link";
+
+impl Lane {
+    pub(crate) async fn back_office_query(
+        &self,
+        request: BackOfficeRequest,
+    ) -> Result<QueryReply, LaneProblem> {
+        let employee = self.require_role(Role::Cashier)?.employee;
+        let reply = self.back_office_request(&employee.0, request).await;
+        reply.map(QueryReply::BackOffice)
+    }
+
+    fn present_user(&self, author: &str) -> Result<OfficeUser, LaneProblem> {
+        self.refuse_program(author)?;
+        let user = self.active_user(&author.into())?;
+        user.ok_or_else(|| self.refusal_problem(Refusal::NotSignedIn))
+    }
+
+    /// Handles a request from `author`, who must have authenticated at this machine.
+    pub async fn back_office_request(
+        &self,
+        author: &str,
+        request: BackOfficeRequest,
+    ) -> Result<BackOfficeReply, LaneProblem> {
+        let user = self.present_user(author)?;
+        match request {
+            BackOfficeRequest::Status => self.office_status().map(BackOfficeReply::Status),
+            BackOfficeRequest::SetPhoneAccess { is_on } => {
+                self.require_managing_user(&user)?;
+                self.set_phone_access(user.id, is_on).await?;
+                self.office_status().map(BackOfficeReply::Status)
+            }
+            BackOfficeRequest::LookUp { code } => self.enter_code(&user, &code, None).await,
+            BackOfficeRequest::Confirm { code, new_pin: pin } => {
+                let by = user.id.clone();
+                self.enter_code(&user, &code, Some(Answer::Confirmed { by, pin }))
+                    .await
+            }
+            BackOfficeRequest::Decline { code } => {
+                self.enter_code(&user, &code, Some(Answer::Declined)).await
+            }
+            BackOfficeRequest::OpenHere => {
+                Err(unavailable("Only a register's own window can ask that."))
+            }
+        }
+    }
+
+    async fn enter_code(
+        &self,
+        user: &OfficeUser,
+        code: &str,
+        answer: Option<Answer>,
+    ) -> Result<BackOfficeReply, LaneProblem> {
+        let core = &self.shared.core;
+        let refused = |refusal| self.refusal_problem(refusal);
+        // The lock is held during the lookup, so that parallel guesses are counted too.
+        let guesses = core.office_access.guesses.lock().await;
+        let now = core.clock.monotonic_time();
+        guesses.check_allowed(now).map_err(refused)?;
+        let code: String = code.chars().filter(char::is_ascii_digit).collect();
+        let found = peers::ask_all(core, &PeerCall::Code(code.clone(), None)).await;
+        // If two lanes drew the same code, either one may belong to a stranger.
+        let Ok([(peer, PeerReply::Request(request))]) = <[_; 1]>::try_from(found) else {
+            guesses.record_miss(now);
+            return Ok(BackOfficeReply::UnknownCode);
+        };
+        let Some(answer) = answer else {
+            return Ok(BackOfficeReply::Found { request });
+        };
+        if let (Answer::Confirmed { pin, .. }, BrowserRequest::Change { needs_pin, .. }) =
+            (&answer, &request)
+        {
+            self.require_managing_user(user)?;
+            if *needs_pin {
+                let pin = pin.as_ref().ok_or(Refusal::BadPin);
+                pin.and_then(|pin| pin.check_new()).map_err(refused)?;
+            }
+        }
+        let reply = match answer {
+            Answer::Confirmed { .. } => BackOfficeReply::Confirmed { request },
+            Answer::Declined => BackOfficeReply::Declined,
+        };
+        let delivered = peers::ask(core, &peer, PeerCall::Code(code, Some(answer))).await;
+        Ok(delivered.map_or(BackOfficeReply::UnknownCode, |_| reply))
+    }
+
+    /// Returns an address that signs a browser on this machine in as `author`, who must be authorized.
+    pub async fn office_link(&self, author: &str) -> Result<String, LaneProblem> {
+        let user = self.present_user(author)?;
+        let clock = &self.shared.core.clock;
+        let started = async {
+            loop {
+                if let Some(url) = self.access_state().local_url.clone() {
+                    return url;
+                }
+                clock.sleep(super::POLL_INTERVAL).await;
+            }
+        };
+        let url = providers::timeout(clock.as_ref(), STARTUP_TIMEOUT, started).await;
+        let url = url.ok_or_else(not_running)?;
+        let token = self.open_session(user.id, LINK_DEVICE.to_owned()).await?;
+        Ok(format!("{url}/sign-in?link={token}"))
+    }
+
+    /// Starts a session for a browser on this register's screen. Returns an address that works once.
+    pub fn open_office_kiosk(&self) -> Result<String, LaneProblem> {
+        // A browser's file dialogs can reach the lane's keys, so no other role may open one.
+        let employee = self.require_role(Role::Manager)?.employee;
+        let (link, mut state) = (self.new_office_secret(), self.access_state());
+        let url = state.local_url.clone().ok_or_else(not_running)?;
+        state.kiosk = Some(Kiosk {
+            employee,
+            secret: blake3::hash(link.as_bytes()),
+            is_redeemed: false,
+            used_at: self.shared.core.clock.monotonic_time(),
+        });
+        Ok(format!("{url}/sign-in?link={link}"))
+    }
+
+    /// Returns false once the user has signed out or been idle, or the register has been locked.
+    pub fn is_office_kiosk_open(&self) -> bool {
+        self.kiosk().is_some()
+    }
+
+    pub fn close_office_kiosk(&self) {
+        self.access_state().kiosk = None;
+    }
+}
+
+fn not_running() -> LaneProblem {
+    unavailable("The back office is not running at this lane.")
+}

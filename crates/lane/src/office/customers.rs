@@ -1,0 +1,249 @@
+//! The back office's access to customers. Every view is journaled, as it is at a register, and changes are
+//! journaled as the same events that a register writes.
+
+use std::collections::BTreeMap;
+
+use catalog::{Customer, CustomerField, CustomerId, Permission, Reference, Role};
+use ledger::{AuditAction, Fact, StoreView};
+use model::{CustomerEvent, Event, LocalTime, Reason, Refusal};
+use serde::{Deserialize, Serialize};
+
+use super::{OfficeCaller, OfficeFault, OfficeReply, reply};
+use crate::store_time::StoreTime;
+use crate::{Lane, LookupError};
+
+/// The reason that is journaled for a merge or an erasure. Free text could hold personal details.
+const REASON: &str = "back office";
+/// The number of viewed customers in one journal entry.
+const VIEWS_PER_ENTRY: usize = 100;
+
+#[derive(Serialize, Deserialize)]
+pub enum CustomerCall {
+    /// Journals that these customers are about to be shown.
+    View(Vec<CustomerId>),
+    /// Returns an optional [`api::CustomerProfile`], with the numbers that were merged into it.
+    Profile(CustomerId),
+    /// Returns the balance, or `None` if the card is unknown.
+    GiftCard(String),
+    /// Gets approval at a register for an export.
+    Export {
+        summary: String,
+    },
+    Save {
+        customer: CustomerId,
+        is_new: bool,
+        fields: BTreeMap<CustomerField, String>,
+    },
+    Merge {
+        from: CustomerId,
+        into: CustomerId,
+    },
+    Erase {
+        customer: CustomerId,
+        summary: String,
+    },
+}
+
+pub(super) async fn handle(lane: &Lane, caller: &OfficeCaller, call: CustomerCall) -> OfficeReply {
+    let desk = Desk { lane, caller };
+    match call {
+        CustomerCall::View(customers) => desk.audit(&customers).await?,
+        CustomerCall::Profile(number) => {
+            let Some(profile) = lane.read_customer_profile(&number)? else {
+                return reply(&());
+            };
+            let id = &profile.found.customer;
+            desk.audit(std::slice::from_ref(id)).await?;
+            return reply(&(&profile, desk.numbers_of(id)?));
+        }
+        CustomerCall::GiftCard(number) => {
+            return match lane.gift_card_balance(&number).await {
+                Ok(balance) => reply(&balance),
+                Err(LookupError::NotFound(_)) => reply(&()),
+                Err(other) => Err(api::LaneProblem::from(other).into()),
+            };
+        }
+        CustomerCall::Export { summary } => {
+            caller.require(Role::Manager)?;
+            lane.require_office_approval(&caller.token, &caller.form, &summary, &summary)?;
+        }
+        CustomerCall::Save {
+            customer,
+            is_new,
+            fields,
+        } => {
+            lane.once(caller, desk.save(customer, is_new, fields))
+                .await?;
+        }
+        CustomerCall::Merge { from, into } => {
+            lane.once(caller, desk.merge(&from, &into)).await?;
+        }
+        CustomerCall::Erase { customer, summary } => {
+            lane.once(caller, desk.erase(&customer, &summary)).await?;
+        }
+    }
+    reply(&())
+}
+
+struct Desk<'a> {
+    lane: &'a Lane,
+    caller: &'a OfficeCaller,
+}
+
+impl Desk<'_> {
+    async fn audit(&self, customers: &[CustomerId]) -> Result<(), OfficeFault> {
+        for part in customers.chunks(VIEWS_PER_ENTRY) {
+            let action = AuditAction::ViewedCustomers(part.to_vec());
+            let written = self
+                .lane
+                .shared
+                .register
+                .append_audit(&self.caller.employee.id.0, action);
+            written.await.map_err(OfficeFault::Failed)?;
+        }
+        Ok(())
+    }
+
+    /// Returns a customer's number, followed by the numbers that were merged into it.
+    fn numbers_of(&self, id: &CustomerId) -> Result<Vec<String>, crate::LaneError> {
+        let (mut numbers, mut done) = (vec![id.0.clone()], 0);
+        while let Some(number) = numbers.get(done) {
+            let mut aliases = self.lane.shared.core.customers.db.aliases_of(number)?;
+            aliases.retain(|alias| !numbers.contains(alias));
+            numbers.extend(aliases);
+            done += 1;
+        }
+        Ok(numbers)
+    }
+
+    /// Checks the caller's role, and returns the store's time.
+    fn begin(&self, action: Permission) -> Result<LocalTime, OfficeFault> {
+        let settings = self
+            .lane
+            .read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
+        self.caller.require(settings.required_role(action))?;
+        let now_ms = self.lane.shared.core.clock.wall_ms();
+        Ok(StoreTime::default().local_time(now_ms, &settings.time_zone))
+    }
+
+    fn refuse(&self, refusal: Refusal) -> OfficeFault {
+        self.lane.refusal_problem(refusal).into()
+    }
+
+    fn find(&self, number: &CustomerId) -> Result<api::CustomerProfile, OfficeFault> {
+        let customer = number.to_string();
+        let found = self.lane.read_customer_profile(number)?;
+        found.ok_or_else(|| self.refuse(Refusal::UnknownCustomer { customer }))
+    }
+
+    fn check_unused(&self, number: &CustomerId) -> Result<(), OfficeFault> {
+        let customer = number.to_string();
+        let refusal = if !number.is_valid() {
+            Refusal::BadNumber
+        } else if self.lane.read_customer_profile(number)?.is_some() {
+            Refusal::CustomerExists { customer }
+        } else if self
+            .lane
+            .read_tentative(|tables| StoreView::new(tables).is_erased(number))?
+        {
+            Refusal::CustomerNumberRetired { customer }
+        } else {
+            return Ok(());
+        };
+        Err(self.refuse(refusal))
+    }
+
+    async fn save(
+        &self,
+        mut customer: CustomerId,
+        created: bool,
+        fields: BTreeMap<CustomerField, String>,
+    ) -> Result<(), OfficeFault> {
+        let at = self.begin(Permission::EditCustomer)?;
+        if fields.keys().any(|field| field.affects_payment()) {
+            self.begin(Permission::EditCustomerTerms)?;
+        }
+        if created {
+            self.check_unused(&customer)?;
+        } else {
+            customer = self.find(&customer)?.found.customer;
+        }
+        let mut scratch = Customer::new(customer.clone());
+        for (&field, text) in &fields {
+            if catalog::code_contains_card_data(text) || scratch.set_field(field, text).is_err() {
+                let reason = Box::new(Reason::Field(field));
+                return Err(self.refuse(Refusal::BadCustomer { field, reason }));
+            }
+        }
+        let (base, by) = (BTreeMap::new(), self.caller.employee.id.clone());
+        self.journal(CustomerEvent::CustomerSaved {
+            customer,
+            created,
+            fields,
+            base,
+            by,
+            at,
+        })
+        .await
+    }
+
+    async fn merge(&self, from: &CustomerId, into: &CustomerId) -> Result<(), OfficeFault> {
+        let at = self.begin(Permission::MergeCustomers)?;
+        let (from, into) = (
+            self.find(from)?.found.customer,
+            self.find(into)?.found.customer,
+        );
+        if from == into {
+            return Err(self.refuse(Refusal::SameCustomer { customer: into.0 }));
+        }
+        let (reason, by) = (REASON.to_owned(), self.caller.employee.id.clone());
+        self.journal(CustomerEvent::CustomersMerged {
+            from,
+            into,
+            reason,
+            by,
+            at,
+        })
+        .await
+    }
+
+    async fn erase(&self, number: &CustomerId, summary: &str) -> Result<(), OfficeFault> {
+        let (caller, at) = (self.caller, self.begin(Permission::EraseCustomer)?);
+        let profile = self.find(number)?;
+        if profile.owed.minor() > 0 {
+            return Err(self.refuse(Refusal::AccountOwed { owed: profile.owed }));
+        }
+        let customer = profile.found.customer;
+        self.lane.require_office_approval(
+            &caller.token,
+            &caller.form,
+            summary,
+            &("erase", &customer),
+        )?;
+        let (reason, by) = (REASON.to_owned(), caller.employee.id.clone());
+        self.journal(CustomerEvent::CustomerErased {
+            customer,
+            reason,
+            by,
+            at,
+        })
+        .await
+    }
+
+    /// Writes an event's details to the directory, and the event itself to the journal.
+    async fn journal(&self, mut event: CustomerEvent) -> Result<(), OfficeFault> {
+        let core = &self.lane.shared.core;
+        let now_ms = core.hybrid_clock.next_timestamp().wall_ms;
+        let records = self.lane.read_tentative(|tables| {
+            StoreView::new(tables).records_for_event(&mut event, core.identity.store, now_ms)
+        })?;
+        core.customers
+            .add(records)
+            .await
+            .map_err(crate::LaneError::from)?;
+        let (event, request) = (Event::Customer(event), None);
+        let facts = vec![Fact::Register { event, request }, self.caller.form_fact()];
+        let written = self.lane.shared.register.append_facts(facts).await;
+        written.map(drop).map_err(OfficeFault::Failed)
+    }
+}

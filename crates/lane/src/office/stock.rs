@@ -1,0 +1,321 @@
+//! Stock work from the back office. It is journaled in the name of the browser's employee, and needs neither
+//! the register nor a quorum.
+
+mod worksheets;
+
+use catalog::{Permission, Reference, Role};
+use ledger::{
+    AuditAction, EntryBody, Fact, LaneId, Seq, StockTask, StockTaskLine, StoreView, TableError,
+};
+use model::{
+    EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, format_milli,
+};
+use sale::{Context, StockClerk};
+use serde::{Deserialize, Serialize};
+
+use super::{OfficeCaller, OfficeFault, OfficeReply, reply};
+use crate::Lane;
+
+/// The maximum number of rows that are read or written at once, so that a scan never waits long.
+const BATCH_ROWS: usize = 200;
+const BATCH_BYTES: usize = 1024 * 1024;
+/// The reference or reason of a compensating movement.
+const UNDO: &str = "undo";
+
+/// The reply to a [`StockTask`].
+#[derive(Serialize, Deserialize)]
+pub enum StockTaskReply {
+    /// The task is done, and this task undoes it.
+    Done(Option<StockTask>),
+    /// The worksheet with this id was started.
+    Started(String),
+    /// The worksheet is not known here, or is no longer open.
+    Gone,
+    /// Nothing was undone, because the items have been counted since.
+    Recounted,
+}
+
+struct StockDesk<'a> {
+    lane: &'a Lane,
+    caller: &'a OfficeCaller,
+    now: LocalTime,
+}
+
+type TaskResult = Result<StockTaskReply, OfficeFault>;
+
+pub(super) async fn handle(lane: &Lane, mut caller: OfficeCaller, task: StockTask) -> OfficeReply {
+    let mut repeated = StockTaskReply::Done(None);
+    match &task {
+        // Movements are undone once, whoever asks.
+        StockTask::Undo { lane, first, .. } => caller.form = format!("{UNDO}/{lane}/{first}"),
+        StockTask::Start { .. } => repeated = StockTaskReply::Started(caller.form.clone()),
+        _ => {}
+    }
+    let caller = &caller;
+    let run = async {
+        let now = lane.with_context(|_, context| context.now)?;
+        StockDesk { lane, caller, now }.run(task).await
+    };
+    reply(&lane.once(caller, run).await?.unwrap_or(repeated))
+}
+
+fn entered(line: &StockTaskLine) -> EnteredStockLine {
+    EnteredStockLine {
+        code: line.item.0.clone(),
+        quantity: format_milli(line.milli),
+        lot: line.lot.clone(),
+    }
+}
+
+fn event_fact(event: Event) -> Fact {
+    Fact::Register {
+        event,
+        request: None,
+    }
+}
+
+impl StockDesk<'_> {
+    async fn run(&self, task: StockTask) -> TaskResult {
+        match task {
+            StockTask::Move(operation, line) => {
+                let events = self.movement(&operation, &line)?;
+                let undo = self
+                    .write(events.into_iter().map(event_fact).collect())
+                    .await?;
+                Ok(StockTaskReply::Done(Some(undo)))
+            }
+            StockTask::Start { kind, name } => self.start(kind, &name).await,
+            StockTask::Add {
+                sheet,
+                line,
+                replaces,
+            } => self.add(&sheet, line, replaces).await,
+            StockTask::SetRemoved {
+                sheet,
+                line,
+                is_removed,
+            } => self.set_removed(sheet, line, is_removed).await,
+            StockTask::SetDiscarded {
+                sheet,
+                is_discarded,
+            } => self.set_discarded(sheet, is_discarded).await,
+            StockTask::Post {
+                sheet,
+                zeroes_uncounted,
+            } => self.post(&sheet, zeroes_uncounted).await,
+            StockTask::Undo { lane, first, last } => self.undo(lane, first, last).await,
+        }
+    }
+
+    fn read<T>(
+        &self,
+        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
+    ) -> Result<T, OfficeFault> {
+        Ok(self
+            .lane
+            .read_tentative(|tables| read(&StoreView::new(tables)))?)
+    }
+
+    fn require(&self, permission: Permission) -> Result<(), OfficeFault> {
+        self.caller
+            .require(self.read(|store| Ok(store.settings().required_role(permission)))?)
+    }
+
+    fn refuse_card_data(&self, text: &str) -> Result<(), OfficeFault> {
+        if catalog::contains_card_data(text) {
+            return Err(self.lane.refusal_problem(Refusal::CardData).into());
+        }
+        Ok(())
+    }
+
+    fn decide(
+        &self,
+        decide: impl FnOnce(&StockClerk<'_>) -> Result<Vec<Event>, Refusal>,
+    ) -> Result<Vec<Event>, OfficeFault> {
+        let decided = self.lane.with_context(|_, context| {
+            // All events of a task have the same time, by which an undo recognizes them.
+            let context = Context {
+                now: self.now,
+                ..*context
+            };
+            decide(&StockClerk::new(&self.caller.employee, &context))
+        })?;
+        Ok(decided.map_err(|refusal| self.lane.refusal_problem(refusal))?)
+    }
+
+    fn movement(
+        &self,
+        operation: &StockOperation,
+        line: &StockTaskLine,
+    ) -> Result<Vec<Event>, OfficeFault> {
+        self.require(operation.permission())?;
+        if let StockOperation::Adjust { reason: text }
+        | StockOperation::Receive {
+            reference: Some(text),
+        } = operation
+        {
+            self.refuse_card_data(text)?;
+        }
+        let cost = line.cost.map(|cost| cost.to_string());
+        self.decide(|clerk| clerk.move_stock(operation, &entered(line), cost.as_deref()))
+    }
+
+    async fn append(&self, facts: Vec<Fact>) -> Result<Seq, OfficeFault> {
+        let written = self.lane.shared.register.append_facts(facts);
+        written.await.map_err(OfficeFault::Failed)
+    }
+
+    /// Journals the form's marker and the facts atomically. Returns the task that undoes their movements.
+    async fn write(&self, mut facts: Vec<Fact>) -> Result<StockTask, OfficeFault> {
+        let count = facts.len() as Seq;
+        facts.insert(0, self.caller.form_fact());
+        let (lane, last) = (self.lane.identity().lane, self.append(facts).await?);
+        Ok(StockTask::Undo {
+            lane,
+            first: last - count,
+            last,
+        })
+    }
+
+    /// Returns the stock events of the task whose marker is the entry `first`, with their timestamps. Only a
+    /// manager gets those of another employee.
+    fn task_events(
+        &self,
+        lane: LaneId,
+        first: Seq,
+        last: Seq,
+    ) -> Result<Vec<(u64, StockEvent)>, OfficeFault> {
+        let (mut events, mut next) = (Vec::<(u64, StockEvent)>::new(), first);
+        while next <= last {
+            let page = self
+                .lane
+                .journal()
+                .read(lane, next, BATCH_ROWS, BATCH_BYTES);
+            let page = page.map_err(|error| OfficeFault::Failed(error.to_string()))?;
+            let Some(end) = page.last() else {
+                return Ok(Vec::new());
+            };
+            next = end.seq + 1;
+            let bodies = page.iter().filter_map(|entry| entry.body().ok());
+            for EntryBody { seq, hlc, fact, .. } in bodies.filter(|body| body.seq <= last) {
+                match fact {
+                    Fact::Audit {
+                        by,
+                        action: AuditAction::SubmittedForm(_),
+                    } if seq == first => {
+                        let is_own = by == self.caller.employee.id.0;
+                        self.caller
+                            .require(if is_own { Role::Cashier } else { Role::Manager })?;
+                    }
+                    Fact::Register {
+                        event: Event::Stock(event),
+                        ..
+                    } if seq > first => {
+                        let is_own = events.first().is_none_or(|(_, one)| one.at() == event.at());
+                        events.extend(is_own.then_some((hlc.wall_ms, event)));
+                    }
+                    Fact::Audit {
+                        action: AuditAction::SubmittedForm(_),
+                        ..
+                    } => return Ok(events),
+                    _ if events.is_empty() => return Ok(events),
+                    _ => {}
+                }
+            }
+        }
+        Ok(events)
+    }
+
+    /// Returns the movement that compensates for an event, or `None` if a later count has already done so.
+    fn compensation(
+        &self,
+        mut written_ms: u64,
+        event: StockEvent,
+    ) -> Result<Option<StockEvent>, OfficeFault> {
+        let mut undone = StockOperation::Adjust {
+            reason: UNDO.to_owned(),
+        };
+        let (item, lot, milli, cost) = match event {
+            StockEvent::StockMoved {
+                item,
+                lot,
+                operation,
+                milli,
+                cost,
+                ..
+            } => {
+                self.require(operation.permission())?;
+                if let StockOperation::Receive { .. } = operation {
+                    undone = StockOperation::Receive {
+                        reference: Some(UNDO.to_owned()),
+                    };
+                }
+                (item, lot, milli, cost)
+            }
+            StockEvent::StockCounted {
+                item,
+                lot,
+                count,
+                before_milli,
+                ..
+            } => {
+                self.require(Permission::CountStock)?;
+                let counted_ms = count.taken.map_or(written_ms, |(_, ms)| ms);
+                written_ms = counted_ms.max(count.replaces_ms.saturating_add(1));
+                // Late sales may have corrected the variance since.
+                let latest = self.read(|store| store.latest_count(&item, lot.as_deref()))?;
+                let opening = count.milli.saturating_sub(before_milli.unwrap_or(0));
+                (
+                    item,
+                    lot,
+                    latest.and_then(|it| it.variance_milli).unwrap_or(opening),
+                    None,
+                )
+            }
+            StockEvent::TransferRecorded { .. } => return Err(OfficeFault::Forbidden),
+        };
+        self.read(|store| {
+            let is_recounted = store.count_rank_ms(&item, lot.as_deref())? > written_ms;
+            let before_milli = match &lot {
+                Some(lot) => store.lot_milli(&item, lot)?,
+                None => store.tracked_stock_milli(&item)?,
+            };
+            Ok((!is_recounted).then(|| StockEvent::StockMoved {
+                code: item.0.clone(),
+                item,
+                lot,
+                operation: undone,
+                milli: milli.saturating_neg(),
+                before_milli,
+                cost,
+                by: self.caller.employee.id.clone(),
+                at: self.now,
+            }))
+        })
+    }
+
+    async fn undo(&self, lane: LaneId, first: Seq, last: Seq) -> TaskResult {
+        let (events, mut undone) = (self.task_events(lane, first, last)?, Vec::new());
+        if events.is_empty() {
+            // An error leaves the undo available for when the entries have arrived.
+            return Err(OfficeFault::Failed(
+                "this lane does not hold the movements".to_owned(),
+            ));
+        }
+        let count = events.len();
+        for (written_ms, event) in events.into_iter().rev() {
+            undone.extend(self.compensation(written_ms, event)?);
+        }
+        if undone.is_empty() {
+            return Ok(StockTaskReply::Recounted);
+        }
+        // The browser supplies the range, so a worksheet counts only if it directly follows these movements.
+        let is_whole = undone.len() == count && last - first == count as Seq + 1;
+        let reopened = self.reopen(lane, last).filter(|_| is_whole);
+        undone.retain(|event| !matches!(event, StockEvent::StockMoved { milli: 0, .. }));
+        let mut facts = Vec::from_iter(undone.into_iter().map(Event::Stock).map(event_fact));
+        facts.extend(reopened);
+        self.write(facts).await?;
+        Ok(StockTaskReply::Done(None))
+    }
+}
